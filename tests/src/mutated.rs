@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
-use local::mutants::{self, Place};
+use local::mutants::{self, MutantSite};
 use shared::tx::{Point, Probe};
 
 use crate::probes::{Reached, name_of};
@@ -77,11 +77,11 @@ pub fn chosen() -> Option<Change> {
             let all = mutants::all().expect("the list of mutants is of its form");
             let mutant = all.into_iter().find(|one| one.id == id).unwrap_or_else(|| panic!("there is no mutant {id}"));
             match mutant.place() {
-                Place::Statement(statement) => {
+                MutantSite::Statement(statement) => {
                     Some(Change { statement: statement.to_owned(), text: mutant.text.clone(), replacement: mutant.replacement.clone() })
                 }
                 // A mutant of Rust is already part of this program.
-                Place::File { .. } => None,
+                MutantSite::File { .. } => None,
             }
         })
         .clone()

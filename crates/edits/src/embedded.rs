@@ -1,7 +1,7 @@
 //! A YAML document inside a text value. Its nodes join the tree of the file, with their places in the file's text.
 
 use crate::source::{Comments, Source};
-use crate::tree::{Embedded, Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Embedded, Id, Kind, NodeSpan, Pair, Shape, Tree};
 use crate::verify::say_the_same;
 use crate::{Cause, Format, syntax};
 
@@ -45,7 +45,7 @@ pub(crate) fn enter(tree: &mut Tree, id: Id) -> Result<bool, Cause> {
 }
 
 /// Reads the lines of a block text (`|`) with their indentation, which YAML allows. Returns also where these lines start.
-fn in_file(text: &str, place: Place) -> Option<(Tree, usize)> {
+fn in_file(text: &str, place: NodeSpan) -> Option<(Tree, usize)> {
     let source = Source::new(text, Comments::Yaml);
     if place.shape != Shape::BlockText || source.byte(place.start) != Some(b'|') {
         return None;
@@ -73,7 +73,7 @@ fn graft(tree: &mut Tree, inner: Tree, start: Option<usize>) -> Id {
             Kind::Text(_) | Kind::Plain(_) | Kind::Null => {}
         }
         node.anchor = node.anchor.map(|anchor| anchor + base);
-        node.place = node.place.zip(start).map(|(Place { mark, after, start, end, shape }, by)| Place {
+        node.place = node.place.zip(start).map(|(NodeSpan { mark, after, start, end, shape }, by)| NodeSpan {
             mark: mark + by,
             after: after + by,
             start: start + by,

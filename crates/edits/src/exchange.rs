@@ -34,10 +34,10 @@ pub(crate) fn adds_again(edit: &Edit, removal: &Edit) -> bool {
     is_same && matches!((&removal.action, &edit.action), (Action::Remove { .. }, Action::Add { .. }))
 }
 
-type Place<'e> = (&'e [Step], Option<usize>, &'e str);
+type EntryAddress<'e> = (&'e [Step], Option<usize>, &'e str);
 
 /// The list, the name and the pairs of an entry with `by`.
-fn entry(edit: &Edit) -> Option<(Place<'_>, &Value, &Map<String, Value>)> {
+fn entry(edit: &Edit) -> Option<(EntryAddress<'_>, &Value, &Map<String, Value>)> {
     let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return None };
     let key = by.as_deref()?;
     let pairs = value.as_object()?;

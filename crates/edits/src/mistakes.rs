@@ -34,7 +34,7 @@ fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cau
         let parent = parent.1.is_empty().then_some(parent.0);
         let (last, left) = follow(tree, number, at).ok()?;
         let old = left.is_empty().then_some(last);
-        let place = Place { tree, edit, all, at, part, root: tree.documents[number], parent, old };
+        let place = EditSite { tree, edit, all, at, part, root: tree.documents[number], parent, old };
         place.path_as_key(path, left).or_else(|| place.missing_key(last, left)).or_else(|| place.wrong_result())
     };
     numbers.into_iter().find_map(in_document).map(Cause::Mistake)
@@ -58,7 +58,7 @@ fn may_mean_another(tree: &mut Tree, number: usize, edit: &Edit) -> bool {
 }
 
 /// The place of an edit in the file before the change.
-struct Place<'p> {
+struct EditSite<'p> {
     tree: &'p Tree,
     edit: &'p Edit,
     /// All edits of the member in this file.
@@ -71,7 +71,7 @@ struct Place<'p> {
     old: Option<Id>,
 }
 
-impl Place<'_> {
+impl EditSite<'_> {
     /// A command line cannot tell the file `apps/env=prod/v.yaml` from a key `apps/env` with the value `prod/v.yaml`. `path` is the edited
     /// file, and `left` are the missing steps.
     fn path_as_key(&self, path: &str, left: &[Step]) -> Option<String> {

@@ -6,7 +6,7 @@ use crate::layout::Dialect;
 use crate::models::{Namesakes, New};
 use crate::source::Source;
 use crate::splice::{Splice, Written};
-use crate::tree::{Id, Place, Tree};
+use crate::tree::{Id, NodeSpan, Tree};
 use crate::{Cause, Format, comments};
 
 /// Writes changes in one format.
@@ -119,7 +119,7 @@ impl<'t> Change<'t> {
     }
 
     /// Place of a node in the text, or of the node that it replaces.
-    pub fn place(&self, id: Id) -> Place {
+    pub fn place(&self, id: Id) -> NodeSpan {
         let node = &self.tree.nodes[id];
         node.place.or_else(|| self.tree.nodes[node.replaces?].place).unwrap_or_default()
     }

@@ -41,7 +41,7 @@ pub(crate) struct Embedded {
 #[derive(Debug, Clone)]
 pub(crate) struct Node {
     pub kind: Kind,
-    pub place: Option<Place>,
+    pub place: Option<NodeSpan>,
     pub tag: Option<String>,
     pub anchor: Option<usize>,
     /// An edit removed this list item, or the pair of this key.
@@ -72,7 +72,7 @@ pub(crate) struct Pair {
 
 /// Place of a node in the text, in bytes.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Place {
+pub(crate) struct NodeSpan {
     /// The first byte of the list item or pair: its dash, its key, its table's header.
     pub mark: usize,
     /// The end of the dash, colon, anchor or tag before the node. If the node is empty, its value is written here.
@@ -119,7 +119,7 @@ pub(crate) enum Slot {
 }
 
 impl Tree {
-    pub fn add(&mut self, kind: Kind, place: Option<Place>) -> Id {
+    pub fn add(&mut self, kind: Kind, place: Option<NodeSpan>) -> Id {
         self.nodes.push(Node { kind, place, tag: None, anchor: None, gone: false, replaces: None, sequence: None });
         self.nodes.len() - 1
     }

@@ -13,7 +13,7 @@ use crate::forge::{EDITED_BYTES_MAX, FileContent, Forge, ForgeError, ForgeResult
 
 /// The rules file at the head of the target branch.
 #[derive(Debug)]
-pub enum Found {
+pub enum RulesOnBranch {
     /// It has the content that is stored.
     Same,
     Valid(Snapshot),
@@ -22,11 +22,11 @@ pub enum Found {
 }
 
 /// Makes one call if the branch is still at the stored commit, two if the file has not changed, and else three.
-pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> ForgeResult<Found> {
-    let unusable = |problem: String| Ok(Found::Unusable(vec![problem]));
+pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&RulesFile>) -> ForgeResult<RulesOnBranch> {
+    let unusable = |problem: String| Ok(RulesOnBranch::Unusable(vec![problem]));
     let commit_sha = forge.target_head(project).await?;
     if stored.is_some_and(|stored| stored.commit_sha == commit_sha) {
-        return Ok(Found::Same);
+        return Ok(RulesOnBranch::Same);
     }
     let query = [PathQuery { path: FILE.to_owned(), hash: false }];
     let Some(file) = forge.existing_paths(project, &commit_sha, &query).await?.remove(FILE) else {
@@ -37,12 +37,12 @@ pub async fn read(forge: &dyn Forge, project: &ProjectRef, stored: Option<&Rules
         return unusable(format!("{FILE} is a folder, a link or a submodule, but it must be a regular file"));
     }
     if stored.is_some_and(|stored| stored.blob_id == file.blob_id) {
-        return Ok(Found::Same);
+        return Ok(RulesOnBranch::Same);
     }
     match forge.read_file(project, &commit_sha, FILE, &file.blob_id).await? {
         FileContent::Text(text) => Ok(match Rules::parse(&text) {
-            Ok(rules) => Found::Valid(Snapshot { commit_sha, blob_id: file.blob_id, rules }),
-            Err(problems) => Found::Unusable(problems),
+            Ok(rules) => RulesOnBranch::Valid(Snapshot { commit_sha, blob_id: file.blob_id, rules }),
+            Err(problems) => RulesOnBranch::Unusable(problems),
         }),
         FileContent::NotText => unusable(format!("{FILE} is not UTF-8 text")),
         FileContent::TooLarge => unusable(format!("{FILE} has more than {EDITED_BYTES_MAX} bytes")),
@@ -70,9 +70,9 @@ pub fn refresh<'a>(store: &'a Store, forge: &'a dyn Forge, stored: &'a RulesFile
     Box::pin(async move {
         let project = ProjectRef::new(&stored.project, stored.project_id, &stored.target_branch);
         let problem = match read(forge, &project, Some(stored)).await {
-            Ok(Found::Same) => None,
-            Ok(Found::Unusable(problems)) => Some(problems.join("; ")),
-            Ok(Found::Valid(snapshot)) => return replace(store, stored, snapshot).await,
+            Ok(RulesOnBranch::Same) => None,
+            Ok(RulesOnBranch::Unusable(problems)) => Some(problems.join("; ")),
+            Ok(RulesOnBranch::Valid(snapshot)) => return replace(store, stored, snapshot).await,
             Err(error) => return Ok(Refreshed::NotRead(error)),
         };
         let note = NoteRules { partition: stored.partition.clone(), read_version: stored.version, problem };

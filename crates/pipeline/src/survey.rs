@@ -15,7 +15,7 @@ use crate::contents::{each_text, texts};
 use crate::forge::{At, FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
 use crate::sources::{is_possible, list, refuse_too_many};
 use part::Findings;
-pub use part::{Accesses, Found, Part};
+pub use part::{Accesses, BranchAccess, Part};
 
 /// A part ends with the target at which it has this many files.
 const PART_FILES: usize = 500;
@@ -121,16 +121,16 @@ impl<'s> Survey<'s> {
 }
 
 /// The grant that describes each access, in their order; own files are read now.
-pub async fn changes(at: At<'_>, accesses: &[&Found]) -> ForgeResult<Vec<Result<GrantChange, String>>> {
-    let own = |found: &&Found| match found {
-        Found::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
-        Found::Entries(_) => None,
+pub async fn changes(at: At<'_>, accesses: &[&BranchAccess]) -> ForgeResult<Vec<Result<GrantChange, String>>> {
+    let own = |found: &&BranchAccess| match found {
+        BranchAccess::File { path, blob_id } => Some((path.clone(), blob_id.clone())),
+        BranchAccess::Entries(_) => None,
     };
     let files: Vec<(String, String)> = accesses.iter().filter_map(own).collect();
     let mut texts = texts(at, &files).await?.into_iter();
-    let change = |found: &&Found| match found {
-        Found::Entries(granted) => Ok((**granted).clone()),
-        Found::File { path, .. } => {
+    let change = |found: &&BranchAccess| match found {
+        BranchAccess::Entries(granted) => Ok((**granted).clone()),
+        BranchAccess::File { path, .. } => {
             let content = texts.next().unwrap_or_else(|| Err("the file was not read".to_owned()))?;
             Ok(GrantChange::of(Writes::of_files(vec![FileChange { path: path.clone(), content: Some(content), base: None }])))
         }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::Places;
 use crate::place::{Place, Purpose};
 use crate::plan::{removal, removal_at};
-use crate::scan::{Found, Node, Scan, scan};
+use crate::scan::{Node, Scan, ScannedEntry, scan};
 use crate::text::{Marks, Mode, SUBJECT, is_blank, scalar};
 use crate::walk::all_words;
 
@@ -34,7 +34,7 @@ fn is_name(value: &Value, names: &[String]) -> bool {
     scalar(value).is_some_and(|name| names.contains(&folded(&name)))
 }
 
-fn own_entries<'s>(scan: &'s Scan, names: &[String]) -> Vec<&'s Found> {
+fn own_entries<'s>(scan: &'s Scan, names: &[String]) -> Vec<&'s ScannedEntry> {
     scan.found.iter().filter(|found| !found.is_hidden && is_one_of(&found.marks, names)).collect()
 }
 
@@ -78,7 +78,7 @@ impl Places {
         let removals: Vec<Edit> = entries.filter_map(|found| removal(&self.all[found.node.place], found, true)).collect();
         let emptied = without(path, text, removals);
         let after = if emptied == text { before } else { scan(self, path, Ok(emptied.as_str())) };
-        let is_access = |found: &Found| self.all[found.node.place].purpose == Purpose::Accesses;
+        let is_access = |found: &ScannedEntry| self.all[found.node.place].purpose == Purpose::Accesses;
         let is_ambiguous = after.found.iter().any(|found| found.is_hidden && is_access(found) && is_one_of(&found.marks, names));
 
         let keys = self.keys_of_lists(&after, names);

@@ -6,7 +6,7 @@ use edits::{Action, Edit, Step, folded};
 
 use crate::offer::missing;
 use crate::place::{Place, Shape};
-use crate::scan::{Found, Node, location};
+use crate::scan::{Node, ScannedEntry, location};
 use crate::sources::new_path;
 use crate::survey::Survey;
 use crate::text::Marks;
@@ -53,7 +53,7 @@ impl Plan {
     }
 
     /// Removes an entry, or deletes an own file.
-    pub fn remove(&mut self, place: &Place, found: &Found, is_all: bool) {
+    pub fn remove(&mut self, place: &Place, found: &ScannedEntry, is_all: bool) {
         match removal(place, found, is_all) {
             Some(edit) => self.push(&found.node.path, edit),
             None => drop(self.outcome.edits.insert(found.node.path.to_string(), Vec::new())),
@@ -63,8 +63,8 @@ impl Plan {
 
 /// The edit that removes an entry. With `is_all`, it may name only the person, and so also removes entries with other attributes. `None`:
 /// the entry is an own file.
-pub(crate) fn removal(place: &Place, found: &Found, is_all: bool) -> Option<Edit> {
-    let Found { node, item, .. } = found;
+pub(crate) fn removal(place: &Place, found: &ScannedEntry, is_all: bool) -> Option<Edit> {
+    let ScannedEntry { node, item, .. } = found;
     let form = &place.forms()[found.form];
     let edit = match (&place.shape, &found.key) {
         (Shape::File, _) => return None,

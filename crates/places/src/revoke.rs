@@ -7,7 +7,7 @@ use edits::{Action, Edit, Format, Step, folded};
 use crate::grant::REQUIRED_MAX;
 use crate::place::{Shape, YAML};
 use crate::plan::{PERSON, Plan, at_beside, container, file_beside, hidden, removal_at};
-use crate::scan::{Found, Node};
+use crate::scan::{Node, ScannedEntry};
 use crate::survey::Survey;
 use crate::text::{SUBJECT, agree};
 use crate::{Access, Wish};
@@ -67,11 +67,11 @@ impl Survey<'_> {
     }
 
     /// The entries of an access, and those that cannot stay without it, by folded target.
-    pub fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&Found>> {
+    pub fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&ScannedEntry>> {
         let revoked = folded(&access.target);
         let lost = self.dependents(&access.subject).filter(|(required, _)| self.is_lost(&access.subject, required, &revoked, &[]));
         let dependents = lost.flat_map(|(_, entries)| entries).filter(|found| folded(&found.access.target) != revoked);
-        let mut removed: BTreeMap<String, Vec<&Found>> = BTreeMap::new();
+        let mut removed: BTreeMap<String, Vec<&ScannedEntry>> = BTreeMap::new();
         for found in self.entries(access).iter().chain(dependents) {
             removed.entry(folded(&found.access.target)).or_default().push(found);
         }
@@ -97,9 +97,9 @@ impl Survey<'_> {
         !required.is_empty() && required.iter().all(|one| one.as_ref().is_some_and(|one| self.is_lost(subject, one, revoked, &chain)))
     }
 
-    fn remove_all(&self, plan: &mut Plan, removed: &[&Found], earlier: &Earlier<'_>) {
+    fn remove_all(&self, plan: &mut Plan, removed: &[&ScannedEntry], earlier: &Earlier<'_>) {
         // For each entry that empties its list: the number of steps to the outermost list or parent that goes.
-        let mut emptied: Vec<(&Found, usize)> = Vec::new();
+        let mut emptied: Vec<(&ScannedEntry, usize)> = Vec::new();
         let mut counted = BTreeSet::new();
         for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
             let place = self.place(found);
@@ -127,7 +127,7 @@ impl Survey<'_> {
             }
             emptied.extend(outermost.map(|steps| (*found, steps)));
         }
-        let goes_with = |node: &Node, steps: usize, (outer, end): &(&Found, usize)| {
+        let goes_with = |node: &Node, steps: usize, (outer, end): &(&ScannedEntry, usize)| {
             *end <= steps
                 && outer.node.path == node.path
                 && outer.node.document == node.document
@@ -147,7 +147,7 @@ impl Survey<'_> {
         }
     }
 
-    fn add_leaver(&self, plan: &mut Plan, found: &Found, is_last: bool, wish: &Wish) -> Result<(), String> {
+    fn add_leaver(&self, plan: &mut Plan, found: &ScannedEntry, is_last: bool, wish: &Wish) -> Result<(), String> {
         let place = self.place(found);
         let node = &found.node;
         let Some((leavers, _)) = place.leavers.filter(|(_, only_last)| is_last || !only_last) else { return Ok(()) };

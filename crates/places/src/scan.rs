@@ -38,7 +38,7 @@ pub(crate) struct Node {
 
 /// An entry in a file.
 #[derive(Debug)]
-pub(crate) struct Found {
+pub(crate) struct ScannedEntry {
     pub node: Rc<Node>,
     pub access: Access,
     pub attributes: Attributes,
@@ -75,7 +75,7 @@ pub(crate) struct Scan {
     pub matches: Vec<(usize, Marks)>,
     /// The locations at which a grant may add an entry, or create the rest of the way.
     pub nodes: Vec<Rc<Node>>,
-    pub found: Vec<Found>,
+    pub found: Vec<ScannedEntry>,
     pub problems: Vec<Problem>,
 }
 
@@ -148,7 +148,7 @@ impl Scan {
         at: (usize, usize),
         key: Option<&str>,
         item: &Value,
-    ) -> Option<&mut Found> {
+    ) -> Option<&mut ScannedEntry> {
         let subject = marks.get(SUBJECT).and_then(scalar).filter(|name| place.is_person(name))?.into_owned();
         let target = place.target.fill(&marks).ok().filter(|target| !place.is_excepted(target))?;
         let access = Access { subject, target };
@@ -156,7 +156,7 @@ impl Scan {
         let (form, position) = at;
         let key = key.map(str::to_owned);
         let item = item.clone();
-        self.found.push(Found {
+        self.found.push(ScannedEntry {
             node: node.clone(),
             access,
             attributes,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use edits::folded;
 
 use crate::place::{Place, Purpose};
-use crate::scan::{Found, Node, Problem, Scan};
+use crate::scan::{Node, Problem, Scan, ScannedEntry};
 use crate::sources::Scope;
 use crate::text::{Marks, SUBJECT, agree, mentions, scalar};
 use crate::{Access, Attributes, Places};
@@ -23,13 +23,13 @@ pub(crate) fn key(access: &Access) -> Key {
 pub(crate) struct Survey<'s> {
     pub places: &'s Places,
     scans: &'s BTreeMap<String, Scan>,
-    entries: HashMap<Key, Vec<&'s Found>>,
+    entries: HashMap<Key, Vec<&'s ScannedEntry>>,
     /// By the person, and then by the target that the entry requires.
-    dependents: HashMap<String, BTreeMap<String, Vec<&'s Found>>>,
+    dependents: HashMap<String, BTreeMap<String, Vec<&'s ScannedEntry>>>,
     /// The number of accesses of each person.
     counts: HashMap<String, usize>,
     /// Leavers and records, by place and person.
-    beside: HashMap<(usize, String), Vec<&'s Found>>,
+    beside: HashMap<(usize, String), Vec<&'s ScannedEntry>>,
     nodes: HashMap<Key, Vec<&'s Node>>,
     files: HashMap<Key, Vec<(&'s str, &'s Scope)>>,
     problems: HashMap<Key, Vec<&'s Problem>>,
@@ -70,7 +70,7 @@ impl<'s> Survey<'s> {
         survey
     }
 
-    fn note(&mut self, found: &'s Found) {
+    fn note(&mut self, found: &'s ScannedEntry) {
         let place = &self.places.all[found.node.place];
         let (subject, target) = key(&found.access);
         if place.purpose != Purpose::Accesses {
@@ -86,16 +86,16 @@ impl<'s> Survey<'s> {
         entries.push(found);
     }
 
-    pub fn place(&self, found: &Found) -> &'s Place {
+    pub fn place(&self, found: &ScannedEntry) -> &'s Place {
         &self.places.all[found.node.place]
     }
 
-    pub fn entries(&self, access: &Access) -> &[&'s Found] {
+    pub fn entries(&self, access: &Access) -> &[&'s ScannedEntry] {
         self.entries.get(&key(access)).map_or(&[], Vec::as_slice)
     }
 
     /// The person's entries that require a target, by that target.
-    pub fn dependents(&self, subject: &str) -> impl Iterator<Item = (&String, &Vec<&'s Found>)> {
+    pub fn dependents(&self, subject: &str) -> impl Iterator<Item = (&String, &Vec<&'s ScannedEntry>)> {
         self.dependents.get(&folded(subject)).into_iter().flatten()
     }
 
@@ -104,12 +104,12 @@ impl<'s> Survey<'s> {
     }
 
     /// The person's entries in a list of leavers, or among records.
-    pub fn beside(&self, place: usize, subject: &str) -> &[&'s Found] {
+    pub fn beside(&self, place: usize, subject: &str) -> &[&'s ScannedEntry] {
         self.beside.get(&(place, folded(subject))).map_or(&[], Vec::as_slice)
     }
 
     /// The merged attributes of entries. `None`: there are no entries.
-    pub fn attributes(&self, entries: &[&Found]) -> Option<Attributes> {
+    pub fn attributes(&self, entries: &[&ScannedEntry]) -> Option<Attributes> {
         (!entries.is_empty()).then(|| self.places.merged(entries.iter().map(|found| (found.node.place, &found.attributes))))
     }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::{Found, changes};
+use pipeline::survey::{BranchAccess, changes};
 use serde_json::Value;
 use shared::ids::{OperationId, SubjectId, TargetKey};
 use shared::moment::Moment;
@@ -51,7 +51,7 @@ impl Adoption {
         let mut tries = 0;
         while let Some(branch) = reader.read(relay).await? {
             let before = self.adopted;
-            let mut found: Vec<(&Key, &Found)> = branch.without_access().collect();
+            let mut found: Vec<(&Key, &BranchAccess)> = branch.without_access().collect();
             let held = (branch.found.accesses.len() - found.len()).saturating_sub(before - at_start);
             found.retain(|_| !command.dry_run);
             // A transaction then locks few targets.
@@ -89,12 +89,12 @@ impl Adoption {
         relay: &Relay,
         reader: &Reader<'_>,
         branch: &Branch,
-        found: &[(&Key, &Found)],
+        found: &[(&Key, &BranchAccess)],
         command: &Command,
     ) -> Result<usize, EffectError> {
-        let (certain, doubtful): (Vec<(&Key, &Found)>, Vec<_>) =
+        let (certain, doubtful): (Vec<(&Key, &BranchAccess)>, Vec<_>) =
             found.iter().copied().partition(|(key, _)| branch.is_settled || !branch.known.contains_key(*key));
-        let files: Vec<&Found> = certain.iter().map(|(_, found)| *found).collect();
+        let files: Vec<&BranchAccess> = certain.iter().map(|(_, found)| *found).collect();
         let mut accesses = Vec::with_capacity(certain.len());
         let changes = changes(reader.scope.project().at(&*relay.forge, &branch.commit), &files).await?;
         for ((key, _), change) in certain.iter().zip(changes) {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::{Found, Only, Part, Survey};
+use pipeline::survey::{BranchAccess, Only, Part, Survey};
 use places::Places;
 use serde_json::Value;
 use shared::StoreError;
@@ -224,7 +224,7 @@ impl Reader<'_> {
 
 impl Branch {
     /// Accesses on the branch for which the database has none.
-    pub fn without_access(&self) -> impl Iterator<Item = (&(SubjectId, TargetKey), &Found)> {
+    pub fn without_access(&self) -> impl Iterator<Item = (&(SubjectId, TargetKey), &BranchAccess)> {
         self.found.accesses.iter().filter(|(key, _)| self.known.get(key).is_none_or(has_ended))
     }
 }

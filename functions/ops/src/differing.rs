@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use pipeline::contents::base;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::Found;
+use pipeline::survey::BranchAccess;
 use places::{Files, Places, Wish};
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -136,8 +136,8 @@ pub(crate) async fn of_part(relay: &Relay, scope: &Scope, targets: &Targets, bra
 /// Whether the survey has already shown that the branch has the access as it was granted.
 fn is_as_granted(access: &Access, branch: &Branch) -> bool {
     match (branch.found.accesses.get(&(access.subject.clone(), access.target.clone())), &access.granted.writes.files[..]) {
-        (Some(Found::Entries(found)), _) => found.listed == access.granted.listed,
-        (Some(Found::File { path, blob_id }), [file]) if access.granted.writes.edits.is_empty() => {
+        (Some(BranchAccess::Entries(found)), _) => found.listed == access.granted.listed,
+        (Some(BranchAccess::File { path, blob_id }), [file]) if access.granted.writes.edits.is_empty() => {
             file.path == *path && file.content.as_deref().is_some_and(|content| shared::request::blob_id(content) == *blob_id)
         }
         _ => false,

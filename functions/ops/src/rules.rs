@@ -5,7 +5,7 @@ use std::time::Instant;
 use pipeline::forge::ProjectRef;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
-use pipeline::rules_file::{self, Found, Refreshed};
+use pipeline::rules_file::{self, Refreshed, RulesOnBranch};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::answers::ops::rules::{RuleSetView, RuleSets, Switched};
@@ -126,9 +126,9 @@ async fn usable_file(relay: &Relay, partition: &Partition) -> Result<Result<Snap
     }
     let project = ProjectRef::of(settings);
     match rules_file::read(&*relay.forge, &project, None).await {
-        Ok(Found::Valid(snapshot)) if obstacles.is_empty() => return Ok(Ok(snapshot)),
-        Ok(Found::Valid(_) | Found::Same) => {}
-        Ok(Found::Unusable(problems)) => obstacles.extend(problems),
+        Ok(RulesOnBranch::Valid(snapshot)) if obstacles.is_empty() => return Ok(Ok(snapshot)),
+        Ok(RulesOnBranch::Valid(_) | RulesOnBranch::Same) => {}
+        Ok(RulesOnBranch::Unusable(problems)) => obstacles.extend(problems),
         Err(error) => obstacles.push(format!("{FILE} could not be read: {error}")),
     }
     Ok(Err(obstacles))

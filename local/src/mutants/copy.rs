@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-use super::list::{Mutant, Place};
+use super::list::{Mutant, MutantSite};
 use super::weave;
 use crate::places;
 
@@ -51,7 +51,7 @@ pub fn bring_up_to_date(mutants: &[Mutant]) -> Result<PathBuf> {
 
 fn mutated(file: &Path, bytes: Vec<u8>, mutants: &[Mutant]) -> Result<Vec<u8>> {
     let here: Vec<&Mutant> =
-        mutants.iter().filter(|one| matches!(one.place(), Place::File { path, .. } if Path::new(path) == file)).collect();
+        mutants.iter().filter(|one| matches!(one.place(), MutantSite::File { path, .. } if Path::new(path) == file)).collect();
     let is_root = CRATE_ROOTS.iter().any(|root| file == Path::new(root));
     if here.is_empty() && !is_root {
         return Ok(bytes);

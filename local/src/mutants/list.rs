@@ -36,7 +36,7 @@ pub struct Mutant {
 
 /// Place of a mutant's text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Place<'a> {
+pub enum MutantSite<'a> {
     Statement(&'a str),
     /// An expression of this file.
     File {
@@ -49,10 +49,10 @@ impl Mutant {
     /// # Panics
     /// Never for a mutant of [`all`], which has one of the two.
     #[must_use]
-    pub fn place(&self) -> Place<'_> {
+    pub fn place(&self) -> MutantSite<'_> {
         match (&self.statement, &self.file) {
-            (Some(statement), None) => Place::Statement(statement),
-            (None, Some(path)) => Place::File { path, within: self.within.as_deref() },
+            (Some(statement), None) => MutantSite::Statement(statement),
+            (None, Some(path)) => MutantSite::File { path, within: self.within.as_deref() },
             _ => panic!("the mutant {} has neither a statement nor a file, or both", self.id),
         }
     }

@@ -11,7 +11,7 @@ mod trial;
 mod weave;
 
 pub use copy::crate_root_of;
-pub use list::{Mutant, Place, all};
+pub use list::{Mutant, MutantSite, all};
 pub use weave::into as woven_into;
 
 use std::collections::BTreeSet;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Result, anyhow, bail};
 
 use super::VARIABLE;
-use super::list::{Mutant, Place};
+use super::list::{Mutant, MutantSite};
 
 /// The file's text with every mutant in it. If no mutant is chosen, it behaves as the original.
 ///
@@ -40,7 +40,7 @@ pub fn into(source: &str, mutants: &[&Mutant]) -> Result<String> {
 /// # Errors
 /// If it is missing or occurs more than once.
 pub fn position(source: &str, mutant: &Mutant) -> Result<usize> {
-    let Place::File { path, within } = mutant.place() else { bail!("the mutant {} is one of SQL", mutant.id) };
+    let MutantSite::File { path, within } = mutant.place() else { bail!("the mutant {} is one of SQL", mutant.id) };
     let start = match within {
         Some(context) => once(source, context).ok_or_else(|| anyhow!("the context of the mutant {} is not once in {path}", mutant.id))?,
         None => 0,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::Command;
 
-use local::mutants::{self, Mutant, Place};
+use local::mutants::{self, Mutant, MutantSite};
 use muster_tests::World;
 use muster_tests::existing::Existing;
 use muster_tests::mutated::Change;
@@ -14,7 +14,7 @@ use mysql_async::prelude::Queryable;
 const TRIED_HERE: [&str; 5] = ["S-claim-row-unclaimed", "S-succeed-blocked", "S-begin-fail-once", "S-admit-seat-free", "S-deliver-lease"];
 
 fn change(mutant: &Mutant) -> Option<Change> {
-    let Place::Statement(statement) = mutant.place() else { return None };
+    let MutantSite::Statement(statement) = mutant.place() else { return None };
     Some(Change { statement: statement.to_owned(), text: mutant.text.clone(), replacement: mutant.replacement.clone() })
 }
 
@@ -26,13 +26,13 @@ fn every_mutant_changes_a_text_that_occurs_once() {
     let mut files: BTreeMap<&str, Vec<&Mutant>> = BTreeMap::new();
     for mutant in &all {
         match mutant.place() {
-            Place::Statement(name) => {
+            MutantSite::Statement(name) => {
                 let times = statements.get(name).map_or(0, |sql| sql.matches(&mutant.text).count());
                 if times != 1 {
                     wrong.push(format!("{}: its text stands {times} times in {name}", mutant.id));
                 }
             }
-            Place::File { path, .. } => files.entry(path).or_default().push(mutant),
+            MutantSite::File { path, .. } => files.entry(path).or_default().push(mutant),
         }
     }
     for (path, mutants) in files {
@@ -89,8 +89,8 @@ impl Transaction<'_> {
     /// Whether the mutant changes its code, a statement that its code names, or a statement that is named after it.
     fn is_changed_by(&self, mutant: &Mutant) -> bool {
         match mutant.place() {
-            Place::File { path, within } => path == self.file && self.code.contains(within.unwrap_or(&mutant.text)),
-            Place::Statement(name) => {
+            MutantSite::File { path, within } => path == self.file && self.code.contains(within.unwrap_or(&mutant.text)),
+            MutantSite::Statement(name) => {
                 let prefix = name.split('.').next().unwrap_or(name);
                 let before = self.source.split_once(&format!("/* {name} */")).map(|(before, _)| before);
                 let constant = before.and_then(|before| words(before.rsplit_once("const ")?.1).next());

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use crate::source::Source;
 use crate::splice::Written;
-use crate::tree::Place;
+use crate::tree::NodeSpan;
 
 /// The places in one line, in bytes from the start of the text.
 #[derive(Debug, Clone, Copy, Default)]
@@ -43,7 +43,7 @@ pub(super) fn realign(old: &str, new: &Written) -> String {
 }
 
 /// Whether a list or map, written on one line, would join a group whose equals signs are in another column.
-pub(crate) fn collapsing_breaks_alignment(source: &Source<'_>, place: Place) -> bool {
+pub(crate) fn collapsing_breaks_alignment(source: &Source<'_>, place: NodeSpan) -> bool {
     let column = |line: &str| Some(line[..lines(line).first()?.equals?].chars().count());
     let start = source.line_start(place.start);
     let next = source.next_line(place.end);

@@ -7,7 +7,7 @@ use hcl_edit::Span;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::{Block, Body, Structure};
 
-use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 
 /// Each label is one level of the tree. The limit is the parser's own limit for other levels.
 const MAX_LABELS: usize = 64;
@@ -15,7 +15,7 @@ const MAX_LABELS: usize = 64;
 pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let body = hcl_edit::parser::parse_body(text).map_err(|error| format!("line {}: {}", error.location().line(), error.message()))?;
     let mut reader = Reader { tree: Tree::default(), text, names: HashMap::new() };
-    let whole = Place { end: text.len(), shape: Shape::Lines, ..Place::default() };
+    let whole = NodeSpan { end: text.len(), shape: Shape::Lines, ..NodeSpan::default() };
     let root = reader.body(&body, whole)?;
     reader.tree.documents.push(root);
     Ok(reader.tree)
@@ -29,7 +29,7 @@ struct Reader<'t> {
 }
 
 impl Reader<'_> {
-    fn body(&mut self, body: &Body, place: Place) -> Result<Id, String> {
+    fn body(&mut self, body: &Body, place: NodeSpan) -> Result<Id, String> {
         let map = self.tree.add(Kind::Map(Vec::new()), Some(place));
         for structure in body {
             match structure {
@@ -47,7 +47,7 @@ impl Reader<'_> {
     fn block(&mut self, mut map: Id, block: &Block) -> Result<(), String> {
         let Range { start, end } = place_of(block.span())?;
         let header = self.text[start..end].find('{').map_or(end, |brace| start + brace + 1);
-        let place = Place { mark: start, after: header, start, end, shape: Shape::Lines };
+        let place = NodeSpan { mark: start, after: header, start, end, shape: Shape::Lines };
         let value = self.body(&block.body, place)?;
         self.tree.blocks.extend(block.labels.is_empty().then_some(value));
         let labels = block.labels.iter().map(|label| label.as_str());
@@ -55,7 +55,7 @@ impl Reader<'_> {
         let Some((last, outer)) = names.split_last().filter(|(_, outer)| outer.len() <= MAX_LABELS) else {
             return Err(format!("a block has more than {MAX_LABELS} labels"));
         };
-        let implied = Place { mark: start, after: start, start, end, shape: Shape::Implied };
+        let implied = NodeSpan { mark: start, after: start, start, end, shape: Shape::Implied };
         for name in outer {
             map = match self.find(map, name) {
                 Some(value) => {
@@ -80,7 +80,7 @@ impl Reader<'_> {
             }
             Some(known) => {
                 let first = self.tree.nodes[known].place.map_or(start, |place| place.mark);
-                let tables = Place { mark: first, after: first, start: first, end, shape: Shape::Tables };
+                let tables = NodeSpan { mark: first, after: first, start: first, end, shape: Shape::Tables };
                 let list = self.tree.add(Kind::List(vec![known, value]), Some(tables));
                 self.names.insert((map, (*last).to_owned()), list);
                 if let Kind::Map(pairs) = &mut self.tree.nodes[map].kind {
@@ -106,7 +106,7 @@ impl Reader<'_> {
     }
 
     fn pair(&mut self, map: Id, name: &str, start: usize, value: Id) {
-        let place = Place { mark: start, after: start, start, end: start + name.len(), shape: Shape::Plain };
+        let place = NodeSpan { mark: start, after: start, start, end: start + name.len(), shape: Shape::Plain };
         let key = self.tree.add(Kind::Text(name.to_owned()), Some(place));
         self.names.insert((map, name.to_owned()), value);
         if let Kind::Map(pairs) = &mut self.tree.nodes[map].kind {
@@ -116,7 +116,7 @@ impl Reader<'_> {
 
     fn expression(&mut self, expression: &Expression, mark: usize) -> Result<Id, String> {
         let Range { start, end } = place_of(expression.span())?;
-        let place = |shape| Some(Place { mark, after: start, start, end, shape });
+        let place = |shape| Some(NodeSpan { mark, after: start, start, end, shape });
         match expression {
             Expression::String(text) => Ok(self.tree.add(Kind::Text(text.to_string()), place(Shape::DoubleQuoted))),
             Expression::Null(_) => Ok(self.tree.add(Kind::Null, place(Shape::Plain))),

@@ -4,7 +4,7 @@ use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
-use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 
 /// JSON as editors and compilers read it: comments and trailing commas, and nothing else beyond the standard.
 const WITH_COMMENTS: ParseOptions = ParseOptions {
@@ -25,7 +25,7 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let mut tree = Tree::default();
     let root = match parsed.value {
         Some(value) => plant(&mut tree, text, &value, None),
-        None => tree.add(Kind::Null, Some(Place { start: text.len(), end: text.len(), ..Place::default() })),
+        None => tree.add(Kind::Null, Some(NodeSpan { start: text.len(), end: text.len(), ..NodeSpan::default() })),
     };
     tree.documents.push(root);
     Ok(tree)
@@ -42,7 +42,7 @@ fn plant(tree: &mut Tree, text: &str, value: &Value<'_>, mark: Option<usize>) ->
             let pair = |pair: &jsonc_parser::ast::ObjectProp<'_>| {
                 let start = pair.name.range().start;
                 let end = pair.name.range().end;
-                let key = Place { mark: start, start, end, ..Place::default() };
+                let key = NodeSpan { mark: start, start, end, ..NodeSpan::default() };
                 Pair {
                     key: tree.add(Kind::Text(pair.name.as_str().to_owned()), Some(key)),
                     value: plant(tree, text, &pair.value, Some(start)),
@@ -52,6 +52,6 @@ fn plant(tree: &mut Tree, text: &str, value: &Value<'_>, mark: Option<usize>) ->
         }
     };
     let shape = if matches!(kind, Kind::List(_) | Kind::Map(_)) { Shape::Brackets } else { Shape::Plain };
-    let place = Place { mark: mark.unwrap_or(range.start), after: range.start, start: range.start, end: range.end, shape };
+    let place = NodeSpan { mark: mark.unwrap_or(range.start), after: range.start, start: range.start, end: range.end, shape };
     tree.add(kind, Some(place))
 }

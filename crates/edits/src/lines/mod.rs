@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
-use crate::tree::{Id, Kind, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Shape, Tree};
 use crate::{Cause, Format, describe};
 
 pub(crate) struct Lines;
@@ -17,12 +17,12 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
         let end = start + line.trim_end_matches(['\r', '\n']).len();
         let found = entry(line);
         if !found.is_empty() {
-            let place = Place { mark: start, after: start, start, end, shape: Shape::Plain };
+            let place = NodeSpan { mark: start, after: start, start, end, shape: Shape::Plain };
             items.push(tree.add(Kind::Text(found.to_owned()), Some(place)));
         }
         start += line.len();
     }
-    let whole = Place { end: text.len(), shape: Shape::Lines, ..Place::default() };
+    let whole = NodeSpan { end: text.len(), shape: Shape::Lines, ..NodeSpan::default() };
     let root = tree.add(Kind::List(items), Some(whole));
     tree.documents.push(root);
     Ok(tree)

@@ -2,7 +2,7 @@
 
 use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
-use crate::tree::{Id, Kind, Place, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Tree};
 use crate::{Cause, Format, lines, variables};
 
 pub(crate) struct Single;
@@ -12,7 +12,7 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let is_pair = |line: &str| line.contains(": ") || line.trim_start_matches(variables::is_in_name).starts_with('=');
     let found = tree.items(tree.documents[0]).to_vec();
     tree.documents[0] = match found[..] {
-        [] => tree.add(Kind::Null, Some(Place::default())),
+        [] => tree.add(Kind::Null, Some(NodeSpan::default())),
         [value] if !tree.text(value).is_some_and(is_pair) => value,
         _ => return Err("it has keys, or several lines".into()),
     };

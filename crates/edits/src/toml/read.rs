@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use toml_edit::{Document, Item, Key, Table, Value};
 
-use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 
 pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let document = Document::parse(text).map_err(|error| {
@@ -14,7 +14,7 @@ pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let mut reader = Reader { tree: Tree::default(), text };
     let root = reader.table(document.as_table(), 0)?;
     if let Some(place) = reader.tree.nodes[root].place.as_mut() {
-        *place = Place { end: text.len(), shape: Shape::Lines, ..Place::default() };
+        *place = NodeSpan { end: text.len(), shape: Shape::Lines, ..NodeSpan::default() };
     }
     reader.tree.documents.push(root);
     Ok(reader.tree)
@@ -36,7 +36,7 @@ impl Reader<'_> {
                 Item::ArrayOfTables(tables) => {
                     let items = tables.iter().map(|table| self.table(table, start)).collect::<Result<Vec<_>, _>>()?;
                     let end = items.last().map_or(start, |last| self.end(*last));
-                    self.tree.add(Kind::List(items), Some(Place { mark: start, after: start, start, end, shape: Shape::Tables }))
+                    self.tree.add(Kind::List(items), Some(NodeSpan { mark: start, after: start, start, end, shape: Shape::Tables }))
                 }
                 Item::None => continue,
             };
@@ -53,9 +53,9 @@ impl Reader<'_> {
             Some(span) => {
                 let after = span.start + self.text[span.start..].find('\n').unwrap_or(self.text.len() - span.start);
                 let after = span.start + self.text[span.start..after].rfind(']').map_or(0, |bracket| bracket + 1);
-                Place { mark: span.start, after, start: span.start, end: end.unwrap_or(after).max(after), shape: Shape::Lines }
+                NodeSpan { mark: span.start, after, start: span.start, end: end.unwrap_or(after).max(after), shape: Shape::Lines }
             }
-            None => Place { mark, after: mark, start: mark, end: end.unwrap_or(mark), shape: Shape::Implied },
+            None => NodeSpan { mark, after: mark, start: mark, end: end.unwrap_or(mark), shape: Shape::Implied },
         };
         Ok(self.tree.add(Kind::Map(pairs), Some(place)))
     }
@@ -81,11 +81,11 @@ impl Reader<'_> {
             }
             _ => (Kind::Plain(self.text[start..end].to_owned()), Shape::Plain),
         };
-        Ok(self.tree.add(kind, Some(Place { mark, after: start, start, end, shape })))
+        Ok(self.tree.add(kind, Some(NodeSpan { mark, after: start, start, end, shape })))
     }
 
     fn key(&mut self, name: &str, start: usize, mark: usize) -> Id {
-        self.tree.add(Kind::Text(name.to_owned()), Some(Place { mark, after: start, start, end: start, shape: Shape::Plain }))
+        self.tree.add(Kind::Text(name.to_owned()), Some(NodeSpan { mark, after: start, start, end: start, shape: Shape::Plain }))
     }
 
     fn end(&self, id: Id) -> usize {

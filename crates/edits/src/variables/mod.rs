@@ -3,7 +3,7 @@
 use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
 use crate::source::{Comments, Source};
-use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 use crate::{Cause, Format, lines};
 
 /// Most names in one `ARG`. For each name the reader searches the rest of its line, which would take minutes for a line of megabytes.
@@ -39,8 +39,8 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
                 source.next_line(start)
             } else if start < end && source.byte(sign) == Some(b'=') {
                 let (value, place) = value(&source, sign + 1, is_dockerfile).ok_or_else(wrong)?;
-                let key = tree.add(Kind::Text(text[start..end].to_owned()), Some(Place { mark, start, end, ..place }));
-                pairs.push(Pair { key, value: tree.add(Kind::Text(value.to_owned()), Some(Place { mark, ..place })) });
+                let key = tree.add(Kind::Text(text[start..end].to_owned()), Some(NodeSpan { mark, start, end, ..place }));
+                pairs.push(Pair { key, value: tree.add(Kind::Text(value.to_owned()), Some(NodeSpan { mark, ..place })) });
                 place.end
             } else if start < end && (at < start || at == mark) && (is_dockerfile || source.ends_line(end)) {
                 end
@@ -50,13 +50,13 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
         }
         mark = source.skip(source.next_line(at));
     }
-    let root = tree.add(Kind::Map(pairs), Some(Place { end: text.len(), shape: Shape::Lines, ..Place::default() }));
+    let root = tree.add(Kind::Map(pairs), Some(NodeSpan { end: text.len(), shape: Shape::Lines, ..NodeSpan::default() }));
     tree.documents.push(root);
     Ok(tree)
 }
 
 /// The value behind an equals sign, without its quotes, and its place with them. `None`: a quote is not closed.
-fn value<'t>(source: &Source<'t>, after: usize, ends_at_space: bool) -> Option<(&'t str, Place)> {
+fn value<'t>(source: &Source<'t>, after: usize, ends_at_space: bool) -> Option<(&'t str, NodeSpan)> {
     let text = source.text;
     let line = &source.text[after..source.line_stop(after)];
     let comment = [" #", "\t#"].iter().filter_map(|mark| line.find(mark)).min();
@@ -65,7 +65,7 @@ fn value<'t>(source: &Source<'t>, after: usize, ends_at_space: bool) -> Option<(
     let start = after + bare.len() - bare.trim_start().len();
     let bare = bare.trim_start();
     let Some(quote) = bare.chars().next().filter(|first| "\"'".contains(*first)) else {
-        return Some((bare, Place { after, start, end: start + bare.len(), ..Place::default() }));
+        return Some((bare, NodeSpan { after, start, end: start + bare.len(), ..NodeSpan::default() }));
     };
     let mut is_escaped = false;
     let length = text[start + 1..].find(|c: char| {
@@ -73,7 +73,7 @@ fn value<'t>(source: &Source<'t>, after: usize, ends_at_space: bool) -> Option<(
         is_escaped = c == '\\' && quote == '"' && !is_escaped;
         is_end
     })?;
-    Some((&text[start + 1..][..length], Place { after, start, end: start + length + 2, ..Place::default() }))
+    Some((&text[start + 1..][..length], NodeSpan { after, start, end: start + length + 2, ..NodeSpan::default() }))
 }
 
 impl Writer for Variables {
@@ -99,7 +99,7 @@ impl Writer for Variables {
     }
 
     fn value(&self, change: &mut Change<'_>, _: Option<Parent>, old: Id, new: Id) -> Result<(), Cause> {
-        let Place { start, end, .. } = change.place(old);
+        let NodeSpan { start, end, .. } = change.place(old);
         let text = quoted(one_line(change.tree, new)?, &change.source.text[start..end])?;
         change.splice.cut(start..end);
         change.splice.put(start, text);

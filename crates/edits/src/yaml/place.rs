@@ -1,7 +1,7 @@
 //! Finds the places that the parser does not report: dashes, headers of block texts, anchors and tags.
 
 use crate::source::{Comments, Source};
-use crate::tree::{Id, Kind, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Shape, Tree};
 
 /// Sets the places of a node and of all nodes in it. `after` is the end of the text before the node.
 pub(super) fn find_places(tree: &mut Tree, text: &str, root: Id, after: usize) -> Result<(), String> {
@@ -47,7 +47,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    fn items(&self, tree: &mut Tree, items: Vec<Id>, list: Place) -> Result<usize, String> {
+    fn items(&self, tree: &mut Tree, items: Vec<Id>, list: NodeSpan) -> Result<usize, String> {
         let in_brackets = list.shape == Shape::Brackets;
         let mut at = if in_brackets { list.start + 1 } else { list.start };
         let mut end = list.end;
@@ -63,7 +63,7 @@ impl Walk<'_> {
         Ok(end)
     }
 
-    fn pairs(&self, tree: &mut Tree, pairs: Vec<(Id, Id)>, map: Place) -> Result<usize, String> {
+    fn pairs(&self, tree: &mut Tree, pairs: Vec<(Id, Id)>, map: NodeSpan) -> Result<usize, String> {
         let in_brackets = map.shape == Shape::Brackets && self.source.byte(map.start) == Some(b'{');
         let mut at = if in_brackets { map.start + 1 } else { map.start };
         let mut end = map.end;
@@ -99,7 +99,7 @@ impl Walk<'_> {
     }
 
     /// The end of a block text. With `+` in its header, the blank lines behind the text belong to it.
-    fn end_of_block_text(&self, place: &Place) -> Result<usize, String> {
+    fn end_of_block_text(&self, place: &NodeSpan) -> Result<usize, String> {
         let Source { text, .. } = self.source;
         let body = self.source.next_line(place.start);
         let header = text[place.start..body].split_ascii_whitespace().next().unwrap_or_default();

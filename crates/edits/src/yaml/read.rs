@@ -4,21 +4,21 @@ use granit_parser::{Event, Parser, ScalarStyle, StructureStyle, Tag};
 
 use super::place::find_places;
 use super::quote::reads_as_other_than_text;
-use crate::tree::{Id, Kind, Pair, Place, Shape, Tree};
+use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
 
 pub(crate) fn read(text: &str) -> Result<Tree, String> {
     let mut reader = Reader::default();
     for event in Parser::new_from_str(text) {
         let (event, span) = event.map_err(|error| error.to_string())?;
         let range = span.byte_range().ok_or("the parser does not report all positions")?;
-        reader.event(event, Place { start: range.start, end: range.end, ..Place::default() });
+        reader.event(event, NodeSpan { start: range.start, end: range.end, ..NodeSpan::default() });
     }
     let Reader { mut tree, starts, .. } = reader;
     for (document, start) in tree.documents.clone().into_iter().zip(starts) {
         find_places(&mut tree, text, document, start)?;
     }
     if tree.documents.is_empty() {
-        let end = Place { after: text.len(), start: text.len(), end: text.len(), ..Place::default() };
+        let end = NodeSpan { after: text.len(), start: text.len(), end: text.len(), ..NodeSpan::default() };
         let root = tree.add(Kind::Null, Some(end));
         tree.documents.push(root);
     }
@@ -36,7 +36,7 @@ struct Reader {
 }
 
 impl Reader {
-    fn event(&mut self, event: Event<'_>, place: Place) {
+    fn event(&mut self, event: Event<'_>, place: NodeSpan) {
         match event {
             Event::DocumentStart { explicit, .. } => self.starts.push(if explicit { place.end } else { place.start }),
             Event::Alias { anchor_id, .. } => {
@@ -46,7 +46,7 @@ impl Reader {
             }
             Event::Scalar { value, style, anchor_id, tag, .. } => {
                 let (kind, shape) = scalar(value.into_owned(), style);
-                let node = self.node(kind, Place { shape, ..place }, anchor_id, tag.as_deref());
+                let node = self.node(kind, NodeSpan { shape, ..place }, anchor_id, tag.as_deref());
                 self.hang(node);
             }
             Event::SequenceStart { style, anchor_id, tag, .. } => {
@@ -60,7 +60,7 @@ impl Reader {
         }
     }
 
-    fn node(&mut self, kind: Kind, place: Place, anchor: usize, tag: Option<&Tag>) -> Id {
+    fn node(&mut self, kind: Kind, place: NodeSpan, anchor: usize, tag: Option<&Tag>) -> Id {
         let id = self.tree.add(kind, Some(place));
         self.tree.nodes[id].tag = tag.map(ToString::to_string);
         if anchor > 0 {
@@ -70,9 +70,9 @@ impl Reader {
         id
     }
 
-    fn open(&mut self, kind: Kind, style: StructureStyle, place: Place, anchor: usize, tag: Option<&Tag>) {
+    fn open(&mut self, kind: Kind, style: StructureStyle, place: NodeSpan, anchor: usize, tag: Option<&Tag>) {
         let shape = if style == StructureStyle::Flow { Shape::Brackets } else { Shape::Lines };
-        let id = self.node(kind, Place { shape, ..place }, anchor, tag);
+        let id = self.node(kind, NodeSpan { shape, ..place }, anchor, tag);
         self.open.push((id, Vec::new()));
     }
 

@@ -12,11 +12,11 @@ use super::Only;
 use crate::forge::FolderEntry;
 
 /// By person and target.
-pub type Accesses = BTreeMap<(SubjectId, TargetKey), Found>;
+pub type Accesses = BTreeMap<(SubjectId, TargetKey), BranchAccess>;
 
 /// An access on the branch.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Found {
+pub enum BranchAccess {
     /// It has a file of its own, which is not read yet.
     File { path: String, blob_id: String },
     /// The grant that describes its entries.
@@ -53,7 +53,7 @@ pub(super) struct Findings {
     matched: BTreeSet<usize>,
 }
 
-impl Found {
+impl BranchAccess {
     pub fn paths(&self) -> BTreeSet<&str> {
         match self {
             Self::File { path, .. } => BTreeSet::from([path.as_str()]),
@@ -114,9 +114,9 @@ impl Part {
         match subject.and_then(|subject| Ok((subject, TargetKey::parse(first.access.target.as_str())?))) {
             Ok(key) if places.needs_texts() => {
                 let entries: Vec<&Entry> = found.iter().map(|(entry, _)| entry).collect();
-                self.accesses.insert(key, Found::Entries(Box::new(GrantChange::of_entries(places, &entries))));
+                self.accesses.insert(key, BranchAccess::Entries(Box::new(GrantChange::of_entries(places, &entries))));
             }
-            Ok(key) => drop(self.accesses.insert(key, Found::File { path: first.path.clone(), blob_id: blob_id.clone() })),
+            Ok(key) => drop(self.accesses.insert(key, BranchAccess::File { path: first.path.clone(), blob_id: blob_id.clone() })),
             Err(why) => self.unreadable.push(format!("{}: {why}", first.path)),
         }
     }

@@ -7,7 +7,7 @@ use crate::form::{Form, MERGE, has_alias};
 use crate::offer::{Offer, missing};
 use crate::place::{Place, Shape};
 use crate::plan::{PERSON, Plan, at_beside, below, file_beside, shown};
-use crate::scan::{Found, Node};
+use crate::scan::{Node, ScannedEntry};
 use crate::sources::new_path;
 use crate::survey::Survey;
 use crate::text::{Marks, Mode, SUBJECT, agree};
@@ -153,7 +153,7 @@ impl<'s> Survey<'s> {
     fn add_record(&self, plan: &mut Plan, place: &Place, node: &Node, marks: &Marks, given: &Attributes) -> Result<(), String> {
         let Some((records, form)) = place.record.as_ref().map(|(records, form)| (&self.places.all[*records], form)) else { return Ok(()) };
         let subject = marks.get(SUBJECT).and_then(Value::as_str).unwrap_or_default();
-        let is_there = |found: &&Found| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
+        let is_there = |found: &&ScannedEntry| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
         if self.beside(records.index, subject).iter().any(is_there) {
             return Ok(());
         }

@@ -8,13 +8,19 @@ use crate::form::Form;
 use crate::offer::Offer;
 use crate::place::{Place, Shape};
 use crate::plan::{Plan, below};
-use crate::scan::{Found, Node};
+use crate::scan::{Node, ScannedEntry};
 use crate::survey::Survey;
 use crate::text::{Marks, is_same};
 
 impl Survey<'_> {
     /// Returns the marks of the entry afterwards. Takes the entries that it removes out of `others`.
-    pub(super) fn change(&self, plan: &mut Plan, found: &Found, offer: &Offer<'_>, others: &mut Vec<&Found>) -> Result<Marks, String> {
+    pub(super) fn change(
+        &self,
+        plan: &mut Plan,
+        found: &ScannedEntry,
+        offer: &Offer<'_>,
+        others: &mut Vec<&ScannedEntry>,
+    ) -> Result<Marks, String> {
         let place = offer.place;
         let node = &*found.node;
         let form = &offer.place.forms()[offer.form];
@@ -25,7 +31,7 @@ impl Survey<'_> {
         marks.extend(offer.marks.clone());
         marks.extend(found.marks.clone().into_iter().filter(|(name, _)| is_kept(name)));
         let new = item(place, form, &marks, &node.path, found.item.as_str().unwrap_or_default())?;
-        let twins: Vec<&Found> = others.extract_if(.., |other| found.key.is_none() && std::ptr::eq(&*other.node, node)).collect();
+        let twins: Vec<&ScannedEntry> = others.extract_if(.., |other| found.key.is_none() && std::ptr::eq(&*other.node, node)).collect();
         plan.changes(node, &found.access.target, -twins.len().cast_signed());
         let is_in_place = twins.is_empty() && offer.form == found.form && !form.pairs().is_empty();
         match (&place.shape, &found.key) {
@@ -54,7 +60,7 @@ impl Survey<'_> {
     }
 }
 
-fn replace(plan: &mut Plan, found: &Found, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
+fn replace(plan: &mut Plan, found: &ScannedEntry, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
     let place = offer.place;
     let node = &found.node;
     plan.remove(place, found, false);

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::offer::Offer;
 use crate::place::Place;
 use crate::plan::{PERSON, Plan, hidden, shown};
-use crate::scan::Found;
+use crate::scan::ScannedEntry;
 use crate::survey::Survey;
 use crate::text::{Marks, ROLE, agree, is_same};
 use crate::{Access, Attributes, Wish};
@@ -25,36 +25,36 @@ struct Compared<'s> {
     /// The attributes of the entry afterwards.
     wanted: Attributes,
     /// The entry that already has them.
-    keeper: Option<&'s Found>,
+    keeper: Option<&'s ScannedEntry>,
     /// The entries with another role or another value of an attribute.
-    others: Vec<&'s Found>,
+    others: Vec<&'s ScannedEntry>,
 }
 
 impl<'s> Survey<'s> {
     fn compare(&self, access: &Access, attributes: &Attributes) -> Result<Compared<'s>, String> {
         let mut wanted = self.places.entry_attributes(access, attributes)?;
         let entries = self.entries(access);
-        if let Some(Found { node, item, .. }) = entries.iter().find(|found| found.is_misfit) {
+        if let Some(ScannedEntry { node, item, .. }) = entries.iter().find(|found| found.is_misfit) {
             return Err(format!(
                 "{}: the list already has {item}, which differs from the entry_template; change or remove it first",
                 shown(node)
             ));
         }
         let keeps_role = !attributes.contains_key(ROLE);
-        let has_unwanted = |found: &Found| found.attributes.keys().any(|name| attributes.get(name).is_some_and(Value::is_null));
+        let has_unwanted = |found: &ScannedEntry| found.attributes.keys().any(|name| attributes.get(name).is_some_and(Value::is_null));
         if keeps_role && wanted.is_empty() && !entries.iter().any(|found| has_unwanted(found)) {
             return Ok(Compared { wanted, keeper: entries.first().copied(), others: Vec::new() });
         }
         if keeps_role && let Some(role) = self.attributes(entries).and_then(|mut now| now.remove(ROLE)) {
             wanted.insert(ROLE.to_owned(), role);
         }
-        let has_role = |found: &Found| match (found.attributes.get(ROLE), wanted.get(ROLE)) {
+        let has_role = |found: &ScannedEntry| match (found.attributes.get(ROLE), wanted.get(ROLE)) {
             (Some(has), Some(wanted)) => is_same(has, wanted),
             (has, wanted) => has.is_none() && wanted.is_none_or(|role| role == ""),
         };
-        let has = |found: &Found, name: &str, value: &Value| found.attributes.get(name).map(|has| is_same(has, value));
-        let has_all = |found: &Found| wanted.iter().all(|(name, value)| has(found, name, value).unwrap_or(value == ""));
-        let differs = |found: &Found| {
+        let has = |found: &ScannedEntry, name: &str, value: &Value| found.attributes.get(name).map(|has| is_same(has, value));
+        let has_all = |found: &ScannedEntry| wanted.iter().all(|(name, value)| has(found, name, value).unwrap_or(value == ""));
+        let differs = |found: &ScannedEntry| {
             !has_role(found) || has_unwanted(found) || wanted.iter().any(|(name, value)| has(found, name, value) == Some(false))
         };
         let keeper = entries.iter().copied().find(|found| !differs(found) && has_all(found));
@@ -63,7 +63,7 @@ impl<'s> Survey<'s> {
     }
 
     /// Whether an entry with another role stays, because the place of the wanted entry requires it.
-    fn stays(&self, other: &Found, place: &Place) -> bool {
+    fn stays(&self, other: &ScannedEntry, place: &Place) -> bool {
         place.requires_own_target() && !self.place(other).requires_own_target()
     }
 
@@ -178,7 +178,7 @@ impl<'s> Survey<'s> {
 }
 
 /// An entry that can get the wanted attributes where it is. Its present form comes first.
-fn changeable<'s, 'o>(entries: &[&'s Found], offers: &'o [Offer<'s>]) -> Option<(&'s Found, &'o Offer<'s>)> {
+fn changeable<'s, 'o>(entries: &[&'s ScannedEntry], offers: &'o [Offer<'s>]) -> Option<(&'s ScannedEntry, &'o Offer<'s>)> {
     entries.iter().find_map(|found| {
         let here = offers.iter().filter(|offer| offer.place.index == found.node.place && agree(&offer.marks, &found.node.marks));
         here.min_by_key(|offer| offer.form != found.form).map(|offer| (*found, offer))

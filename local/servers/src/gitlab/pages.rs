@@ -26,7 +26,7 @@ const STYLE: &str = "body{font:16px/1.5 sans-serif;max-width:60rem;margin:2rem a
 
 /// Subject of an address of the project.
 #[derive(Debug, PartialEq, Eq)]
-enum Place {
+enum ProjectPage {
     Project,
     MergeRequest(u64),
     Pipeline(u64),
@@ -34,15 +34,15 @@ enum Place {
     Button(u64, String),
 }
 
-fn place(path: &str, project: &str) -> Option<Place> {
+fn place(path: &str, project: &str) -> Option<ProjectPage> {
     let rest = path.strip_prefix('/')?.strip_prefix(project)?;
     let parts: Vec<&str> = rest.split('/').filter(|part| !part.is_empty()).collect();
     match parts[..] {
-        [] if rest.is_empty() || rest == "/" => Some(Place::Project),
-        ["-", "merge_requests", iid] => Some(Place::MergeRequest(iid.parse().ok()?)),
-        ["-", "merge_requests", iid, verb] => Some(Place::Button(iid.parse().ok()?, verb.to_owned())),
-        ["-", "pipelines", id] => Some(Place::Pipeline(id.parse().ok()?)),
-        ["-", "jobs", id] => Some(Place::Pipeline(id.parse::<u64>().ok()? / 100)),
+        [] if rest.is_empty() || rest == "/" => Some(ProjectPage::Project),
+        ["-", "merge_requests", iid] => Some(ProjectPage::MergeRequest(iid.parse().ok()?)),
+        ["-", "merge_requests", iid, verb] => Some(ProjectPage::Button(iid.parse().ok()?, verb.to_owned())),
+        ["-", "pipelines", id] => Some(ProjectPage::Pipeline(id.parse().ok()?)),
+        ["-", "jobs", id] => Some(ProjectPage::Pipeline(id.parse::<u64>().ok()? / 100)),
         _ => None,
     }
 }
@@ -50,14 +50,14 @@ fn place(path: &str, project: &str) -> Option<Place> {
 /// Answers paths that the API does not have: with a page, or with 404 if there is none.
 pub(crate) async fn answer(State(app): State<Arc<App>>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let found = match (place(uri.path(), &app.project.path), method) {
-        (Some(Place::Project), Method::GET) => Some(project(&app)),
-        (Some(Place::MergeRequest(iid)), Method::GET) => merge_request(&app, iid).await,
-        (Some(Place::Pipeline(id)), Method::GET) => pipeline(&app, id),
+        (Some(ProjectPage::Project), Method::GET) => Some(project(&app)),
+        (Some(ProjectPage::MergeRequest(iid)), Method::GET) => merge_request(&app, iid).await,
+        (Some(ProjectPage::Pipeline(id)), Method::GET) => pipeline(&app, id),
         // Another site must not press a button for this user.
-        (Some(Place::Button(..)), Method::POST) if headers.get("sec-fetch-site").is_some_and(|site| site == "cross-site") => {
+        (Some(ProjectPage::Button(..)), Method::POST) if headers.get("sec-fetch-site").is_some_and(|site| site == "cross-site") => {
             return StatusCode::FORBIDDEN.into_response();
         }
-        (Some(Place::Button(iid, verb)), Method::POST) => return press(&app, iid, &verb).await,
+        (Some(ProjectPage::Button(iid, verb)), Method::POST) => return press(&app, iid, &verb).await,
         _ => None,
     };
     match found {
@@ -188,10 +188,10 @@ mod tests {
     #[test]
     fn an_address_identifies_one_page_of_the_project() {
         let of = |path: &str| place(path, "acme/access");
-        assert_eq!(of("/acme/access"), Some(Place::Project));
-        assert_eq!(of("/acme/access/-/merge_requests/3"), Some(Place::MergeRequest(3)));
-        assert_eq!(of("/acme/access/-/merge_requests/3/close"), Some(Place::Button(3, "close".to_owned())));
-        assert_eq!(of("/acme/access/-/pipelines/1001"), Some(Place::Pipeline(1001)));
+        assert_eq!(of("/acme/access"), Some(ProjectPage::Project));
+        assert_eq!(of("/acme/access/-/merge_requests/3"), Some(ProjectPage::MergeRequest(3)));
+        assert_eq!(of("/acme/access/-/merge_requests/3/close"), Some(ProjectPage::Button(3, "close".to_owned())));
+        assert_eq!(of("/acme/access/-/pipelines/1001"), Some(ProjectPage::Pipeline(1001)));
         for other in ["/", "/acme", "/acme/accessory", "/acme/access/-/merge_requests/x", "/acme/access/-/issues/1"] {
             assert_eq!(of(other), None, "{other}");
         }
