@@ -3723,8 +3723,8 @@
 - id: R-places-hidden
   what: "a revoke is refused if something that cannot be read may hide an entry"
   file: crates/places/src/revoke.rs
-  text: "self.obstacle(access, true).or_else(|| self.dependent_obstacle(access))"
-  replacement: "self.obstacle(access, true).filter(|_| false)"
+  text: "self.obstacle(access, WishKind::Revoke).or_else(|| self.dependent_obstacle(access))"
+  replacement: "self.obstacle(access, WishKind::Revoke).filter(|_| false)"
   killers: [refusals::what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide]
 
 - id: R-chain-own-target

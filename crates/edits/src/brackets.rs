@@ -8,6 +8,13 @@ use crate::rewrite::{Change, Entry, Parent};
 use crate::tree::Id;
 use crate::{Format, hcl};
 
+/// The comma behind the last new entry.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum LastComma {
+    Written,
+    Omitted,
+}
+
 /// Removes the deleted entries of a list or map between brackets, and writes the new ones.
 pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
     let source = change.source;
@@ -42,7 +49,9 @@ pub(crate) fn rewrite(change: &mut Change<'_>, parent: Option<Parent>, id: Id) {
     for group in &added {
         match (group.after, first) {
             (None, Some(first)) => list.prepend(change, first, &group.entries),
-            (after, _) => list.append(change, after, &group.entries, trailing || after != kept),
+            (after, _) => {
+                list.append(change, after, &group.entries, if trailing || after != kept { LastComma::Written } else { LastComma::Omitted })
+            }
         }
     }
     let mut from = 0;
@@ -118,14 +127,14 @@ impl<'e> Brackets<'e> {
         if self.entries.get(1).is_some_and(|second| second.start == self.tails[0]) { "" } else { " " }
     }
 
-    /// Writes new entries in the way of the one at `beside`: as whole lines if it has its own. `trailing`: with a comma behind the last.
-    fn text(&self, change: &Change<'_>, beside: usize, new: &[New], trailing: bool) -> String {
+    /// Writes new entries in the way of the one at `beside`: as whole lines if it has its own.
+    fn text(&self, change: &Change<'_>, beside: usize, new: &[New], last_comma: LastComma) -> String {
         let line = Line { indent: change.source.line_indent(self.entries[beside].start), is_own: self.owns_lines(change, beside) };
-        separated(change, new, line, if self.bare(change, beside) { "" } else { "," }, self.gap(), trailing)
+        separated(change, new, line, if self.bare(change, beside) { "" } else { "," }, self.gap(), last_comma)
     }
 
     fn prepend(&self, change: &mut Change<'_>, first: usize, new: &[New]) {
-        let text = self.text(change, first, new, true);
+        let text = self.text(change, first, new, LastComma::Written);
         if self.owns_lines(change, first) {
             change.splice.put_lines(change.above(&self.entries[first]), text);
         } else {
@@ -133,9 +142,9 @@ impl<'e> Brackets<'e> {
         }
     }
 
-    fn append(&self, change: &mut Change<'_>, kept: Option<usize>, new: &[New], trailing: bool) {
+    fn append(&self, change: &mut Change<'_>, kept: Option<usize>, new: &[New], last_comma: LastComma) {
         let beside = kept.unwrap_or(self.entries.len() - 1);
-        let text = self.text(change, beside, new, trailing);
+        let text = self.text(change, beside, new, last_comma);
         let tail = self.tails[beside];
         if self.owns_lines(change, beside) {
             change.splice.put_lines_after(change.source, tail, text);
@@ -171,13 +180,14 @@ impl<'e> Brackets<'e> {
         let indent = source.line_indent(close);
         if source.starts_line(close) {
             let line = Line { indent: &format!("{indent}{}", change.indent_step()), is_own: true };
-            let trailing = matches!(change.dialect.format, Format::Toml | Format::Hcl);
-            let text = separated(change, &new, line, if self.bare_lines { "" } else { "," }, "", trailing);
+            let last_comma =
+                if matches!(change.dialect.format, Format::Toml | Format::Hcl) { LastComma::Written } else { LastComma::Omitted };
+            let text = separated(change, &new, line, if self.bare_lines { "" } else { "," }, "", last_comma);
             change.splice.put_lines(source.line_start(close), text);
         } else if source.is_blank(open, close) {
             replace(change, parent, id, id);
         } else {
-            let text = separated(change, &new, Line { indent, is_own: false }, ",", " ", false);
+            let text = separated(change, &new, Line { indent, is_own: false }, ",", " ", LastComma::Omitted);
             change.splice.put(close, text);
         }
     }
@@ -193,8 +203,8 @@ pub(crate) fn replace(change: &mut Change<'_>, parent: Option<Parent>, old: Id, 
     change.splice.put(place.start, text);
 }
 
-fn separated(change: &Change<'_>, new: &[New], line: Line<'_>, comma: &str, gap: &str, trailing: bool) -> String {
+fn separated(change: &Change<'_>, new: &[New], line: Line<'_>, comma: &str, gap: &str, last_comma: LastComma) -> String {
     let (indent, gap) = if line.is_own { (line.indent, change.source.line_end) } else { ("", gap) };
     let entries: Vec<String> = new.iter().map(|new| format!("{indent}{}", layout::entry(change, *new, line))).collect();
-    entries.join(&format!("{comma}{gap}")) + if trailing { comma } else { "" }
+    entries.join(&format!("{comma}{gap}")) + if last_comma == LastComma::Written { comma } else { "" }
 }

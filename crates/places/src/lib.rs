@@ -177,7 +177,7 @@ impl Places {
             let attributes = found.attributes.clone();
             reading.matched.insert(found.node.place);
             reading.targets.insert(access.target.clone());
-            let removal = plan::removal(&self.all[found.node.place], found, true);
+            let removal = plan::removal(&self.all[found.node.place], found, plan::Removes::AnyAttributes);
             reading.entries.push(Entry { access, attributes, place: found.node.place, path: path.to_owned(), removal });
         }
         let parts = scan.problems.iter().filter(|problem| !problem.location.is_empty());

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::Places;
 use crate::place::{Place, Purpose};
-use crate::plan::{removal, removal_at};
+use crate::plan::{Removes, removal, removal_at};
 use crate::scan::{Node, Scan, ScannedEntry, scan};
 use crate::text::{Marks, Mode, SUBJECT, is_blank, scalar};
 use crate::walk::all_words;
@@ -75,7 +75,7 @@ impl Places {
         let before = scan(self, path, Ok(text));
         let Some(format) = before.matches.first().map(|(first, _)| self.all[*first].format) else { return Rest::default() };
         let entries = own_entries(&before, names).into_iter().filter(|found| self.all[found.node.place].purpose != Purpose::Records);
-        let removals: Vec<Edit> = entries.filter_map(|found| removal(&self.all[found.node.place], found, true)).collect();
+        let removals: Vec<Edit> = entries.filter_map(|found| removal(&self.all[found.node.place], found, Removes::AnyAttributes)).collect();
         let emptied = without(path, text, removals);
         let after = if emptied == text { before } else { scan(self, path, Ok(emptied.as_str())) };
         let is_access = |found: &ScannedEntry| self.all[found.node.place].purpose == Purpose::Accesses;
@@ -126,7 +126,7 @@ impl Places {
             if !is_bare(&found.item, keys, names) {
                 return None;
             }
-            removals.extend(removal(&self.all[found.node.place], found, true));
+            removals.extend(removal(&self.all[found.node.place], found, Removes::AnyAttributes));
         }
         for node in own_nodes(scan, names) {
             let place = &self.all[node.place];

@@ -11,6 +11,15 @@ use crate::{Access, Attributes};
 /// The step of `at` that enters a YAML document inside a text.
 pub(crate) const YAML: &str = "|yaml";
 
+/// The list to which a revoke adds the person.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Leavers {
+    /// The index of the list's place.
+    pub index: usize,
+    /// Only the person's last access counts.
+    pub only_last: bool,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Place {
     /// The position in `Places::all`.
@@ -33,8 +42,7 @@ pub(crate) struct Place {
     pub not_persons: Vec<Text>,
     pub order: Option<Order>,
     pub requires: Option<Text>,
-    /// The index of the list of leavers, and whether only the person's last access counts.
-    pub leavers: Option<(usize, bool)>,
+    pub leavers: Option<Leavers>,
     /// The index of the records, and the value of a new one.
     pub record: Option<(usize, Form)>,
     pub anchors: bool,

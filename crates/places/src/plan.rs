@@ -8,12 +8,21 @@ use crate::offer::missing;
 use crate::place::{Place, Shape};
 use crate::scan::{Node, ScannedEntry, location};
 use crate::sources::new_path;
-use crate::survey::Survey;
+use crate::survey::{Survey, WishKind};
 use crate::text::Marks;
 use crate::{Access, Outcome, Wish};
 
 /// Stands for what all accesses of a person share, such as the record.
 pub(crate) const PERSON: &str = "";
+
+/// What the edit that removes an entry may match.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Removes {
+    /// Only items with the attributes of this entry.
+    SameAttributes,
+    /// The edit may name only the person. Then it also removes the person's entries with other attributes.
+    AnyAttributes,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
@@ -53,17 +62,16 @@ impl Plan {
     }
 
     /// Removes an entry, or deletes an own file.
-    pub fn remove(&mut self, place: &Place, found: &ScannedEntry, is_all: bool) {
-        match removal(place, found, is_all) {
+    pub fn remove(&mut self, place: &Place, found: &ScannedEntry, removes: Removes) {
+        match removal(place, found, removes) {
             Some(edit) => self.push(&found.node.path, edit),
             None => drop(self.outcome.edits.insert(found.node.path.to_string(), Vec::new())),
         }
     }
 }
 
-/// The edit that removes an entry. With `is_all`, it may name only the person, and so also removes entries with other attributes. `None`:
-/// the entry is an own file.
-pub(crate) fn removal(place: &Place, found: &ScannedEntry, is_all: bool) -> Option<Edit> {
+/// The edit that removes an entry. `None`: the entry is an own file.
+pub(crate) fn removal(place: &Place, found: &ScannedEntry, removes: Removes) -> Option<Edit> {
     let ScannedEntry { node, item, .. } = found;
     let form = &place.forms()[found.form];
     let edit = match (&place.shape, &found.key) {
@@ -73,7 +81,7 @@ pub(crate) fn removal(place: &Place, found: &ScannedEntry, is_all: bool) -> Opti
         _ => {
             // A fixed pair, such as `kind: User`, separates the entry from other items with the same name.
             let is_named = place.template.is_some() || form.pairs().iter().all(|(_, form)| form.captures().next().is_some());
-            let by = form.by().filter(|key| is_all && is_named && !item[key].is_object()).map(str::to_owned);
+            let by = form.by().filter(|key| removes == Removes::AnyAttributes && is_named && !item[key].is_object()).map(str::to_owned);
             place.edit(node.document, node.at.clone(), Action::Remove { value: form.pairs_of(item).into(), by })
         }
     };
@@ -118,7 +126,7 @@ impl Survey<'_> {
             if let Some(found) = self.with_dependents(&wish.access).values().flatten().next() {
                 return Err(format!("{} still has an entry of {:?}", shown(&found.node), found.access.subject));
             }
-            let obstacle = if wish.skips_unreadable { None } else { self.obstacle(&wish.access, true) };
+            let obstacle = if wish.skips_unreadable { None } else { self.obstacle(&wish.access, WishKind::Revoke) };
             return obstacle.map_or(Ok(()), |problem| Err(hidden(&problem.sentence, &wish.access)));
         };
         self.has_grant(&wish.access, attributes)

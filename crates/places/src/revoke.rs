@@ -6,9 +6,9 @@ use edits::{Action, Edit, Format, Step, folded};
 
 use crate::grant::REQUIRED_MAX;
 use crate::place::{Shape, YAML};
-use crate::plan::{PERSON, Plan, at_beside, container, file_beside, hidden, removal_at};
+use crate::plan::{PERSON, Plan, Removes, at_beside, container, file_beside, hidden, removal_at};
 use crate::scan::{Node, ScannedEntry};
-use crate::survey::Survey;
+use crate::survey::{Survey, WishKind};
 use crate::text::{SUBJECT, agree};
 use crate::{Access, Wish};
 
@@ -24,7 +24,7 @@ impl Survey<'_> {
         let access = &wish.access;
         let going = self.with_dependents(&wish.access);
         self.check_is_read(access)?;
-        let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
+        let obstacle = self.obstacle(access, WishKind::Revoke).or_else(|| self.dependent_obstacle(access));
         if let Some(problem) = obstacle
             && (!wish.skips_unreadable || going.is_empty())
         {
@@ -134,7 +134,7 @@ impl Survey<'_> {
                 && outer.node.at[..*end] == node.at[..*end]
         };
         for found in removed.iter().filter(|found| !emptied.iter().any(|outer| goes_with(&found.node, found.node.at.len(), outer))) {
-            plan.remove(self.place(found), found, true);
+            plan.remove(self.place(found), found, Removes::AnyAttributes);
         }
         for (found, steps) in emptied.iter().filter(|(found, steps)| !emptied.iter().any(|outer| goes_with(&found.node, steps - 1, outer)))
         {
@@ -150,8 +150,8 @@ impl Survey<'_> {
     fn add_leaver(&self, plan: &mut Plan, found: &ScannedEntry, is_last: bool, wish: &Wish) -> Result<(), String> {
         let place = self.place(found);
         let node = &found.node;
-        let Some((leavers, _)) = place.leavers.filter(|(_, only_last)| is_last || !only_last) else { return Ok(()) };
-        let leavers = &self.places.all[leavers];
+        let Some(leavers) = place.leavers.filter(|leavers| is_last || !leavers.only_last) else { return Ok(()) };
+        let leavers = &self.places.all[leavers.index];
         let (path, document) = file_beside(leavers, node, &found.marks)?;
         let at = at_beside(leavers, place, node, &found.marks)?;
         let is_there = self.beside(leavers.index, &found.access.subject).iter().any(|one| *one.node.path == *path && one.node.at == at);

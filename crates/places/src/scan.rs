@@ -186,7 +186,7 @@ impl Walk<'_> {
             forms.iter().map(|(number, form)| (*number, form.matches(item, &marks, mode))).find(|(_, readings)| !readings.is_empty())
         };
         let like = if is_lines { items.iter().rfind(|item| read(item).is_some()).or(items.last()) } else { None };
-        let node = self.note(true, like.and_then(Value::as_str).unwrap_or_default());
+        let node = self.note_list(like.and_then(Value::as_str).unwrap_or_default());
         for (position, item) in items.iter().enumerate() {
             let may_be_heading = position == 0 && is_lines && node.path.to_ascii_lowercase().ends_with(".csv");
             let line = item.as_str().unwrap_or_default();
@@ -222,7 +222,7 @@ impl Walk<'_> {
     /// Reads the pairs of a map whose keys are the entries.
     pub(crate) fn pairs(&mut self, pairs: &serde_json::Map<String, Value>) {
         let Shape::Pair(pattern, form) = &self.place.shape else { return };
-        let node = self.note(true, "");
+        let node = self.note_list("");
         for (position, (key, value)) in pairs.iter().enumerate().filter(|(_, (key, _))| *key != MERGE) {
             for (nth, marks) in pattern.matches(key, &node.marks, Mode::Key).into_iter().enumerate() {
                 let through_alias = edits::is_alias(value).then(|| marks.clone());

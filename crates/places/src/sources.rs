@@ -56,7 +56,7 @@ impl Places {
     /// The scopes of the entries, and of their leavers in other files.
     fn scopes(&self, wish: Option<&Wish>) -> Vec<Scope> {
         let scopes = self.scopes_of_entries(wish);
-        let leavers = scopes.iter().filter_map(|(place, marks)| Some((self.all[*place].leavers?.0, marks.clone())));
+        let leavers = scopes.iter().filter_map(|(place, marks)| Some((self.all[*place].leavers?.index, marks.clone())));
         scopes.iter().cloned().chain(leavers.filter(|(leavers, _)| self.all[*leavers].has_own_path)).collect()
     }
 
@@ -69,7 +69,11 @@ impl Places {
             return scopes;
         }
         let scopes = self.with_dependents(access);
-        if scopes.iter().any(|(place, _)| matches!(self.all[*place].leavers, Some((_, true)))) { self.everywhere(access) } else { scopes }
+        if scopes.iter().any(|(place, _)| self.all[*place].leavers.is_some_and(|leavers| leavers.only_last)) {
+            self.everywhere(access)
+        } else {
+            scopes
+        }
     }
 
     fn everywhere(&self, access: &Access) -> Vec<Scope> {

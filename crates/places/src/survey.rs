@@ -10,6 +10,12 @@ use crate::sources::Scope;
 use crate::text::{Marks, SUBJECT, agree, mentions, scalar};
 use crate::{Access, Attributes, Places};
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WishKind {
+    Grant,
+    Revoke,
+}
+
 /// Most locations that one message names.
 const LOCATIONS_MAX: usize = 3;
 
@@ -51,8 +57,18 @@ fn near<'m, T>(map: &'m HashMap<Key, Vec<T>>, access: &Access) -> impl Iterator<
 
 impl<'s> Survey<'s> {
     pub fn new(places: &'s Places, scans: &'s BTreeMap<String, Scan>) -> Self {
-        let (entries, dependents, counts, beside, nodes, files, problems, dependent_problems) = Default::default();
-        let mut survey = Self { places, scans, entries, dependents, counts, beside, nodes, files, problems, dependent_problems };
+        let mut survey = Self {
+            places,
+            scans,
+            entries: HashMap::new(),
+            dependents: HashMap::new(),
+            counts: HashMap::new(),
+            beside: HashMap::new(),
+            nodes: HashMap::new(),
+            files: HashMap::new(),
+            problems: HashMap::new(),
+            dependent_problems: Vec::new(),
+        };
         for (path, scan) in scans {
             scan.found.iter().for_each(|found| survey.note(found));
             for node in scan.nodes.iter().filter(|node| node.ends.len() >= places.all[node.place].needed_steps()) {
@@ -133,21 +149,21 @@ impl<'s> Survey<'s> {
     }
 
     /// Something that cannot be read and may hide an entry of this access. For a revoke, a file with an unknown text may always hide one.
-    pub fn obstacle(&self, access: &Access, is_revoke: bool) -> Option<&'s Problem> {
+    pub fn obstacle(&self, access: &Access, wish: WishKind) -> Option<&'s Problem> {
         let mut problems = near(&self.problems, access).peekable();
         problems.peek()?;
         let scopes = self.places.scopes_of(access);
-        problems.copied().find(|problem| self.may_hide(problem, &scopes, access, is_revoke))
+        problems.copied().find(|problem| self.may_hide(problem, &scopes, access, wish))
     }
 
     /// Something that cannot be read and may hide an entry that requires this access.
     pub fn dependent_obstacle(&self, access: &Access) -> Option<&'s Problem> {
         self.dependent_problems.first()?;
         let scopes = self.places.with_dependents(access);
-        self.dependent_problems.iter().copied().find(|problem| self.may_hide(problem, &scopes, access, true))
+        self.dependent_problems.iter().copied().find(|problem| self.may_hide(problem, &scopes, access, WishKind::Revoke))
     }
 
-    fn may_hide(&self, problem: &Problem, scopes: &[Scope], access: &Access, is_revoke: bool) -> bool {
+    fn may_hide(&self, problem: &Problem, scopes: &[Scope], access: &Access, wish: WishKind) -> bool {
         if !scopes.iter().any(|(place, marks)| *place == problem.place && agree(marks, &problem.marks)) {
             return false;
         }
@@ -157,7 +173,7 @@ impl<'s> Survey<'s> {
         let is_of_target = target == own_target;
         match &problem.text {
             _ if problem.location.is_empty() && (is_of_person || is_of_target) => true,
-            None => is_revoke,
+            None => wish == WishKind::Revoke,
             Some(text) if text.is_empty() => false,
             Some(text) if is_of_person => is_of_target || mentions(text, &own_target),
             Some(text) => mentions(text, &subject),

@@ -32,26 +32,34 @@ impl Places {
         let Members { path, at, value, by, format, document, create } =
             Members::deserialize(template).map_err(|why| vec![format!("entry_template: {why}")])?;
         let way = |step: Step| match step {
-            Step::Key(key) => Way::Key(marked(&key, true)),
-            Step::Item(pairs) => Way::Item(Form::parse(&pairs.into(), &mut |text| marked(text, true))),
+            Step::Key(key) => Way::Key(marked(&key, Captures::IdsAndAttributes)),
+            Step::Item(pairs) => Way::Item(Form::parse(&pairs.into(), &mut |text| marked(text, Captures::IdsAndAttributes))),
         };
         let place = Place {
             at: at.into_iter().map(way).collect(),
-            shape: Shape::Item(vec![Form::parse(&value, &mut |text| marked(text, true))]),
+            shape: Shape::Item(vec![Form::parse(&value, &mut |text| marked(text, Captures::IdsAndAttributes))]),
             format,
             template: Some(Template { value, by, document, create }),
-            ..Place::of_files(&path, marked(&path, false))
+            ..Place::of_files(&path, marked(&path, Captures::Ids))
         };
         Ok(Self { all: vec![place] })
     }
 
     /// A `path_template`: each file is an access, and a revoke deletes it. [`write`](Self::write) cannot grant here.
     pub fn of_path_template(template: &str) -> Self {
-        Self { all: vec![Place::of_files(template, marked(template, false))] }
+        Self { all: vec![Place::of_files(template, marked(template, Captures::Ids))] }
     }
 }
 
-fn marked(text: &str, has_attributes: bool) -> Text {
+/// Which names in braces a text can have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Captures {
+    Ids,
+    IdsAndAttributes,
+}
+
+fn marked(text: &str, captures: Captures) -> Text {
+    let has_attributes = captures == Captures::IdsAndAttributes;
     let mut parts = Vec::new();
     let mut rest = text;
     while let Some(next) = rest.chars().next() {

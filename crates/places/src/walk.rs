@@ -40,9 +40,18 @@ impl<'w> Walk<'w> {
         }
     }
 
-    /// Notes the present location.
-    pub fn note(&mut self, is_list: bool, neighbour: &str) -> Rc<Node> {
-        let node = Rc::new(Node { is_list, neighbour: neighbour.to_owned(), ..self.node.clone() });
+    /// Notes the present location as a list.
+    pub fn note_list(&mut self, neighbour: &str) -> Rc<Node> {
+        self.note(Node { is_list: true, neighbour: neighbour.to_owned(), ..self.node.clone() })
+    }
+
+    /// Notes the present location, which is no list.
+    fn note_other(&mut self) {
+        self.note(Node { is_list: false, neighbour: String::new(), ..self.node.clone() });
+    }
+
+    fn note(&mut self, node: Node) -> Rc<Node> {
+        let node = Rc::new(node);
         if self.place.purpose == Purpose::Accesses && node.ends.len() >= self.useful_from {
             self.scan.nodes.push(node.clone());
         }
@@ -77,8 +86,8 @@ impl<'w> Walk<'w> {
         }
         let way = place.at.get(self.node.ends.len());
         match (way, value, &place.shape) {
-            (None, _, _) if is_alias(value) => drop(self.note(true, "")),
-            (None, Value::Null, _) => drop(self.note(true, "")),
+            (None, _, _) if is_alias(value) => drop(self.note_list("")),
+            (None, Value::Null, _) => drop(self.note_list("")),
             (None, Value::Array(items), Shape::Item(_)) => self.items(items),
             (None, _, Shape::Item(forms)) if self.may_be_block(value) && forms.iter().any(|form| !form.pairs().is_empty()) => {
                 let items = self.list_of_one(value);
@@ -86,10 +95,10 @@ impl<'w> Walk<'w> {
             }
             (None, Value::Object(pairs), Shape::Pair(..)) => self.pairs(pairs),
             (None, _, Shape::Item(_)) => self.mismatch(value, "is not a list"),
-            (Some(_), _, _) if value.is_null() || is_alias(value) => drop(self.note(false, "")),
+            (Some(_), _, _) if value.is_null() || is_alias(value) => self.note_other(),
             (Some(Way::AnyDepth), _, _) => self.any_depth(value),
             (Some(Way::Key(pattern)), Value::Object(pairs), _) => {
-                self.note(false, "");
+                self.note_other();
                 if pattern.is_fixed() {
                     let Some((key, inner)) = pairs.get_key_value(pattern.fixed_start()) else { return };
                     return self.enter(Step::Key(key.clone()), size(inner), vec![self.node.marks.clone()], inner);
@@ -143,7 +152,7 @@ impl<'w> Walk<'w> {
     }
 
     fn select(&mut self, form: &Form, items: &[Value]) {
-        self.note(false, "");
+        self.note_other();
         let was_fragile = self.node.is_fragile;
         for (position, (item, (pairs, is_fragile))) in items.iter().zip(selectors(items, |item| form.pairs_of(item))).enumerate() {
             let readings = form.matches(item, &self.node.marks, Mode::Key);
@@ -204,7 +213,7 @@ impl<'w> Walk<'w> {
             self.problem(None, value, why);
         }
         if !is_other && done == self.place.at.len() {
-            self.note(false, "");
+            self.note_other();
         }
     }
 }

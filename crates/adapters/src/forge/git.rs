@@ -75,11 +75,19 @@ pub(super) async fn newest_commits(git: &impl Git, start: &str) -> ForgeResult<V
     Ok(all)
 }
 
+/// How a forge brings a branch onto the target branch.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Landing {
+    /// The result has the content of the head.
+    WholeHead,
+    /// The forge drops the merges of the branch, and applies its other commits. Their sum may then differ from the head.
+    Rebase,
+}
+
 /// The only merge base of a head and the target branch: the commit of that branch which contains all others that the head contains.
-/// `rebases`: the forge drops the merges of the branch, and applies its other commits. Their sum may then differ from the head.
-pub(super) async fn merge_base(git: &impl Git, head: &str, compared: &str, rebases: bool) -> ForgeResult<Option<String>> {
+pub(super) async fn merge_base(git: &impl Git, head: &str, compared: &str, landing: Landing) -> ForgeResult<Option<String>> {
     let own = git.commits_beyond(None, head).await?;
-    if rebases && !rebase_gives_head(&own, compared) {
+    if landing == Landing::Rebase && !rebase_gives_head(&own, compared) {
         return Ok(None);
     }
     if own.len() >= OWN_COMMITS_MAX || own.iter().any(|commit| commit.parents.is_empty()) {

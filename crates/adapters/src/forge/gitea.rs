@@ -72,7 +72,9 @@ impl Gitea {
         let client = Client::new(API, options)?;
         let repositories = Remembered::default();
         let page_size = OnceCell::new();
-        let (trees, written, large) = Default::default();
+        let trees = Kept::default();
+        let written = Kept::default();
+        let large = Kept::default();
         Ok(Self { client, close_delay: CLOSE_DELAY, repositories, page_size, trees, written, large })
     }
 
@@ -182,7 +184,9 @@ impl Forge for Gitea {
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
         let repository = self.repository(project).await?;
-        git::merge_base(&repository, head_sha, compared_sha, repository.settings.rebases()).await
+        let rebases = repository.settings.rebases();
+        let landing = if rebases { git::Landing::Rebase } else { git::Landing::WholeHead };
+        git::merge_base(&repository, head_sha, compared_sha, landing).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

@@ -182,7 +182,9 @@ impl Forge for GitHub {
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
         let repository = self.repository(project).await?;
-        git::merge_base(&repository, head_sha, compared_sha, repository.rules().await?.methods.first() == Some(&"rebase")).await
+        let rebases = repository.rules().await?.methods.first() == Some(&"rebase");
+        let landing = if rebases { git::Landing::Rebase } else { git::Landing::WholeHead };
+        git::merge_base(&repository, head_sha, compared_sha, landing).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {

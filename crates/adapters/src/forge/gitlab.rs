@@ -177,7 +177,7 @@ impl Forge for GitLab {
     }
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> Result<Option<String>, ForgeError> {
-        git::merge_base(&self.repository(project), head_sha, compared_sha, false).await
+        git::merge_base(&self.repository(project), head_sha, compared_sha, git::Landing::WholeHead).await
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> Result<Containment, ForgeError> {

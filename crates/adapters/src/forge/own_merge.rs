@@ -4,8 +4,12 @@ use std::fmt::Display;
 
 use super::{Hold, Mergeability};
 
-pub(super) fn held(word: &str, awaited: &str, lacks_approval: bool) -> Mergeability {
-    Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval })
+pub(super) fn held(word: &str, awaited: &str) -> Mergeability {
+    Mergeability::Held(Hold { word: word.to_owned(), awaited: Some(awaited.to_owned()), lacks_approval: false })
+}
+
+pub(super) fn held_for_approval(word: &str) -> Mergeability {
+    Mergeability::Held(Hold { word: word.to_owned(), awaited: Some("people approve it".to_owned()), lacks_approval: true })
 }
 
 /// The end of the refusal of a target branch that requires no check.
@@ -14,11 +18,7 @@ pub(super) const CHECKS_SETTING: &str =
 
 /// Without names, one quick check could pass before the others have begun.
 pub(super) fn held_without_checks() -> Mergeability {
-    held(
-        "no required checks",
-        "an administrator names the required checks of the target branch, or an operator sets required_checks",
-        false,
-    )
+    held("no required checks", "an administrator names the required checks of the target branch, or an operator sets required_checks")
 }
 
 /// The sentences of a preflight that apply.

@@ -1,6 +1,6 @@
 //! Writes new lists, maps and values, with a line for each entry unless their model has brackets.
 
-use super::quote::quote;
+use super::quote::{Context, quote};
 use crate::layout::{self, Line};
 use crate::models::{New, old_entry};
 use crate::rewrite::Change;
@@ -12,7 +12,7 @@ const USUAL_STEP: usize = 2;
 /// A list item from its dash on, or a pair from its key on.
 pub(super) fn entry(change: &Change<'_>, new: New, indent: usize) -> String {
     let Some(key) = new.key else { return item(change, new, indent) };
-    let key = quote(change.tree.text(key).unwrap_or_default(), layout::key_quotes(change, new), false);
+    let key = quote(change.tree.text(key).unwrap_or_default(), layout::key_quotes(change, new), Context::Lines);
     match below(change, new, indent) {
         Some((header, lines)) => format!("{key}:{header}{}{lines}", change.source.line_end),
         None => format!("{key}: {}", inline(change, new, indent)),
@@ -34,7 +34,7 @@ fn item(change: &Change<'_>, new: New, indent: usize) -> String {
 /// A value that starts on the line of its key or dash, outside of brackets.
 pub(super) fn inline(change: &Change<'_>, new: New, indent: usize) -> String {
     match &change.tree.nodes[new.value].kind {
-        Kind::Text(text) => quote(text, change.quotes(new.model), false),
+        Kind::Text(text) => quote(text, change.quotes(new.model), Context::Lines),
         _ => layout::value(change, new, Line { indent: &" ".repeat(indent), is_own: true }),
     }
 }

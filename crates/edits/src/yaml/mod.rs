@@ -17,7 +17,7 @@ pub(crate) struct Yaml;
 
 impl Writer for Yaml {
     fn dialect(&self) -> Dialect {
-        let text = |text: &str, like| quote::quote(text, like, true);
+        let text = |text: &str, like| quote::quote(text, like, quote::Context::Brackets);
         let needs_quotes = quote::needs_quotes;
         Dialect { format: Format::Yaml, text, key: text, needs_quotes, key_needs_quotes: needs_quotes }
     }

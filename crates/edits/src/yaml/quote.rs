@@ -39,8 +39,15 @@ fn is_date(text: &[u8]) -> bool {
         && text.iter().take(10).all(|byte| byte.is_ascii_digit() || matches!(byte, b'-' | b't' | b' '))
 }
 
+/// Where a text stands. Between brackets, commas and brackets end a plain text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Context {
+    Lines,
+    Brackets,
+}
+
 /// A text as YAML: quoted as `like` if that can represent it, plain if that is safe, else in double quotes.
-pub(super) fn quote(text: &str, like: Shape, in_brackets: bool) -> String {
+pub(super) fn quote(text: &str, like: Shape, context: Context) -> String {
     let escapes = text.contains(must_escape);
     if like == Shape::SingleQuoted && !escapes {
         return format!("'{}'", text.replace('\'', "''"));
@@ -52,12 +59,12 @@ pub(super) fn quote(text: &str, like: Shape, in_brackets: bool) -> String {
         && !text.starts_with("...")
         && !text.ends_with(':')
         && ![": ", " #"].iter().any(|mark| text.contains(mark))
-        && !(in_brackets && text.contains([',', '[', ']', '{', '}']));
+        && !(context == Context::Brackets && text.contains([',', '[', ']', '{', '}']));
     if safe && like != Shape::DoubleQuoted { text.to_owned() } else { in_double_quotes(text) }
 }
 
 pub(super) fn needs_quotes(text: &str) -> bool {
-    quote(text, Shape::Plain, true) != text
+    quote(text, Shape::Plain, Context::Brackets) != text
 }
 
 fn must_escape(c: char) -> bool {

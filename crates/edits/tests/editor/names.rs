@@ -103,10 +103,8 @@ fn an_entry_is_written_anew_if_its_line_does_not_tell_all() {
 fn edits_of_one_entry_are_applied_in_their_order() {
     let text = "members:\n  - {user: ann, role: dev}\n  - {user: ben, role: lead}\n";
     let by_role = edit(json!({ "remove": { "role": "lead" }, "by": "role" }));
-    let [old, new] = [
-        json!({ "remove": { "user": "ann", "role": "dev" }, "by": "user" }),
-        json!({ "add": { "user": "ann", "role": "lead" }, "by": "user" }),
-    ];
+    let old = json!({ "remove": { "user": "ann", "role": "dev" }, "by": "user" });
+    let new = json!({ "add": { "user": "ann", "role": "lead" }, "by": "user" });
     assert_eq!(edited(text, &[[edit(old), by_role, edit(new)].concat()]), "members:\n  - {user: ann, role: lead}\n");
 }
 

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::form::{Form, MERGE, has_alias};
 use crate::offer::{Offer, missing};
 use crate::place::{Place, Shape};
-use crate::plan::{PERSON, Plan, at_beside, below, file_beside, shown};
+use crate::plan::{PERSON, Plan, Removes, at_beside, below, file_beside, shown};
 use crate::scan::{Node, ScannedEntry};
 use crate::sources::new_path;
 use crate::survey::Survey;
@@ -60,7 +60,7 @@ impl<'s> Survey<'s> {
         plan.changes(&Node { at: at.clone(), ..node.clone() }, &access.target, 1);
         plan.push(&node.path, Edit { create, ..addition(place, form, node.document, at, &marks, value)? });
         self.add_record(plan, place, &node, &marks, given)?;
-        let leavers = place.leavers.iter().flat_map(|(leavers, _)| self.beside(*leavers, &access.subject));
+        let leavers = place.leavers.iter().flat_map(|leavers| self.beside(leavers.index, &access.subject));
         for leaver in leavers {
             let shared = self.place(leaver).at.iter().zip(&place.at).take_while(|(a, b)| a == b).count().min(node.ends.len());
             let start = |node: &Node| node.at[..shared.checked_sub(1).map_or(0, |last| node.ends[last])].to_vec();
@@ -70,7 +70,7 @@ impl<'s> Survey<'s> {
             ids.retain(|name, _| place.target.has(name) || leaver.node.marks.contains_key(name));
             if agree(&ids, &marks) && (self.place(leaver).has_own_path || is_here()) {
                 plan.writes.insert(PERSON.to_owned());
-                plan.remove(self.place(leaver), leaver, true);
+                plan.remove(self.place(leaver), leaver, Removes::AnyAttributes);
             }
         }
         Ok((place, marks))

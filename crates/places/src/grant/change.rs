@@ -7,7 +7,7 @@ use super::add::{addition, item};
 use crate::form::Form;
 use crate::offer::Offer;
 use crate::place::{Place, Shape};
-use crate::plan::{Plan, below};
+use crate::plan::{Plan, Removes, below};
 use crate::scan::{Node, ScannedEntry};
 use crate::survey::Survey;
 use crate::text::{Marks, is_same};
@@ -48,11 +48,11 @@ impl Survey<'_> {
             }
             // With `by`, the editor changes only the values that differ.
             _ if is_in_place && found.key.is_none() => {
-                plan.remove(place, found, true);
+                plan.remove(place, found, Removes::AnyAttributes);
                 plan.push(&node.path, addition(place, form, node.document, node.at.clone(), &marks, new)?);
             }
             _ => {
-                twins.iter().for_each(|twin| plan.remove(place, twin, false));
+                twins.iter().for_each(|twin| plan.remove(place, twin, Removes::SameAttributes));
                 return replace(plan, found, offer, new, marks);
             }
         }
@@ -63,7 +63,7 @@ impl Survey<'_> {
 fn replace(plan: &mut Plan, found: &ScannedEntry, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
     let place = offer.place;
     let node = &found.node;
-    plan.remove(place, found, false);
+    plan.remove(place, found, Removes::SameAttributes);
     plan.push(&node.path, addition(place, &place.forms()[offer.form], node.document, node.at.clone(), &marks, new)?);
     Ok(marks)
 }

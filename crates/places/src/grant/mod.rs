@@ -11,9 +11,9 @@ use serde_json::Value;
 
 use crate::offer::Offer;
 use crate::place::Place;
-use crate::plan::{PERSON, Plan, hidden, shown};
+use crate::plan::{PERSON, Plan, Removes, hidden, shown};
 use crate::scan::ScannedEntry;
-use crate::survey::Survey;
+use crate::survey::{Survey, WishKind};
 use crate::text::{Marks, ROLE, agree, is_same};
 use crate::{Access, Attributes, Wish};
 
@@ -120,7 +120,7 @@ impl<'s> Survey<'s> {
         };
         for other in others.iter().filter(|other| !self.stays(other, place)) {
             plan.changes(&other.node, &access.target, -1);
-            plan.remove(self.place(other), other, false);
+            plan.remove(self.place(other), other, Removes::SameAttributes);
         }
         let mut open = vec![(place, marks)];
         if place.requires_own_target() {
@@ -133,7 +133,7 @@ impl<'s> Survey<'s> {
     }
 
     fn refuse_hidden(&self, access: &Access) -> Result<(), String> {
-        self.obstacle(access, false).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, access)))
+        self.obstacle(access, WishKind::Grant).map_or(Ok(()), |problem| Err(hidden(&problem.sentence, access)))
     }
 
     /// Adds the person to the targets that these entries require, and to those that they require.

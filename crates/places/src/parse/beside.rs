@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::syntax::Parser;
 use crate::form::Form;
-use crate::place::{Place, Purpose, Shape, Way};
+use crate::place::{Leavers, Place, Purpose, Shape, Way};
 use crate::text::{Marks, Mode, SUBJECT, Text, braced};
 
 impl Parser {
@@ -13,7 +13,8 @@ impl Parser {
     pub(super) fn leavers_and_record(&mut self, members: &Map<String, Value>, place: &mut Place, count: usize, beside: &mut Vec<Place>) {
         if let Some(members) = self.object(members, "leavers", "path at when") {
             let leavers = Place { index: count + beside.len(), ..self.leavers(members, place) };
-            place.leavers = Some((leavers.index, self.word(members, "when", &["last", "always"]) == Some("last")));
+            let only_last = self.word(members, "when", &["last", "always"]) == Some("last");
+            place.leavers = Some(Leavers { index: leavers.index, only_last });
             beside.push(leavers);
         }
         if let Some(members) = self.object(members, "record", "path at value") {

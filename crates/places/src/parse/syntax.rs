@@ -8,6 +8,13 @@ use crate::place::{Way, YAML};
 use crate::template::push_char;
 use crate::text::{Capture, Part, SUBJECT, Text};
 
+/// In a path, `**` stands for any number of folders, and each `{` begins a capture.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TextKind {
+    Path,
+    Other,
+}
+
 /// Most captures and wildcards in one text. The time to match a text grows fast with their number.
 const OPEN_PARTS_MAX: usize = 12;
 
@@ -57,7 +64,7 @@ impl Parser {
         } else if path.split('/').any(|part| matches!(part, "" | "." | "..")) || path.contains('\\') {
             self.refuse(format!("the path {path:?} must lead from the root of the repository to files, such as \"teams/*.yaml\""));
         }
-        self.parts(path, true)
+        self.parts(path, TextKind::Path)
     }
 
     pub fn at(&mut self, at: Option<&Value>) -> Vec<Way> {
@@ -84,10 +91,11 @@ impl Parser {
     }
 
     pub fn text(&mut self, text: &str) -> Text {
-        self.parts(text, false)
+        self.parts(text, TextKind::Other)
     }
 
-    fn parts(&mut self, text: &str, is_path: bool) -> Text {
+    fn parts(&mut self, text: &str, kind: TextKind) -> Text {
+        let is_path = kind == TextKind::Path;
         let mut parts = Vec::new();
         let mut rest = text;
         while let Some(next) = rest.chars().next() {

@@ -12,7 +12,7 @@ use super::repository::{Repository, parsed};
 use super::wire::{Branch, FAST_FORWARD_ONLY, Pull, User};
 use crate::forge::checks::CheckState;
 use crate::forge::git::Git;
-use crate::forge::own_merge::{held, held_without_checks};
+use crate::forge::own_merge::{held, held_for_approval, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 #[derive(Deserialize)]
@@ -69,6 +69,21 @@ fn plain_facts(pull: &Pull) -> MrFacts {
     }
 }
 
+/// What a pull request needs before it can be merged.
+struct Readiness {
+    mergeability: Mergeability,
+    approvals: Option<Approvals>,
+    /// It has an approval or needs one.
+    is_reviewed: bool,
+}
+
+impl Readiness {
+    /// For an answer that needs no look at the reviews.
+    fn before_reviews(mergeability: Mergeability) -> Self {
+        Self { mergeability, approvals: None, is_reviewed: false }
+    }
+}
+
 impl Repository<'_> {
     pub async fn facts(&self, number: u64) -> ForgeResult<MrFacts> {
         self.find_facts(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
@@ -102,8 +117,8 @@ impl Repository<'_> {
         let state = if may_merge && !self.may_conflict(&pull, &target).await? { MrState::Locked } else { plain.state };
         let is_open = state == MrState::Opened;
         let is_closed = state == MrState::Closed;
-        let (mergeability, approvals, is_reviewed) =
-            if is_open { self.mergeability(&pull, &target).await? } else { (Mergeability::Waiting, None, false) };
+        let Readiness { mergeability, approvals, is_reviewed } =
+            if is_open { self.mergeability(&pull, &target).await? } else { Readiness::before_reviews(Mergeability::Waiting) };
         let events = if is_open || is_closed { self.timeline(&pull).await? } else { Vec::new() };
         let last = |kinds: &[&str]| events.iter().rfind(|event| kinds.contains(&event.kind.as_str()));
         let closer = if is_closed { last(&["close"]).and_then(|event| event.user.clone()) } else { None };
@@ -141,16 +156,15 @@ impl Repository<'_> {
         Ok(!pull.mergeable && self.differ_in_files_of(pull.number, &pull.merge_base, &target.commit.id).await?)
     }
 
-    /// Also returns whether it has an approval or needs one.
-    async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<(Mergeability, Option<Approvals>, bool)> {
+    async fn mergeability(&self, pull: &Pull, target: &Branch) -> ForgeResult<Readiness> {
         if target.lacks_names() {
-            return Ok((held_without_checks(), None, false));
+            return Ok(Readiness::before_reviews(held_without_checks()));
         }
         if pull.draft {
-            return Ok((held("draft", "a person marks it as ready: it is a draft", false), None, false));
+            return Ok(Readiness::before_reviews(held("draft", "a person marks it as ready: it is a draft")));
         }
         if self.may_conflict(pull, target).await? {
-            return Ok((Mergeability::MaybeConflict, None, false));
+            return Ok(Readiness::before_reviews(Mergeability::MaybeConflict));
         }
         let verdicts = self.verdicts(pull.number).await?;
         let given = verdicts.iter().filter(|state| *state == APPROVED).count() as u64;
@@ -162,14 +176,14 @@ impl Repository<'_> {
         let (mergeability, approvals) = if is_outdated {
             (Mergeability::NeedsRebase, None)
         } else if verdicts.iter().any(|state| state == CHANGES_REQUESTED) {
-            (held("requested changes", "a reviewer withdraws the request for changes", false), None)
+            (held("requested changes", "a reviewer withdraws the request for changes"), None)
         } else if given < target.required_approvals {
             let missing = vec![format!("{} of the reviewers of {}", target.required_approvals - given, self.target_branch)];
-            (held("not enough approvals", "people approve it", true), Some(Approvals { given, missing }))
+            (held_for_approval("not enough approvals"), Some(Approvals { given, missing }))
         } else {
             (if pull.mergeable { Mergeability::Ready } else { Mergeability::Unchecked }, None)
         };
-        Ok((mergeability, approvals, is_reviewed))
+        Ok(Readiness { mergeability, approvals, is_reviewed })
     }
 
     /// `false` also if Muster may not read the protection. Then only the answer to a merge shows it.

@@ -11,7 +11,7 @@ use flate2::bufread::ZlibDecoder;
 use super::repository::Repository;
 use crate::forge::git::object_id;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::{FolderEntry, ForgeResult, Kind};
+use crate::forge::{Depth, FolderEntry, ForgeResult, Kind};
 
 /// Most bytes of the objects of one call. The later objects are left out.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -87,7 +87,7 @@ impl Objects {
     }
 
     /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing, or the list is too long.
-    pub fn list(&self, id: &str, prefix: &str, is_deep: bool) -> Option<Vec<FolderEntry>> {
+    pub fn list(&self, id: &str, prefix: &str, depth: Depth) -> Option<Vec<FolderEntry>> {
         let mut all = Vec::new();
         let mut path_bytes = 0;
         let mut unread = vec![(self.root_tree(id)?, prefix.to_owned())];
@@ -103,7 +103,7 @@ impl Objects {
                     return None;
                 }
                 let entry = FolderEntry::new(format!("{prefix}{name}"), mode, hex::encode(&id[1..]));
-                if is_deep && entry.kind == Kind::Folder {
+                if depth == Depth::All && entry.kind == Kind::Folder {
                     unread.push((entry.blob_id.clone(), format!("{}/", entry.path)));
                 }
                 all.push(entry);

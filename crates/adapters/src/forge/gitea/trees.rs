@@ -116,7 +116,7 @@ impl Repository<'_> {
         if pages > 1
             && !matches!(depth, Depth::Calls(_))
             && let Ok(trees) = self.fetch_trees(&tree.id).await
-            && let Some(all) = trees.list(&tree.id, &tree.prefix, depth == Depth::All)
+            && let Some(all) = trees.list(&tree.id, &tree.prefix, depth)
         {
             return Ok(all);
         }

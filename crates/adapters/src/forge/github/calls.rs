@@ -8,6 +8,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use super::limits::CallKind;
 use super::{API, GitHub};
 use crate::forge::http::client::exchange::{Order, Received};
 use crate::forge::http::client::too_large;
@@ -106,7 +107,8 @@ impl GitHub {
 
     /// `None`: the body is too large.
     pub(super) async fn rest(&self, project: &ProjectRef, order: &Order<'_>) -> ForgeResult<Option<Reply>> {
-        self.signed(project, order, |received| self.reply(order.call, order.method != Method::GET, received)).await
+        let kind = if order.method == Method::GET { CallKind::Read } else { CallKind::Write };
+        self.signed(project, order, |received| self.reply(order.call, kind, received)).await
     }
 
     pub(super) async fn graphql(&self, project: &ProjectRef, call: &'static str, query: &str, variables: Value) -> ForgeResult<Graph> {
@@ -119,7 +121,8 @@ impl GitHub {
                 return Err(self.limits.refusal(&received.headers));
             }
             let is_broken = has(|error| error.kind == "SERVICE_UNAVAILABLE" || error.message.starts_with("Something went wrong"));
-            let reply = self.reply(call, query.starts_with("mutation"), received)?;
+            let kind = if query.starts_with("mutation") { CallKind::Write } else { CallKind::Read };
+            let reply = self.reply(call, kind, received)?;
             if is_broken {
                 return Err(ForgeError::Unreachable { detail: reply.text() });
             }
@@ -177,13 +180,13 @@ impl GitHub {
     }
 
     /// A 403 can be a rate limit or a missing right.
-    pub(super) fn reply(&self, call: &'static str, is_write: bool, received: Received) -> ForgeResult<Reply> {
+    pub(super) fn reply(&self, call: &'static str, kind: CallKind, received: Received) -> ForgeResult<Reply> {
         let Received { status, headers, body } = &received;
         let is_limited = || headers.contains_key("retry-after") || says(&words(body), &["rate limit", "abuse detection"]);
         if *status == 429 || (*status == 403 && is_limited()) {
             return Err(self.limits.refusal(headers));
         }
-        self.limits.note(Instant::now(), headers, is_write);
+        self.limits.note(Instant::now(), headers, kind);
         let accepted = headers.get("x-accepted-github-permissions").and_then(|value| value.to_str().ok()).map(str::to_owned);
         match (received.judged(call, API.token_needs), accepted) {
             (Err(ForgeError::Unauthorized { detail, needs }), Some(accepted)) => {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::calls::{Page, says};
 use super::repository::Repository;
 use super::rules::Rules;
-use crate::forge::own_merge::{held, held_without_checks};
+use crate::forge::own_merge::{held, held_for_approval, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState};
 
 const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) { \
@@ -120,16 +120,16 @@ impl Pull {
         let mergeability = match self.queue() {
             _ if self.state() != MrState::Opened => Mergeability::Waiting,
             Queue::Inside | Queue::Dropped => Mergeability::Waiting,
-            Queue::RemovedByPerson => held("dequeued", "a person adds it to the merge queue again", false),
+            Queue::RemovedByPerson => held("dequeued", "a person adds it to the merge queue again"),
             _ if rules.checks.is_empty() && !needs_no_checks => held_without_checks(),
-            _ if self.is_draft => held("draft", "a person marks it as ready: it is a draft", false),
+            _ if self.is_draft => held("draft", "a person marks it as ready: it is a draft"),
             _ if self.mergeable == "CONFLICTING" || status == "DIRTY" => Mergeability::Conflict,
             _ if status == "BEHIND" && !self.is_merge_queue_enabled => Mergeability::NeedsRebase,
-            _ if reviews("CHANGES_REQUESTED") > 0 => held("requested changes", "a reviewer withdraws the request for changes", false),
+            _ if reviews("CHANGES_REQUESTED") > 0 => held("requested changes", "a reviewer withdraws the request for changes"),
             // GitHub can leave out the decision if a ruleset requires the reviews.
             _ if decision == Some("REVIEW_REQUIRED") || (decision.is_none() && given < rules.approvals) => {
                 let missing = vec![format!("{} of the reviewers of {}", rules.approvals.saturating_sub(given).max(1), self.base_ref_name)];
-                return (held("review required", "people approve it", true), Some(Approvals { given, missing }));
+                return (held_for_approval("review required"), Some(Approvals { given, missing }));
             }
             _ => match status {
                 "UNKNOWN" => Mergeability::Unchecked,

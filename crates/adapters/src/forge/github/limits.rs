@@ -16,6 +16,12 @@ const WRITES_MAX: [(u32, Duration); 2] = [(80, Duration::from_secs(60)), (500, H
 const FIRST_WAIT_S: u64 = 60;
 const DOUBLINGS_MAX: u32 = 4;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum CallKind {
+    Read,
+    Write,
+}
+
 #[derive(Default)]
 pub(super) struct Limits(Mutex<State>);
 
@@ -34,13 +40,13 @@ impl Limits {
     }
 
     /// Records an answer that is no refusal for a rate limit.
-    pub fn note(&self, now: Instant, headers: &HeaderMap, is_write: bool) {
+    pub fn note(&self, now: Instant, headers: &HeaderMap, kind: CallKind) {
         let mut state = self.state();
         if let (Some(left), Some(limit), Some(lasts)) = (number(headers, "remaining"), number(headers, "limit"), window_left(headers)) {
             let resource = headers.get("x-ratelimit-resource").and_then(|value| value.to_str().ok()).unwrap_or_default();
             state.primary.insert(resource.to_owned(), (Budget { left, limit }, now + lasts));
         }
-        if is_write {
+        if kind == CallKind::Write {
             state.refusals = 0;
             state.writes.retain(|at| now.duration_since(*at) < HOUR);
             state.writes.push_back(now);
@@ -102,9 +108,9 @@ mod tests {
         let limits = Limits::default();
         let start = Instant::now();
         let after = |seconds| limits.tightest(start + Duration::from_secs(seconds)).map(|budget| (budget.left, budget.limit));
-        limits.note(start, &headers("graphql", "2000"), false);
+        limits.note(start, &headers("graphql", "2000"), CallKind::Read);
         for _ in 0..60 {
-            limits.note(start, &headers("core", "4000"), true);
+            limits.note(start, &headers("core", "4000"), CallKind::Write);
         }
         assert_eq!([after(0), after(60), after(600), after(3_600)], [Some((20, 80)), Some((2_000, 5_000)), Some((440, 500)), None]);
     }

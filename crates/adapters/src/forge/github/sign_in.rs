@@ -16,6 +16,7 @@ use time::macros::format_description;
 use time::{Date, OffsetDateTime};
 use tokio::sync::Mutex;
 
+use super::limits::CallKind;
 use super::{API, GitHub};
 use crate::forge::http::client::exchange::Received;
 use crate::forge::http::client::too_large;
@@ -154,7 +155,7 @@ impl GitHub {
     async fn as_app(&self, app: &App, call: &'static str, route: &str, body: Option<&serde_json::Value>) -> ForgeResult<Reply> {
         let jwt = app.jwt().ok_or_else(|| ForgeError::Refused { detail: "the App's private key cannot sign".to_owned() })?;
         let order = self.order(call, if body.is_some() { Method::POST } else { Method::GET }, route, body);
-        self.send(&order, jwt, |received| self.reply(call, false, received)).await?.ok_or_else(|| too_large(call))
+        self.send(&order, jwt, |received| self.reply(call, CallKind::Read, received)).await?.ok_or_else(|| too_large(call))
     }
 
     pub(super) fn has_fine_grained_token(&self) -> bool {
@@ -168,7 +169,7 @@ impl GitHub {
         let read = |received: Received| {
             let header = received.headers.get("x-oauth-scopes").and_then(|value| value.to_str().ok());
             let scopes = header.map(|list| list.split(',').map(|scope| scope.trim().to_owned()).collect());
-            self.reply(order.call, false, received).map(|_| scopes)
+            self.reply(order.call, CallKind::Read, received).map(|_| scopes)
         };
         Ok(self.send(&order, token.clone(), read).await?.flatten())
     }
@@ -180,7 +181,7 @@ impl GitHub {
         let read = |received: Received| {
             let header = received.headers.get("github-authentication-token-expiration");
             let expires_at = header.and_then(|value| value.to_str().ok()?.get(..10)).map(str::to_owned);
-            let today = self.reply(order.call, false, received)?.clock.map(|now| OffsetDateTime::from(now).date());
+            let today = self.reply(order.call, CallKind::Read, received)?.clock.map(|now| OffsetDateTime::from(now).date());
             let last_day = expires_at.as_deref().and_then(|text| Date::parse(text, format_description!("[year]-[month]-[day]")).ok());
             Ok(TokenTerm { expires_at, days_left: last_day.zip(today).map(|(last_day, today)| (last_day - today).whole_days()) })
         };

@@ -50,10 +50,12 @@ fn health(newest_first: &[Pipeline], commit: &str) -> TargetHealth {
         finished.is_some_and(|pipeline| pipeline.status == "failed")
     };
     let from = newest_first.iter().position(|pipeline| pipeline.sha.as_deref() == Some(commit)).unwrap_or(0);
-    match (failed(&newest_first[from..]), failed(newest_first)) {
-        (false, _) => TargetHealth::Green,
-        (true, true) => TargetHealth::Red,
-        (true, false) => TargetHealth::Recovered,
+    if !failed(&newest_first[from..]) {
+        TargetHealth::Green
+    } else if failed(newest_first) {
+        TargetHealth::Red
+    } else {
+        TargetHealth::Recovered
     }
 }
 

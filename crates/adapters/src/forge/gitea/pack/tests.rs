@@ -55,7 +55,7 @@ fn nested_folders_with_long_names_cannot_fill_the_memory() {
         trees.push(folder(&name, trees.last().expect("the empty tree")));
     }
     let objects = Objects(trees.iter().map(|tree| (object_id("tree", tree), ("tree", tree.clone()))).collect());
-    let count = |depth: usize| objects.list(&object_id("tree", &trees[depth]), "", true).map(|entries| entries.len());
+    let count = |depth: usize| objects.list(&object_id("tree", &trees[depth]), "", Depth::All).map(|entries| entries.len());
     assert_eq!(count(100), Some(100));
     assert_eq!(count(1_000), None);
 }
@@ -85,7 +85,7 @@ proptest! {
         let read = Objects::of(&bytes);
         prop_assert!(read.0.values().map(|(_, content)| content.len()).sum::<usize>() <= BYTES_MAX);
         for id in read.0.keys() {
-            let entries = read.list(id, "apps/", true).unwrap_or_default();
+            let entries = read.list(id, "apps/", Depth::All).unwrap_or_default();
             prop_assert!(entries.iter().all(|entry| entry.path.starts_with("apps/")));
         }
     }
