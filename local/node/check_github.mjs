@@ -20,7 +20,7 @@ const GENERAL_ERRORS = [301, 401, 403, 404, 500, 502];
 const UNREAD = ["pulls/get", "pulls/request-reviewers", "issues/add-labels"];
 
 /** OpenAPI 3.0 as JSON Schema. An object may have only its described members, unless it is one part of an `allOf`. */
-function strict(schema, isPart = false) {
+function strict(schema, { isPart = false } = {}) {
   const { nullable, ...result } = schema;
   if (result.properties) {
     result.properties = Object.fromEntries(Object.entries(result.properties).map(([name, one]) => [name, strict(one)]));
@@ -29,7 +29,7 @@ function strict(schema, isPart = false) {
   if (result.items) result.items = strict(result.items);
   if (typeof result.additionalProperties === "object") result.additionalProperties = strict(result.additionalProperties);
   for (const word of ["oneOf", "anyOf", "allOf"].filter((word) => result[word])) {
-    result[word] = result[word].map((one) => strict(one, word === "allOf"));
+    result[word] = result[word].map((one) => strict(one, { isPart: word === "allOf" }));
   }
   if (result.$ref) result.$ref = `${isPart ? "part" : "whole"}-${result.$ref.split("/").at(-1)}`;
   return nullable ? { anyOf: [{ type: "null" }, result] } : result;
@@ -40,7 +40,7 @@ function restChecker(server) {
   const api = JSON.parse(published(`openapi/generated/${server}.json`));
   const ajv = new Ajv({ strict: false, validateFormats: false, validateSchema: false });
   for (const [name, schema] of Object.entries(api.components.schemas)) {
-    ajv.addSchema(strict(schema), `whole-${name}`).addSchema(strict(schema, true), `part-${name}`);
+    ajv.addSchema(strict(schema), `whole-${name}`).addSchema(strict(schema, { isPart: true }), `part-${name}`);
   }
   const followed = (object) => object?.$ref?.split("/").slice(1).reduce((at, name) => at[name], api) ?? object;
   const compiled = new Map();

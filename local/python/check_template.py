@@ -65,9 +65,9 @@ def transform(made: pathlib.Path) -> bool:
     try:
         template = transformed(TEMPLATE)
     except Exception as error:  # SAM's message describes the error in the template.
-        return report("SAM transform", started, f"{getattr(error, 'message', error)}\n", False)
+        return report("SAM transform", started, f"{getattr(error, 'message', error)}\n", passed=False)
     made.write_text(json.dumps(template, indent=1))
-    return report("SAM transform", started, f"{len(template['Resources'])} resources\n", True)
+    return report("SAM transform", started, f"{len(template['Resources'])} resources\n", passed=True)
 
 
 def rules(made: pathlib.Path) -> bool:

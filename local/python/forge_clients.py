@@ -268,7 +268,7 @@ def by_glab(url: str, repository: str, folder: str) -> None:
     until("a mergeable merge request", lambda: shown(f"/{iid}")["detailed_merge_status"] == "mergeable")
     glab("mr", "merge", str(iid), "--yes", "--sha", shown(f"/{iid}")["sha"], "-R", PROJECT)
     until("the merge by glab", lambda: shown(f"/{iid}")["state"] == "merged")
-    must("glab merged it", True)
+    say("    glab merged it")
 
 
 def main() -> None:

@@ -48,8 +48,8 @@ async fn run() -> Result<ExitCode> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words.as_slice() {
-        ["run"] => demo::run(true).await,
-        ["demo"] => demo::run(false).await,
+        ["run"] => demo::run(demo::Afterwards::Stay).await,
+        ["demo"] => demo::run(demo::Afterwards::Exit).await,
         ["watch"] => watch::run().await,
         ["with-mysql", "--", program, arguments @ ..] => with_server::run(Brand::MySql, program, arguments).await,
         ["with-mariadb", "--", program, arguments @ ..] => with_server::run(Brand::MariaDb, program, arguments).await,

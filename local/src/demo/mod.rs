@@ -24,8 +24,17 @@ use watching::Watching;
 /// Lines of the functions' logs that are shown after an error.
 const LOG_LINES: usize = 60;
 
-/// Starts everything and plays the scenes, then runs until Ctrl-C if `stay`. Leaves no process behind.
-pub async fn run(stay: bool) -> Result<ExitCode> {
+/// What happens after the last scene.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Afterwards {
+    /// Everything runs until Ctrl-C.
+    Stay,
+    Exit,
+}
+
+/// Starts everything and plays the scenes. Leaves no process behind.
+pub async fn run(afterwards: Afterwards) -> Result<ExitCode> {
+    let stay = afterwards == Afterwards::Stay;
     let mut interrupts = Interrupts::catch()?;
     heading("starting: database, local cloud, forge, and the functions");
     // Only this program calls the functions of a demo, so it also tests the template's roles.

@@ -49,7 +49,7 @@ impl ForgeBehaviour {
             Self::Conflict => Fault::resource_lock("", "/api/"),
             Self::Limited => Fault::rate_limited("", "/api/", Some(limited_s)),
             Self::Broken if call % 2 == 1 => Fault::bad_gateway("", "/api/"),
-            Self::Broken => Fault::broken("", "/api/", true),
+            Self::Broken => Fault::broken_after_effect("", "/api/"),
             Self::Late => Fault::new("", "/api/", FaultEffect::Hold),
         };
         Some(Fault { method: None, skip: call - 1, ..fault })

@@ -32,7 +32,7 @@ async fn requests_wait_again_after_their_batch_exceeds_a_time_limit() {
         let journey = Journey::new().await;
         journey.forge.set_pipeline(PipelinePlan::Hang);
         if !opens {
-            journey.forge.inject(Fault::broken("POST", "/merge_requests", false).times(1_000_000));
+            journey.forge.inject(Fault::broken("POST", "/merge_requests").times(1_000_000));
         }
         let request = journey.world.admitted(grant("alice", "db")).await;
         journey.claimed().await;

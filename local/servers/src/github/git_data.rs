@@ -12,6 +12,12 @@ use crate::gitlab::tree::{Entry, Files};
 /// GitHub has no fixed limit. Its users report time-outs from this size on.
 const NEW_ENTRIES_MAX: usize = 200;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Listing {
+    Flat,
+    Recursive,
+}
+
 impl World {
     async fn has_object(&self, id: &str) -> Result<bool> {
         Ok(self.repo.attempt(&["cat-file", "-e", id], b"", &[]).await?.status.success())
@@ -41,7 +47,8 @@ impl World {
         Ok((200, json!({ "content": lines, "encoding": "base64", "url": self.url, "sha": id, "size": content.len(), "node_id": "blob" })))
     }
 
-    pub(super) async fn tree(&self, status: u16, id: &str, recursive: bool) -> Result<StatusAndBody> {
+    pub(super) async fn tree(&self, status: u16, id: &str, listing: Listing) -> Result<StatusAndBody> {
+        let recursive = listing == Listing::Recursive;
         if !self.has_object(id).await? {
             return Ok(not_found());
         }
@@ -69,7 +76,7 @@ impl World {
                 None => return Ok(refused(422, "GitRPC::BadObjectState")),
             }
         }
-        self.tree(201, &self.repo.write_tree(base, &removed, &added).await?, false).await
+        self.tree(201, &self.repo.write_tree(base, &removed, &added).await?, Listing::Flat).await
     }
 
     /// The commits that `git log` lists with these arguments.

@@ -6,6 +6,13 @@ use serde_json::{Value, json};
 use super::server::{StatusAndBody, refused, text};
 use super::world::{BOT, CHECK, Pull, SOME_TIME, World};
 
+/// What a merge does with the commits of a pull request.
+#[derive(Clone, Copy)]
+enum History {
+    Squashed,
+    Kept,
+}
+
 impl Pull {
     pub fn is_open(&self) -> bool {
         self.closed_by.is_none() && self.merged_as.is_none()
@@ -112,7 +119,8 @@ impl World {
             "BLOCKED" | "BEHIND" if !self.can_bypass && !self.is_admin => (405, "Repository rule violations found"),
             _ => {
                 let message = format!("{}\n\n{}", text(&body["commit_title"]), text(&body["commit_message"]));
-                let sha = self.land(at, squashes, &message).await?;
+                let history = if squashes { History::Squashed } else { History::Kept };
+                let sha = self.land(at, history, &message).await?;
                 return Ok((200, json!({ "sha": sha, "merged": true, "message": "Pull Request successfully merged" })));
             }
         };
@@ -132,12 +140,15 @@ impl World {
         Ok((202, json!({ "message": "Updating pull request branch.", "url": self.url })))
     }
 
-    async fn land(&mut self, at: usize, squashes: bool, message: &str) -> Result<String> {
+    async fn land(&mut self, at: usize, history: History, message: &str) -> Result<String> {
         let pull = &self.pulls[at];
         let tree = self.merged_tree(pull).await?.context("the pull request conflicts")?;
         let base = self.repo.branch(&pull.base).await?.context("the base branch is gone")?;
-        let parents = [base.as_str(), pull.head.as_str()];
-        let sha = self.commit(BOT, &tree, &parents[..if squashes { 1 } else { 2 }], message).await?;
+        let parents = match history {
+            History::Squashed => vec![base.as_str()],
+            History::Kept => vec![base.as_str(), pull.head.as_str()],
+        };
+        let sha = self.commit(BOT, &tree, &parents, message).await?;
         self.repo.force_ref(&format!("refs/heads/{}", pull.base), &sha).await?;
         if self.settings["deleteBranchOnMerge"] == true {
             self.repo.delete_branch(&pull.branch).await?;
@@ -170,7 +181,7 @@ impl World {
     /// If one of them conflicts.
     pub async fn run_queue(&mut self) -> Result<()> {
         while let Some(at) = self.pulls.iter().position(|pull| pull.is_queued) {
-            self.land(at, true, "Merged by the queue\n").await?;
+            self.land(at, History::Squashed, "Merged by the queue\n").await?;
         }
         Ok(())
     }

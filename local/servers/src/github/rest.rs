@@ -3,6 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
+use super::git_data::Listing;
 use super::server::{Call, StatusAndBody, not_found, refused, text};
 use super::world::{BOT, SOME_TIME, World};
 
@@ -22,7 +23,10 @@ impl World {
                 let ids = self.repo.write_blobs(&[text(&body["content"]).into()]).await?;
                 (201, json!({ "sha": ids[0], "url": self.url }))
             }
-            ("GET", ["git", "trees", id]) => self.tree(200, id, call.query.contains_key("recursive")).await?,
+            ("GET", ["git", "trees", id]) => {
+                let listing = if call.query.contains_key("recursive") { Listing::Recursive } else { Listing::Flat };
+                self.tree(200, id, listing).await?
+            }
             ("POST", ["git", "trees"]) => self.make_tree(body).await?,
             ("GET", ["git", "commits", id]) => self.git_commit(200, id).await?,
             ("POST", ["git", "commits"]) => {

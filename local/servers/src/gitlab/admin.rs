@@ -104,7 +104,11 @@ async fn act(State(app): State<Arc<App>>, Path((iid, verb)): Path<(u64, String)>
         "unstick" => app.unstick(iid, &by).await?,
         "retitle" | "retarget" => {
             let to = act.to.ok_or_else(|| ApiError::bad(format!("{verb} needs \"to\"")))?;
-            app.edit(iid, verb == "retarget", to, &by)?;
+            if verb == "retarget" {
+                app.retarget(iid, to, &by)?;
+            } else {
+                app.retitle(iid, to, &by)?;
+            }
         }
         _ => {
             let verbs = "close, reopen, merge, approve, delete_branch, lock, unlock, unstick, retitle, retarget";

@@ -60,7 +60,7 @@ impl Chaos {
         let limited = Fault::rate_limited("", "", number.is_multiple_of(2).then_some(1)).effect;
         self.pick(&[
             (self.lost, FaultEffect::Cut { after_effect: true }),
-            (self.broken, Fault::broken("", "", true).effect),
+            (self.broken, Fault::broken_after_effect("", "").effect),
             (self.bad_gateway, Fault::bad_gateway("", "").effect),
             (self.limited, limited),
             (self.locked, Fault::resource_lock("", "").effect),

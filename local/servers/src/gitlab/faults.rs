@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{app::App, connection::Connection, knobs::take, stepping::Pipelines};
 
+const SERVER_ERROR: &str = r#"{"message":"500 Internal Server Error"}"#;
+
 /// Applies to the next `times` calls whose method is `method` (any, if absent) and whose path contains `path`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Fault {
@@ -104,14 +106,19 @@ impl Fault {
         Self::new(method, path, effect)
     }
 
-    /// 500, before or after the call took effect.
-    pub fn broken(method: &str, path: &str, after_effect: bool) -> Self {
+    /// 500, and the call has no effect.
+    pub fn broken(method: &str, path: &str) -> Self {
+        Self::new(method, path, FaultEffect::json(500, SERVER_ERROR))
+    }
+
+    /// 500, after the call took effect.
+    pub fn broken_after_effect(method: &str, path: &str) -> Self {
         let effect = FaultEffect::Answer {
             status: 500,
-            body: r#"{"message":"500 Internal Server Error"}"#.to_owned(),
+            body: SERVER_ERROR.to_owned(),
             content_type: json_type(),
             headers: Vec::new(),
-            after_effect,
+            after_effect: true,
         };
         Self::new(method, path, effect)
     }

@@ -6,7 +6,7 @@ use time::OffsetDateTime;
 use super::{
     app::App,
     errors::{ApiError, ApiResult},
-    merge_request::{MrState, Person},
+    merge_request::{MergeRequest, MrState, Person},
     webhook::Action,
 };
 
@@ -43,18 +43,25 @@ impl App {
         self.wake.notify_one();
     }
 
-    /// A person changes the title or the target branch of a merge request.
-    pub(crate) fn edit(&self, iid: u64, retargets: bool, to: String, by: &Person) -> ApiResult<()> {
+    /// A person changes the title of a merge request.
+    pub(crate) fn retitle(&self, iid: u64, title: String, by: &Person) -> ApiResult<()> {
+        self.edit(iid, by, |found| found.title = title)
+    }
+
+    /// A person changes the target branch of a merge request.
+    pub(crate) fn retarget(&self, iid: u64, branch: String, by: &Person) -> ApiResult<()> {
+        self.edit(iid, by, |found| {
+            found.target_branch = branch;
+            found.auto_merge = None;
+            found.recheck();
+        })
+    }
+
+    fn edit(&self, iid: u64, by: &Person, change: impl FnOnce(&mut MergeRequest)) -> ApiResult<()> {
         let mut world = self.world();
         let found = world.merge_requests.get_mut(&iid).ok_or_else(|| ApiError::not_found(""))?;
         found.updated_at = OffsetDateTime::now_utc();
-        if retargets {
-            found.target_branch = to;
-            found.auto_merge = None;
-            found.recheck();
-        } else {
-            found.title = to;
-        }
+        change(found);
         self.announce(&mut world, iid, Action::Update, by);
         Ok(())
     }

@@ -17,12 +17,18 @@ use super::{
     webhook::Action,
 };
 
+/// When a refresh advances the check of a merge request by one step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Advance {
+    Now,
+    IfDue,
+}
+
 impl App {
-    /// Reads the branches of an open merge request, and advances its check by one step if `by_read` or if the step is
-    /// due. The caller holds the gate.
-    pub async fn refresh(&self, iid: u64, by_read: bool) -> Result<()> {
+    /// Reads the branches of an open merge request, and advances its check. The caller holds the gate.
+    pub async fn refresh(&self, iid: u64, advance: Advance) -> Result<()> {
         match self.open_merge_request(iid) {
-            Some(seen) => self.refresh_against(seen, &self.repo.branches().await?, by_read).await,
+            Some(seen) => self.refresh_against(seen, &self.repo.branches().await?, advance).await,
             None => Ok(()),
         }
     }
@@ -33,13 +39,13 @@ impl App {
         let open: Vec<u64> = self.world().merge_requests.keys().copied().collect();
         for iid in open {
             if let Some(seen) = self.open_merge_request(iid) {
-                self.refresh_against(seen, &heads, false).await?;
+                self.refresh_against(seen, &heads, Advance::IfDue).await?;
             }
         }
         Ok(())
     }
 
-    async fn refresh_against(&self, seen: MergeRequest, heads: &BTreeMap<String, String>, by_read: bool) -> Result<()> {
+    async fn refresh_against(&self, seen: MergeRequest, heads: &BTreeMap<String, String>, advance: Advance) -> Result<()> {
         let iid = seen.iid;
         let source = heads.get(&seen.source_branch).cloned();
         let target = heads.get(&seen.target_branch).unwrap_or(&seen.target_head).clone();
@@ -64,7 +70,7 @@ impl App {
                 found.recheck();
             }
         }
-        self.step_check(iid, &head, &target, by_read).await?;
+        self.step_check(iid, &head, &target, advance).await?;
         self.start_pipeline_if_due(iid).await
     }
 
@@ -111,12 +117,12 @@ impl App {
         Ok(true)
     }
 
-    async fn step_check(&self, iid: u64, head: &str, target: &str, by_read: bool) -> Result<()> {
+    async fn step_check(&self, iid: u64, head: &str, target: &str, advance: Advance) -> Result<()> {
         let (check, due) = {
             let world = self.world();
             let step = Duration::from_millis(world.knobs.check_step_ms);
             let Some(found) = world.merge_requests.get(&iid) else { return Ok(()) };
-            (found.check.clone(), by_read || found.check_at + step <= Instant::now())
+            (found.check.clone(), advance == Advance::Now || found.check_at + step <= Instant::now())
         };
         if !due {
             return Ok(());

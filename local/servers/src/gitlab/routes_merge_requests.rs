@@ -13,6 +13,7 @@ use super::{
     merge_request::{Check, MergeRequest, MrState, Person},
     paging::paged,
     params::{Call, Params},
+    refresh::Advance,
     views,
 };
 
@@ -79,7 +80,7 @@ pub(crate) async fn create(call: Call) -> ApiResult {
     let mut world = app.world();
     world.merge_requests.insert(iid, opened.clone());
     app.wake.notify_one();
-    Ok(created(views::merge_request(app, &world, &opened, true)))
+    Ok(created(views::merge_request(app, &world, &opened)))
 }
 
 /// Whether GitLab can already open a merge request for a branch. A new branch becomes visible after a delay.
@@ -107,14 +108,14 @@ pub(crate) async fn find(call: &Call) -> ApiResult<MergeRequest> {
         return Err(ApiError::not_found(""));
     }
     let _gate = call.app.gate.lock().await;
-    call.app.refresh(iid, false).await?;
+    call.app.refresh(iid, Advance::IfDue).await?;
     call.app.world().merge_requests.get(&iid).cloned().ok_or_else(|| ApiError::not_found(""))
 }
 
 pub(crate) fn view(app: &App, iid: u64) -> ApiResult<Value> {
     let world = app.world();
     let found = world.merge_requests.get(&iid).ok_or_else(|| ApiError::not_found(""))?;
-    Ok(views::merge_request(app, &world, found, true))
+    Ok(views::merge_request(app, &world, found))
 }
 
 /// `GET merge_requests/:iid`. Reading advances the mergeability check; the answer shows the state before that step.
@@ -123,7 +124,7 @@ pub(crate) async fn get(call: Call) -> ApiResult {
     let mut shown = view(&call.app, found.iid)?;
     garble(&mut call.app.world().knobs, &mut shown);
     let _gate = call.app.gate.lock().await;
-    call.app.refresh(found.iid, true).await?;
+    call.app.refresh(found.iid, Advance::Now).await?;
     Ok(ok(shown))
 }
 
@@ -159,7 +160,7 @@ pub(crate) async fn list(call: Call) -> ApiResult {
     if params.text("sort").as_deref() != Some("asc") {
         found.reverse();
     }
-    let mut views: Vec<Value> = found.into_iter().map(|found| views::merge_request(app, &world, found, false)).collect();
+    let mut views: Vec<Value> = found.into_iter().map(|found| views::listed_merge_request(app, &world, found)).collect();
     let stale = Duration::from_millis(world.knobs.lists_stale_ms);
     for view in &mut views {
         let iid = view["iid"].as_u64().unwrap_or_default();

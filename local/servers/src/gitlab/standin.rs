@@ -214,7 +214,7 @@ impl StandIn {
 
     /// A person changes the target branch of a merge request.
     pub fn retarget_as(&self, iid: u64, branch: &str, person: &str) -> Result<()> {
-        let changed = self.app.edit(iid, true, branch.to_owned(), &Person::named(person));
+        let changed = self.app.retarget(iid, branch.to_owned(), &Person::named(person));
         changed.map_err(|error| anyhow::anyhow!("the change was refused: {}", error.body))
     }
 

@@ -10,6 +10,7 @@ use super::{
     app::App,
     merge_request::{Check, MrState},
     pipeline::{Pipeline, Status},
+    refresh::Advance,
     standin::StandIn,
 };
 
@@ -78,7 +79,7 @@ impl App {
     pub async fn catch_up(&self, pipelines: Pipelines) -> Result<()> {
         let gate = self.gate.lock().await;
         while let Some(iid) = self.unprepared() {
-            self.refresh(iid, true).await?;
+            self.refresh(iid, Advance::Now).await?;
         }
         drop(gate);
         let iids: Vec<u64> = {

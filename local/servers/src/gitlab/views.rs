@@ -84,13 +84,18 @@ pub(crate) fn pipeline_detail(app: &App, found: &Pipeline) -> Value {
     view
 }
 
-/// A merge request as in the single GET; lists show it without pipeline, error and `diff_refs`.
-pub(crate) fn merge_request(app: &App, world: &World, found: &MergeRequest, single: bool) -> Value {
+/// A merge request as in the single GET.
+pub(crate) fn merge_request(app: &App, world: &World, found: &MergeRequest) -> Value {
     let mut view = identity(app, found);
     view.append(&mut progress(app, world, found));
-    if single {
-        view.append(&mut details(app, world, found));
-    }
+    view.append(&mut details(app, world, found));
+    Value::Object(view)
+}
+
+/// A merge request as in a list: without pipeline, error and `diff_refs`.
+pub(crate) fn listed_merge_request(app: &App, world: &World, found: &MergeRequest) -> Value {
+    let mut view = identity(app, found);
+    view.append(&mut progress(app, world, found));
     Value::Object(view)
 }
 

@@ -44,7 +44,7 @@ async fn a_locked_repository_is_a_transient_error() {
 
 #[tokio::test]
 async fn a_retry_after_a_lost_response_finds_the_commit() {
-    for fault in [Fault::lost_answer("POST", COMMITS), Fault::broken("POST", COMMITS, true)] {
+    for fault in [Fault::lost_answer("POST", COMMITS), Fault::broken_after_effect("POST", COMMITS)] {
         let world = World::new().await;
         let plan = world.plan().await;
         world.standin.inject(fault);

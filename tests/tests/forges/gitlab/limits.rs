@@ -35,7 +35,7 @@ async fn a_response_that_leaves_the_effect_unknown_means_unreachable() {
     let timed_out = FaultEffect::json(408, r#"{"error":"Request timed out"}"#);
     for fault in [
         Fault::bad_gateway("GET", BRANCHES),
-        Fault::broken("GET", BRANCHES, false),
+        Fault::broken("GET", BRANCHES),
         Fault::lost_answer("GET", BRANCHES),
         Fault::new("GET", BRANCHES, timed_out),
         Fault::new("GET", BRANCHES, FaultEffect::json(200, "<html>Sign in</html>")),

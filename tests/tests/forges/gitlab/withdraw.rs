@@ -84,7 +84,7 @@ async fn a_failed_pipeline_cancellation_does_not_stop_the_withdrawal() {
     let world = World::with(PipelinePlan::Hang).await;
     let (_, iid) = world.armed().await;
     world.facts_until(iid, |facts| facts.pipeline == PipelineState::Underway).await;
-    world.standin.inject(Fault::broken("POST", "/pipelines/", false));
+    world.standin.inject(Fault::broken("POST", "/pipelines/"));
     let facts = world.gitlab.withdraw(&world.project, iid).await.unwrap();
     assert_eq!((facts.state, facts.pipeline), (MrState::Closed, PipelineState::Underway));
 }

@@ -64,7 +64,7 @@ async fn a_rate_limit_can_have_a_retry_after_header() {
 async fn a_response_500_can_follow_a_successful_close() {
     let forge = Forge::passing().await;
     let (iid, _) = forge.ready("round", "mergeable").await;
-    forge.standin.inject(Fault::broken("PUT", "/merge_requests/", true));
+    forge.standin.inject(Fault::broken_after_effect("PUT", "/merge_requests/"));
     assert_eq!(forge.close(iid).await.status, 500);
     assert_eq!(state(&forge.merge_request(iid).await), "closed");
 }
