@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use shared::StoreError;
 use shared::transactions::deliveries::{Delivery, DeliveryOutcome, LeaseToken, RecordDeliveries, RecordDeliveriesOutcome};
 
-use super::{Performed, Relay, must_happen};
+use super::perform::must_happen;
+use super::{Performed, Relay};
 
 /// Longest time until an effect is tried again.
 const BACK_OFF_MAX_S: u32 = 60;
