@@ -16,7 +16,10 @@ use crate::{Action, Edit, Step};
 /// the entry: then the order of the edits counts, and a revoke could confuse their inverses.
 pub(crate) fn again(edits: &[Edit], removed_at: usize) -> Option<usize> {
     let removal = &edits[removed_at];
-    let (_, _, pairs) = entry(removal).filter(|_| matches!(removal.action, Action::Remove { .. }))?;
+    if !matches!(removal.action, Action::Remove { .. }) {
+        return None;
+    }
+    let (_, _, pairs) = entry(removal)?;
     let mut touching = edits.iter().enumerate().filter(|(at, edit)| *at != removed_at && collide(edit, removal));
     let (Some((at, edit)), None) = (touching.next(), touching.next()) else { return None };
     // A removal that gives only the name means the whole entry.
@@ -31,10 +34,10 @@ pub(crate) fn adds_again(edit: &Edit, removal: &Edit) -> bool {
     is_same && matches!((&removal.action, &edit.action), (Action::Remove { .. }, Action::Add { .. }))
 }
 
-type Place<'e> = (&'e [Step], Option<usize>, &'e str);
+type EntryAddress<'e> = (&'e [Step], Option<usize>, &'e str);
 
 /// The list, the name and the pairs of an entry with `by`.
-fn entry(edit: &Edit) -> Option<(Place<'_>, &Value, &Map<String, Value>)> {
+fn entry(edit: &Edit) -> Option<(EntryAddress<'_>, &Value, &Map<String, Value>)> {
     let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return None };
     let key = by.as_deref()?;
     let pairs = value.as_object()?;
@@ -57,7 +60,8 @@ pub(crate) fn exchange(tree: &mut Tree, index: &mut Index, document: usize, remo
         return None;
     }
     // The name keeps the spelling that it has in the file.
-    let [mut old, mut new] = [old.clone(), new.clone()];
+    let mut old = old.clone();
+    let mut new = new.clone();
     old.remove(key);
     new.remove(key);
     let at = [&removal.at[..], &[Step::Item(name.clone())]].concat();

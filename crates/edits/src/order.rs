@@ -65,7 +65,8 @@ impl Orders {
             Order::Kept => &[Rule::Caseless, Rule::Bytes],
         };
         tree.keep_sequence(id);
-        let (tree, sequence) = (&*tree, tree.nodes[id].sequence.as_deref()?);
+        let tree = &*tree;
+        let sequence = tree.nodes[id].sequence.as_deref()?;
         let mut lists = rules.iter().map(|rule| Names { tree, id, sequence, by, rule: *rule });
         let names = lists.find(|names| order != Order::Kept || self.is_sorted(names))?;
         Some(names.best_rank(&name(tree, new, by, names.rule)?))
@@ -102,7 +103,10 @@ struct Names<'t> {
 impl<'t> Names<'t> {
     fn at(&self, at: usize) -> Option<Name<'t>> {
         let entry = self.tree.entry(self.id, at)?.key;
-        name(self.tree, entry, self.by, self.rule).filter(|_| !self.tree.nodes[entry].gone && self.tree.heading != Some(entry))
+        if self.tree.nodes[entry].gone || self.tree.heading == Some(entry) {
+            return None;
+        }
+        name(self.tree, entry, self.by, self.rule)
     }
 
     fn named<'p>(&self, positions: impl Iterator<Item = &'p usize>) -> impl Iterator<Item = (usize, Name<'t>)> {

@@ -6,9 +6,9 @@ use edits::{Action, Edit, Format, Step, folded};
 
 use crate::grant::REQUIRED_MAX;
 use crate::place::{Shape, YAML};
-use crate::plan::{PERSON, Plan, at_beside, container, file_beside, hidden, removal_at};
-use crate::scan::{Found, Node};
-use crate::survey::Survey;
+use crate::plan::{PERSON, Plan, Removes, at_beside, container, file_beside, hidden, removal_at};
+use crate::scan::{Node, ScannedEntry};
+use crate::survey::{Survey, WishKind};
 use crate::text::{SUBJECT, agree};
 use crate::{Access, Wish};
 
@@ -24,8 +24,10 @@ impl Survey<'_> {
         let access = &wish.access;
         let going = self.with_dependents(&wish.access);
         self.check_is_read(access)?;
-        let obstacle = self.obstacle(access, true).or_else(|| self.dependent_obstacle(access));
-        if let Some(problem) = obstacle.filter(|_| !wish.skips_unreadable || going.is_empty()) {
+        let obstacle = self.obstacle(access, WishKind::Revoke).or_else(|| self.dependent_obstacle(access));
+        if let Some(problem) = obstacle
+            && (!wish.skips_unreadable || going.is_empty())
+        {
             return Err(hidden(&problem.sentence, access));
         }
         let mut plan = Plan { reads: BTreeSet::from([folded(&access.target), PERSON.to_owned()]), ..Plan::default() };
@@ -65,11 +67,11 @@ impl Survey<'_> {
     }
 
     /// The entries of an access, and those that cannot stay without it, by folded target.
-    pub fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&Found>> {
+    pub fn with_dependents(&self, access: &Access) -> BTreeMap<String, Vec<&ScannedEntry>> {
         let revoked = folded(&access.target);
         let lost = self.dependents(&access.subject).filter(|(required, _)| self.is_lost(&access.subject, required, &revoked, &[]));
         let dependents = lost.flat_map(|(_, entries)| entries).filter(|found| folded(&found.access.target) != revoked);
-        let mut removed: BTreeMap<String, Vec<&Found>> = BTreeMap::new();
+        let mut removed: BTreeMap<String, Vec<&ScannedEntry>> = BTreeMap::new();
         for found in self.entries(access).iter().chain(dependents) {
             removed.entry(folded(&found.access.target)).or_default().push(found);
         }
@@ -95,16 +97,19 @@ impl Survey<'_> {
         !required.is_empty() && required.iter().all(|one| one.as_ref().is_some_and(|one| self.is_lost(subject, one, revoked, &chain)))
     }
 
-    fn remove_all(&self, plan: &mut Plan, removed: &[&Found], earlier: &Earlier<'_>) {
+    fn remove_all(&self, plan: &mut Plan, removed: &[&ScannedEntry], earlier: &Earlier<'_>) {
         // For each entry that empties its list: the number of steps to the outermost list or parent that goes.
-        let mut emptied: Vec<(&Found, usize)> = Vec::new();
+        let mut emptied: Vec<(&ScannedEntry, usize)> = Vec::new();
         let mut counted = BTreeSet::new();
         for found in removed.iter().filter(|found| counted.insert((container(&found.node, found.node.at.len()), found.position))) {
             let place = self.place(found);
+            if place.shape == Shape::File {
+                continue;
+            }
             let node = &found.node;
             let person = place.steps_to_person(node).unwrap_or(node.at.len());
             let mut outermost = None;
-            for steps in (0..=node.at.len()).rev().filter(|_| place.shape != Shape::File) {
+            for steps in (0..=node.at.len()).rev() {
                 let key = container(node, steps);
                 let before = earlier.growth.get(&key).copied().unwrap_or_default();
                 let growth = plan.growth.entry(key).or_default();
@@ -122,14 +127,14 @@ impl Survey<'_> {
             }
             emptied.extend(outermost.map(|steps| (*found, steps)));
         }
-        let goes_with = |node: &Node, steps: usize, (outer, end): &(&Found, usize)| {
+        let goes_with = |node: &Node, steps: usize, (outer, end): &(&ScannedEntry, usize)| {
             *end <= steps
                 && outer.node.path == node.path
                 && outer.node.document == node.document
                 && outer.node.at[..*end] == node.at[..*end]
         };
         for found in removed.iter().filter(|found| !emptied.iter().any(|outer| goes_with(&found.node, found.node.at.len(), outer))) {
-            plan.remove(self.place(found), found, true);
+            plan.remove(self.place(found), found, Removes::AnyAttributes);
         }
         for (found, steps) in emptied.iter().filter(|(found, steps)| !emptied.iter().any(|outer| goes_with(&found.node, steps - 1, outer)))
         {
@@ -142,11 +147,11 @@ impl Survey<'_> {
         }
     }
 
-    fn add_leaver(&self, plan: &mut Plan, found: &Found, is_last: bool, wish: &Wish) -> Result<(), String> {
+    fn add_leaver(&self, plan: &mut Plan, found: &ScannedEntry, is_last: bool, wish: &Wish) -> Result<(), String> {
         let place = self.place(found);
         let node = &found.node;
-        let Some((leavers, _)) = place.leavers.filter(|(_, only_last)| is_last || !only_last) else { return Ok(()) };
-        let leavers = &self.places.all[leavers];
+        let Some(leavers) = place.leavers.filter(|leavers| is_last || !leavers.only_last) else { return Ok(()) };
+        let leavers = &self.places.all[leavers.index];
         let (path, document) = file_beside(leavers, node, &found.marks)?;
         let at = at_beside(leavers, place, node, &found.marks)?;
         let is_there = self.beside(leavers.index, &found.access.subject).iter().any(|one| *one.node.path == *path && one.node.at == at);

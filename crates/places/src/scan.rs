@@ -38,7 +38,7 @@ pub(crate) struct Node {
 
 /// An entry in a file.
 #[derive(Debug)]
-pub(crate) struct Found {
+pub(crate) struct ScannedEntry {
     pub node: Rc<Node>,
     pub access: Access,
     pub attributes: Attributes,
@@ -75,7 +75,7 @@ pub(crate) struct Scan {
     pub matches: Vec<(usize, Marks)>,
     /// The locations at which a grant may add an entry, or create the rest of the way.
     pub nodes: Vec<Rc<Node>>,
-    pub found: Vec<Found>,
+    pub found: Vec<ScannedEntry>,
     pub problems: Vec<Problem>,
 }
 
@@ -148,7 +148,7 @@ impl Scan {
         at: (usize, usize),
         key: Option<&str>,
         item: &Value,
-    ) -> Option<&mut Found> {
+    ) -> Option<&mut ScannedEntry> {
         let subject = marks.get(SUBJECT).and_then(scalar).filter(|name| place.is_person(name))?.into_owned();
         let target = place.target.fill(&marks).ok().filter(|target| !place.is_excepted(target))?;
         let access = Access { subject, target };
@@ -156,7 +156,7 @@ impl Scan {
         let (form, position) = at;
         let key = key.map(str::to_owned);
         let item = item.clone();
-        self.found.push(Found {
+        self.found.push(ScannedEntry {
             node: node.clone(),
             access,
             attributes,
@@ -186,7 +186,7 @@ impl Walk<'_> {
             forms.iter().map(|(number, form)| (*number, form.matches(item, &marks, mode))).find(|(_, readings)| !readings.is_empty())
         };
         let like = if is_lines { items.iter().rfind(|item| read(item).is_some()).or(items.last()) } else { None };
-        let node = self.note(true, like.and_then(Value::as_str).unwrap_or_default());
+        let node = self.note_list(like.and_then(Value::as_str).unwrap_or_default());
         for (position, item) in items.iter().enumerate() {
             let may_be_heading = position == 0 && is_lines && node.path.to_ascii_lowercase().ends_with(".csv");
             let line = item.as_str().unwrap_or_default();
@@ -222,7 +222,7 @@ impl Walk<'_> {
     /// Reads the pairs of a map whose keys are the entries.
     pub(crate) fn pairs(&mut self, pairs: &serde_json::Map<String, Value>) {
         let Shape::Pair(pattern, form) = &self.place.shape else { return };
-        let node = self.note(true, "");
+        let node = self.note_list("");
         for (position, (key, value)) in pairs.iter().enumerate().filter(|(_, (key, _))| *key != MERGE) {
             for (nth, marks) in pattern.matches(key, &node.marks, Mode::Key).into_iter().enumerate() {
                 let through_alias = edits::is_alias(value).then(|| marks.clone());
@@ -241,7 +241,10 @@ impl Walk<'_> {
     /// HCL gives an expression as its text. A name has quotes in the file.
     fn is_expression(&self, form: &Form, item: &Value) -> bool {
         let is_embedded = self.node.at.iter().any(|step| matches!(step, Step::Key(key) if key == YAML));
-        let Some(quoted) = self.quoted.as_ref().filter(|_| !is_embedded) else { return false };
+        if is_embedded {
+            return false;
+        }
+        let Some(quoted) = &self.quoted else { return false };
         match item {
             Value::String(text) => text.contains("${") || !quoted.contains(text.as_str()),
             _ => form.pairs().iter().any(|(key, form)| form.has_id() && item.get(key).is_some_and(|name| self.is_expression(form, name))),

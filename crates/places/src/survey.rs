@@ -5,10 +5,16 @@ use std::collections::{BTreeMap, HashMap};
 use edits::folded;
 
 use crate::place::{Place, Purpose};
-use crate::scan::{Found, Node, Problem, Scan};
+use crate::scan::{Node, Problem, Scan, ScannedEntry};
 use crate::sources::Scope;
 use crate::text::{Marks, SUBJECT, agree, mentions, scalar};
 use crate::{Access, Attributes, Places};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum WishKind {
+    Grant,
+    Revoke,
+}
 
 /// Most locations that one message names.
 const LOCATIONS_MAX: usize = 3;
@@ -23,13 +29,13 @@ pub(crate) fn key(access: &Access) -> Key {
 pub(crate) struct Survey<'s> {
     pub places: &'s Places,
     scans: &'s BTreeMap<String, Scan>,
-    entries: HashMap<Key, Vec<&'s Found>>,
+    entries: HashMap<Key, Vec<&'s ScannedEntry>>,
     /// By the person, and then by the target that the entry requires.
-    dependents: HashMap<String, BTreeMap<String, Vec<&'s Found>>>,
+    dependents: HashMap<String, BTreeMap<String, Vec<&'s ScannedEntry>>>,
     /// The number of accesses of each person.
     counts: HashMap<String, usize>,
     /// Leavers and records, by place and person.
-    beside: HashMap<(usize, String), Vec<&'s Found>>,
+    beside: HashMap<(usize, String), Vec<&'s ScannedEntry>>,
     nodes: HashMap<Key, Vec<&'s Node>>,
     files: HashMap<Key, Vec<(&'s str, &'s Scope)>>,
     problems: HashMap<Key, Vec<&'s Problem>>,
@@ -51,8 +57,18 @@ fn near<'m, T>(map: &'m HashMap<Key, Vec<T>>, access: &Access) -> impl Iterator<
 
 impl<'s> Survey<'s> {
     pub fn new(places: &'s Places, scans: &'s BTreeMap<String, Scan>) -> Self {
-        let (entries, dependents, counts, beside, nodes, files, problems, dependent_problems) = Default::default();
-        let mut survey = Self { places, scans, entries, dependents, counts, beside, nodes, files, problems, dependent_problems };
+        let mut survey = Self {
+            places,
+            scans,
+            entries: HashMap::new(),
+            dependents: HashMap::new(),
+            counts: HashMap::new(),
+            beside: HashMap::new(),
+            nodes: HashMap::new(),
+            files: HashMap::new(),
+            problems: HashMap::new(),
+            dependent_problems: Vec::new(),
+        };
         for (path, scan) in scans {
             scan.found.iter().for_each(|found| survey.note(found));
             for node in scan.nodes.iter().filter(|node| node.ends.len() >= places.all[node.place].needed_steps()) {
@@ -70,7 +86,7 @@ impl<'s> Survey<'s> {
         survey
     }
 
-    fn note(&mut self, found: &'s Found) {
+    fn note(&mut self, found: &'s ScannedEntry) {
         let place = &self.places.all[found.node.place];
         let (subject, target) = key(&found.access);
         if place.purpose != Purpose::Accesses {
@@ -80,20 +96,22 @@ impl<'s> Survey<'s> {
             self.dependents.entry(subject.clone()).or_default().entry(required).or_default().push(found);
         }
         let entries = self.entries.entry((subject.clone(), target)).or_default();
-        *self.counts.entry(subject).or_default() += usize::from(entries.is_empty());
+        if entries.is_empty() {
+            *self.counts.entry(subject).or_default() += 1;
+        }
         entries.push(found);
     }
 
-    pub fn place(&self, found: &Found) -> &'s Place {
+    pub fn place(&self, found: &ScannedEntry) -> &'s Place {
         &self.places.all[found.node.place]
     }
 
-    pub fn entries(&self, access: &Access) -> &[&'s Found] {
+    pub fn entries(&self, access: &Access) -> &[&'s ScannedEntry] {
         self.entries.get(&key(access)).map_or(&[], Vec::as_slice)
     }
 
     /// The person's entries that require a target, by that target.
-    pub fn dependents(&self, subject: &str) -> impl Iterator<Item = (&String, &Vec<&'s Found>)> {
+    pub fn dependents(&self, subject: &str) -> impl Iterator<Item = (&String, &Vec<&'s ScannedEntry>)> {
         self.dependents.get(&folded(subject)).into_iter().flatten()
     }
 
@@ -102,12 +120,12 @@ impl<'s> Survey<'s> {
     }
 
     /// The person's entries in a list of leavers, or among records.
-    pub fn beside(&self, place: usize, subject: &str) -> &[&'s Found] {
+    pub fn beside(&self, place: usize, subject: &str) -> &[&'s ScannedEntry] {
         self.beside.get(&(place, folded(subject))).map_or(&[], Vec::as_slice)
     }
 
     /// The merged attributes of entries. `None`: there are no entries.
-    pub fn attributes(&self, entries: &[&Found]) -> Option<Attributes> {
+    pub fn attributes(&self, entries: &[&ScannedEntry]) -> Option<Attributes> {
         (!entries.is_empty()).then(|| self.places.merged(entries.iter().map(|found| (found.node.place, &found.attributes))))
     }
 
@@ -131,21 +149,21 @@ impl<'s> Survey<'s> {
     }
 
     /// Something that cannot be read and may hide an entry of this access. For a revoke, a file with an unknown text may always hide one.
-    pub fn obstacle(&self, access: &Access, is_revoke: bool) -> Option<&'s Problem> {
+    pub fn obstacle(&self, access: &Access, wish: WishKind) -> Option<&'s Problem> {
         let mut problems = near(&self.problems, access).peekable();
         problems.peek()?;
         let scopes = self.places.scopes_of(access);
-        problems.copied().find(|problem| self.may_hide(problem, &scopes, access, is_revoke))
+        problems.copied().find(|problem| self.may_hide(problem, &scopes, access, wish))
     }
 
     /// Something that cannot be read and may hide an entry that requires this access.
     pub fn dependent_obstacle(&self, access: &Access) -> Option<&'s Problem> {
         self.dependent_problems.first()?;
         let scopes = self.places.with_dependents(access);
-        self.dependent_problems.iter().copied().find(|problem| self.may_hide(problem, &scopes, access, true))
+        self.dependent_problems.iter().copied().find(|problem| self.may_hide(problem, &scopes, access, WishKind::Revoke))
     }
 
-    fn may_hide(&self, problem: &Problem, scopes: &[Scope], access: &Access, is_revoke: bool) -> bool {
+    fn may_hide(&self, problem: &Problem, scopes: &[Scope], access: &Access, wish: WishKind) -> bool {
         if !scopes.iter().any(|(place, marks)| *place == problem.place && agree(marks, &problem.marks)) {
             return false;
         }
@@ -155,7 +173,7 @@ impl<'s> Survey<'s> {
         let is_of_target = target == own_target;
         match &problem.text {
             _ if problem.location.is_empty() && (is_of_person || is_of_target) => true,
-            None => is_revoke,
+            None => wish == WishKind::Revoke,
             Some(text) if text.is_empty() => false,
             Some(text) if is_of_person => is_of_target || mentions(text, &own_target),
             Some(text) => mentions(text, &subject),

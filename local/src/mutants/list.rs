@@ -36,7 +36,7 @@ pub struct Mutant {
 
 /// Place of a mutant's text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Place<'a> {
+pub enum MutantSite<'a> {
     Statement(&'a str),
     /// An expression of this file.
     File {
@@ -49,20 +49,20 @@ impl Mutant {
     /// # Panics
     /// Never for a mutant of [`all`], which has one of the two.
     #[must_use]
-    pub fn place(&self) -> Place<'_> {
+    pub fn place(&self) -> MutantSite<'_> {
         match (&self.statement, &self.file) {
-            (Some(statement), None) => Place::Statement(statement),
-            (None, Some(path)) => Place::File { path, within: self.within.as_deref() },
+            (Some(statement), None) => MutantSite::Statement(statement),
+            (None, Some(path)) => MutantSite::File { path, within: self.within.as_deref() },
             _ => panic!("the mutant {} has neither a statement nor a file, or both", self.id),
         }
     }
 
     fn problem(&self) -> Option<String> {
-        let places = usize::from(self.statement.is_some()) + usize::from(self.file.is_some());
+        let has_one_site = self.statement.is_some() != self.file.is_some();
         let kind = if self.statement.is_some() { 'S' } else { 'R' };
         let wrong = [
-            (places != 1, "give either its statement or its file"),
-            (places == 1 && !self.id.starts_with(kind), "ids begin with S for SQL and R for Rust"),
+            (!has_one_site, "give either its statement or its file"),
+            (has_one_site && !self.id.starts_with(kind), "ids begin with S for SQL and R for Rust"),
             (self.text.is_empty() || self.text == self.replacement, "its replacement changes nothing"),
             (self.killers.is_empty() == self.equivalent.is_none(), "give either its killers or why it is equivalent"),
             (self.what.is_empty(), "say what it takes away"),

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use crate::source::Source;
 use crate::splice::Written;
-use crate::tree::Place;
+use crate::tree::NodeSpan;
 
 /// The places in one line, in bytes from the start of the text.
 #[derive(Debug, Clone, Copy, Default)]
@@ -43,7 +43,7 @@ pub(super) fn realign(old: &str, new: &Written) -> String {
 }
 
 /// Whether a list or map, written on one line, would join a group whose equals signs are in another column.
-pub(crate) fn collapsing_breaks_alignment(source: &Source<'_>, place: Place) -> bool {
+pub(crate) fn collapsing_breaks_alignment(source: &Source<'_>, place: NodeSpan) -> bool {
     let column = |line: &str| Some(line[..lines(line).first()?.equals?].chars().count());
     let start = source.line_start(place.start);
     let next = source.next_line(place.end);
@@ -87,12 +87,13 @@ fn lines(text: &str) -> Vec<Line> {
     while at <= bytes.len() {
         at = match &bytes[at..] {
             [] | [b'\n', ..] => {
-                lines.push(Line { equals: line.equals.filter(|_| depth == 0), ..line });
+                let equals = if depth == 0 { line.equals } else { None };
+                lines.push(Line { equals, ..line });
                 line = Line { start: at + 1, ..Line::default() };
                 at + 1
             }
             [b'#', ..] | [b'/', b'/', ..] => {
-                line.comment = Some(at).filter(|_| !text[line.start..at].trim().is_empty());
+                line.comment = if text[line.start..at].trim().is_empty() { None } else { Some(at) };
                 line_stop(at)
             }
             [b'/', b'*', ..] => text[at + 2..].find("*/").map_or(text.len(), |end| at + end + 4),
@@ -112,7 +113,10 @@ fn lines(text: &str) -> Vec<Line> {
             [b'=' | b'!' | b'<' | b'>', b'=', ..] | [b'=', b'>', ..] => at + 2,
             [byte, ..] => {
                 match byte {
-                    b'=' if line.equals.is_none() => (line.equals, depth) = (Some(at), 0),
+                    b'=' if line.equals.is_none() => {
+                        line.equals = Some(at);
+                        depth = 0;
+                    }
                     b'[' | b'{' | b'(' => depth += 1,
                     b']' | b'}' | b')' => depth -= 1,
                     _ => {}

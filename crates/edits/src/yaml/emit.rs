@@ -1,6 +1,6 @@
 //! Writes new lists, maps and values, with a line for each entry unless their model has brackets.
 
-use super::quote::quote;
+use super::quote::{Context, quote};
 use crate::layout::{self, Line};
 use crate::models::{New, old_entry};
 use crate::rewrite::Change;
@@ -12,7 +12,7 @@ const USUAL_STEP: usize = 2;
 /// A list item from its dash on, or a pair from its key on.
 pub(super) fn entry(change: &Change<'_>, new: New, indent: usize) -> String {
     let Some(key) = new.key else { return item(change, new, indent) };
-    let key = quote(change.tree.text(key).unwrap_or_default(), layout::key_quotes(change, new), false);
+    let key = quote(change.tree.text(key).unwrap_or_default(), layout::key_quotes(change, new), Context::Lines);
     match below(change, new, indent) {
         Some((header, lines)) => format!("{key}:{header}{}{lines}", change.source.line_end),
         None => format!("{key}: {}", inline(change, new, indent)),
@@ -34,7 +34,7 @@ fn item(change: &Change<'_>, new: New, indent: usize) -> String {
 /// A value that starts on the line of its key or dash, outside of brackets.
 pub(super) fn inline(change: &Change<'_>, new: New, indent: usize) -> String {
     match &change.tree.nodes[new.value].kind {
-        Kind::Text(text) => quote(text, change.quotes(new.model), false),
+        Kind::Text(text) => quote(text, change.quotes(new.model), Context::Lines),
         _ => layout::value(change, new, Line { indent: &" ".repeat(indent), is_own: true }),
     }
 }
@@ -68,12 +68,16 @@ fn step(change: &Change<'_>, new: New) -> usize {
     let is_map = |id: Id| matches!(tree.nodes[id].kind, Kind::Map(_));
     let column = |id: Id| change.place(id).mark - change.source.line_start(change.place(id).mark);
     let of = |id: Id| {
-        let first = old_entry(tree, id, 0).filter(|_| change.place(id).shape == Shape::Lines && is_map(id) == is_map(new.value))?;
+        let first = old_entry(tree, id, 0)?;
+        if change.place(id).shape != Shape::Lines || is_map(id) != is_map(new.value) {
+            return None;
+        }
         column(first.key).checked_sub(column(id))
     };
     let in_file = || {
         let first = || (0..tree.nodes.len()).flat_map(|id| tree.pairs(id)).find_map(|pair| of(pair.value));
-        *change.yaml_steps[usize::from(is_map(new.value))].get_or_init(first)
+        let step = if is_map(new.value) { &change.yaml_map_step } else { &change.yaml_list_step };
+        *step.get_or_init(first)
     };
     new.model.and_then(of).or_else(in_file).unwrap_or(USUAL_STEP)
 }

@@ -66,7 +66,8 @@ fn an_object_with_the_right_values_is_found_among_two_spellings() {
 
 /// Removes an entry and adds it again, after the file's other edits.
 fn changed(text: &str, old: &Value, new: &Value) -> String {
-    let [old, new] = [edit(json!({ "remove": old, "by": "user" })), edit(json!({ "add": new, "by": "user" }))];
+    let old = edit(json!({ "remove": old, "by": "user" }));
+    let new = edit(json!({ "add": new, "by": "user" }));
     edited(text, &[[old, new].concat()])
 }
 
@@ -102,10 +103,8 @@ fn an_entry_is_written_anew_if_its_line_does_not_tell_all() {
 fn edits_of_one_entry_are_applied_in_their_order() {
     let text = "members:\n  - {user: ann, role: dev}\n  - {user: ben, role: lead}\n";
     let by_role = edit(json!({ "remove": { "role": "lead" }, "by": "role" }));
-    let [old, new] = [
-        json!({ "remove": { "user": "ann", "role": "dev" }, "by": "user" }),
-        json!({ "add": { "user": "ann", "role": "lead" }, "by": "user" }),
-    ];
+    let old = json!({ "remove": { "user": "ann", "role": "dev" }, "by": "user" });
+    let new = json!({ "add": { "user": "ann", "role": "lead" }, "by": "user" });
     assert_eq!(edited(text, &[[edit(old), by_role, edit(new)].concat()]), "members:\n  - {user: ann, role: lead}\n");
 }
 
@@ -138,7 +137,9 @@ fn an_edit_that_spells_the_name_differently_touches_the_same_entry() {
 fn a_map_inside_an_entry_keeps_the_keys_that_the_request_does_not_name() {
     let file = |role: &str, perms: &str| format!("all: &all {{repo: admin}}\nmembers:\n  - {{user: ann, role: {role}, perms: {perms}}}\n");
     let ann = |role: &str, perms: &Value| json!({ "user": "ann", "role": role, "perms": perms });
-    let [read, admin, ci] = [json!({ "repo": "read" }), json!({ "repo": "admin" }), json!({ "ci": "run" })];
+    let read = json!({ "repo": "read" });
+    let admin = json!({ "repo": "admin" });
+    let ci = json!({ "ci": "run" });
     for (before, old, new, after) in [
         ("{repo: read, wiki: write}", &read, &read, "{repo: read, wiki: write}"),
         ("{repo: admin, wiki: write}", &admin, &read, "{repo: read, wiki: write}"),

@@ -6,8 +6,8 @@ use serde_json::Value;
 use crate::form::{Form, MERGE, has_alias};
 use crate::offer::{Offer, missing};
 use crate::place::{Place, Shape};
-use crate::plan::{PERSON, Plan, at_beside, below, file_beside, shown};
-use crate::scan::{Found, Node};
+use crate::plan::{PERSON, Plan, Removes, at_beside, below, file_beside, shown};
+use crate::scan::{Node, ScannedEntry};
 use crate::sources::new_path;
 use crate::survey::Survey;
 use crate::text::{Marks, Mode, SUBJECT, agree};
@@ -60,7 +60,7 @@ impl<'s> Survey<'s> {
         plan.changes(&Node { at: at.clone(), ..node.clone() }, &access.target, 1);
         plan.push(&node.path, Edit { create, ..addition(place, form, node.document, at, &marks, value)? });
         self.add_record(plan, place, &node, &marks, given)?;
-        let leavers = place.leavers.iter().flat_map(|(leavers, _)| self.beside(*leavers, &access.subject));
+        let leavers = place.leavers.iter().flat_map(|leavers| self.beside(leavers.index, &access.subject));
         for leaver in leavers {
             let shared = self.place(leaver).at.iter().zip(&place.at).take_while(|(a, b)| a == b).count().min(node.ends.len());
             let start = |node: &Node| node.at[..shared.checked_sub(1).map_or(0, |last| node.ends[last])].to_vec();
@@ -70,7 +70,7 @@ impl<'s> Survey<'s> {
             ids.retain(|name, _| place.target.has(name) || leaver.node.marks.contains_key(name));
             if agree(&ids, &marks) && (self.place(leaver).has_own_path || is_here()) {
                 plan.writes.insert(PERSON.to_owned());
-                plan.remove(self.place(leaver), leaver, true);
+                plan.remove(self.place(leaver), leaver, Removes::AnyAttributes);
             }
         }
         Ok((place, marks))
@@ -107,7 +107,8 @@ impl<'s> Survey<'s> {
         if let Some(first @ (offer, node)) = found.first() {
             let twin = found.iter().find(|other| rank(other) == rank(first) && !std::ptr::eq(other.1, *node));
             let next_is_person = offer.place.at.get(node.ends.len()).is_some_and(|way| way.has(SUBJECT));
-            return match twin.filter(|_| !node.is_list && !next_is_person) {
+            let twin = if node.is_list || next_is_person { None } else { twin };
+            return match twin {
                 Some(_) if offer.place.template.is_some() => Ok(Some((offer, Node { document: None, ..(*node).clone() }))),
                 Some((_, twin)) => Err(format!(
                     "the target {:?} has no list yet, and {} is not its only possible location: {} is another; add an empty list by hand",
@@ -152,7 +153,7 @@ impl<'s> Survey<'s> {
     fn add_record(&self, plan: &mut Plan, place: &Place, node: &Node, marks: &Marks, given: &Attributes) -> Result<(), String> {
         let Some((records, form)) = place.record.as_ref().map(|(records, form)| (&self.places.all[*records], form)) else { return Ok(()) };
         let subject = marks.get(SUBJECT).and_then(Value::as_str).unwrap_or_default();
-        let is_there = |found: &&Found| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
+        let is_there = |found: &&ScannedEntry| agree(&found.marks, marks) && (records.has_own_path || found.node.path == node.path);
         if self.beside(records.index, subject).iter().any(is_there) {
             return Ok(());
         }

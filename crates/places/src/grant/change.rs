@@ -7,14 +7,20 @@ use super::add::{addition, item};
 use crate::form::Form;
 use crate::offer::Offer;
 use crate::place::{Place, Shape};
-use crate::plan::{Plan, below};
-use crate::scan::{Found, Node};
+use crate::plan::{Plan, Removes, below};
+use crate::scan::{Node, ScannedEntry};
 use crate::survey::Survey;
 use crate::text::{Marks, is_same};
 
 impl Survey<'_> {
     /// Returns the marks of the entry afterwards. Takes the entries that it removes out of `others`.
-    pub(super) fn change(&self, plan: &mut Plan, found: &Found, offer: &Offer<'_>, others: &mut Vec<&Found>) -> Result<Marks, String> {
+    pub(super) fn change(
+        &self,
+        plan: &mut Plan,
+        found: &ScannedEntry,
+        offer: &Offer<'_>,
+        others: &mut Vec<&ScannedEntry>,
+    ) -> Result<Marks, String> {
         let place = offer.place;
         let node = &*found.node;
         let form = &offer.place.forms()[offer.form];
@@ -25,7 +31,7 @@ impl Survey<'_> {
         marks.extend(offer.marks.clone());
         marks.extend(found.marks.clone().into_iter().filter(|(name, _)| is_kept(name)));
         let new = item(place, form, &marks, &node.path, found.item.as_str().unwrap_or_default())?;
-        let twins: Vec<&Found> = others.extract_if(.., |other| found.key.is_none() && std::ptr::eq(&*other.node, node)).collect();
+        let twins: Vec<&ScannedEntry> = others.extract_if(.., |other| found.key.is_none() && std::ptr::eq(&*other.node, node)).collect();
         plan.changes(node, &found.access.target, -twins.len().cast_signed());
         let is_in_place = twins.is_empty() && offer.form == found.form && !form.pairs().is_empty();
         match (&place.shape, &found.key) {
@@ -34,17 +40,19 @@ impl Survey<'_> {
             }
             _ if is_in_place && found.key.is_none() && place.template.is_none() => {
                 let names = Form::Object(form.pairs().iter().filter(|(_, form)| form.captures().all(|one| one.is_id)).cloned().collect());
-                let names = Some(names.pairs_of(&found.item)).filter(|_| names.has_id());
-                let Some(names) = names else { return replace(plan, found, offer, new, marks) };
+                if !names.has_id() {
+                    return replace(plan, found, offer, new, marks);
+                }
+                let names = names.pairs_of(&found.item);
                 set(plan, place, node, node.at.iter().cloned().chain([Step::Item(names)]).collect(), form, Some(&found.item), &new);
             }
             // With `by`, the editor changes only the values that differ.
             _ if is_in_place && found.key.is_none() => {
-                plan.remove(place, found, true);
+                plan.remove(place, found, Removes::AnyAttributes);
                 plan.push(&node.path, addition(place, form, node.document, node.at.clone(), &marks, new)?);
             }
             _ => {
-                twins.iter().for_each(|twin| plan.remove(place, twin, false));
+                twins.iter().for_each(|twin| plan.remove(place, twin, Removes::SameAttributes));
                 return replace(plan, found, offer, new, marks);
             }
         }
@@ -52,10 +60,10 @@ impl Survey<'_> {
     }
 }
 
-fn replace(plan: &mut Plan, found: &Found, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
+fn replace(plan: &mut Plan, found: &ScannedEntry, offer: &Offer<'_>, new: Value, marks: Marks) -> Result<Marks, String> {
     let place = offer.place;
     let node = &found.node;
-    plan.remove(place, found, false);
+    plan.remove(place, found, Removes::SameAttributes);
     plan.push(&node.path, addition(place, &place.forms()[offer.form], node.document, node.at.clone(), &marks, new)?);
     Ok(marks)
 }

@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::syntax::Parser;
 use crate::form::Form;
-use crate::place::{Place, Purpose, Shape, Way};
+use crate::place::{Leavers, Place, Purpose, Shape, Way};
 use crate::text::{Marks, Mode, SUBJECT, Text, braced};
 
 impl Parser {
@@ -13,7 +13,8 @@ impl Parser {
     pub(super) fn leavers_and_record(&mut self, members: &Map<String, Value>, place: &mut Place, count: usize, beside: &mut Vec<Place>) {
         if let Some(members) = self.object(members, "leavers", "path at when") {
             let leavers = Place { index: count + beside.len(), ..self.leavers(members, place) };
-            place.leavers = Some((leavers.index, self.word(members, "when", &["last", "always"]) == Some("last")));
+            let only_last = self.word(members, "when", &["last", "always"]) == Some("last");
+            place.leavers = Some(Leavers { index: leavers.index, only_last });
             beside.push(leavers);
         }
         if let Some(members) = self.object(members, "record", "path at value") {
@@ -81,7 +82,7 @@ impl Parser {
         let anchors = of.anchors;
         let mut place = Place { purpose, at, has_own_path: false, target, format, order, anchors, ..files };
         if let Some(pattern) = self.string(members, "path") {
-            let format = of.format.filter(|_| Format::of(pattern).is_none());
+            let format = if Format::of(pattern).is_none() { of.format } else { None };
             place = Place { pattern: pattern.to_owned(), path: self.path(pattern), has_own_path: true, format, ..place };
             if place.path.has_wildcard() || place.at.iter().any(Way::has_wildcard) || place.format_of(pattern).is_none() {
                 self.refuse(format!("the path of {member:?} must show the format, and neither it nor its \"at\" can have a wildcard"));

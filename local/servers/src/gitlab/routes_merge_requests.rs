@@ -13,6 +13,7 @@ use super::{
     merge_request::{Check, MergeRequest, MrState, Person},
     paging::paged,
     params::{Call, Params},
+    refresh::Advance,
     views,
 };
 
@@ -31,8 +32,10 @@ pub(crate) async fn create(call: Call) -> ApiResult {
         return Err(ApiError::message(StatusCode::FORBIDDEN, "403 Forbidden"));
     }
     let _gate = app.gate.lock().await;
-    let head = app.repo.branch(&source).await?.filter(|_| is_visible(app, &source));
-    let head = head.ok_or_else(|| ApiError::field("source_branch", "does not exist"))?;
+    let head = match app.repo.branch(&source).await? {
+        Some(head) if is_visible(app, &source) => head,
+        _ => return Err(ApiError::field("source_branch", "does not exist")),
+    };
     let target_head = app.repo.branch(&target).await?.ok_or_else(|| ApiError::field("target_branch", "does not exist"))?;
     refuse_second(app, &source, &target, 0)?;
     let iid = {
@@ -77,7 +80,7 @@ pub(crate) async fn create(call: Call) -> ApiResult {
     let mut world = app.world();
     world.merge_requests.insert(iid, opened.clone());
     app.wake.notify_one();
-    Ok(created(views::merge_request(app, &world, &opened, true)))
+    Ok(created(views::merge_request(app, &world, &opened)))
 }
 
 /// Whether GitLab can already open a merge request for a branch. A new branch becomes visible after a delay.
@@ -105,14 +108,14 @@ pub(crate) async fn find(call: &Call) -> ApiResult<MergeRequest> {
         return Err(ApiError::not_found(""));
     }
     let _gate = call.app.gate.lock().await;
-    call.app.refresh(iid, false).await?;
+    call.app.refresh(iid, Advance::IfDue).await?;
     call.app.world().merge_requests.get(&iid).cloned().ok_or_else(|| ApiError::not_found(""))
 }
 
 pub(crate) fn view(app: &App, iid: u64) -> ApiResult<Value> {
     let world = app.world();
     let found = world.merge_requests.get(&iid).ok_or_else(|| ApiError::not_found(""))?;
-    Ok(views::merge_request(app, &world, found, true))
+    Ok(views::merge_request(app, &world, found))
 }
 
 /// `GET merge_requests/:iid`. Reading advances the mergeability check; the answer shows the state before that step.
@@ -121,7 +124,7 @@ pub(crate) async fn get(call: Call) -> ApiResult {
     let mut shown = view(&call.app, found.iid)?;
     garble(&mut call.app.world().knobs, &mut shown);
     let _gate = call.app.gate.lock().await;
-    call.app.refresh(found.iid, true).await?;
+    call.app.refresh(found.iid, Advance::Now).await?;
     Ok(ok(shown))
 }
 
@@ -157,7 +160,7 @@ pub(crate) async fn list(call: Call) -> ApiResult {
     if params.text("sort").as_deref() != Some("asc") {
         found.reverse();
     }
-    let mut views: Vec<Value> = found.into_iter().map(|found| views::merge_request(app, &world, found, false)).collect();
+    let mut views: Vec<Value> = found.into_iter().map(|found| views::listed_merge_request(app, &world, found)).collect();
     let stale = Duration::from_millis(world.knobs.lists_stale_ms);
     for view in &mut views {
         let iid = view["iid"].as_u64().unwrap_or_default();

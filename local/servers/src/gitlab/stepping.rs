@@ -10,6 +10,7 @@ use super::{
     app::App,
     merge_request::{Check, MrState},
     pipeline::{Pipeline, Status},
+    refresh::Advance,
     standin::StandIn,
 };
 
@@ -47,7 +48,10 @@ impl StandIn {
     pub fn stop_clock(&self) {
         self.app.stepping.is_on.store(true, Ordering::SeqCst);
         self.app.repo.remembered.begin();
-        self.set_knobs(|knobs| (knobs.check_step_ms, knobs.pipeline_appears_ms) = (0, 0));
+        self.set_knobs(|knobs| {
+            knobs.check_step_ms = 0;
+            knobs.pipeline_appears_ms = 0;
+        });
     }
 
     /// Does all that time would do: ends the pipelines as planned, and performs the armed merges.
@@ -75,7 +79,7 @@ impl App {
     pub async fn catch_up(&self, pipelines: Pipelines) -> Result<()> {
         let gate = self.gate.lock().await;
         while let Some(iid) = self.unprepared() {
-            self.refresh(iid, true).await?;
+            self.refresh(iid, Advance::Now).await?;
         }
         drop(gate);
         let iids: Vec<u64> = {

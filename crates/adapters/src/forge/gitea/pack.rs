@@ -11,7 +11,7 @@ use flate2::bufread::ZlibDecoder;
 use super::repository::Repository;
 use crate::forge::git::object_id;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::{FolderEntry, ForgeResult, Kind};
+use crate::forge::{Depth, FolderEntry, ForgeResult, Kind};
 
 /// Most bytes of the objects of one call. The later objects are left out.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -87,7 +87,7 @@ impl Objects {
     }
 
     /// The entries of a tree or a commit, with `prefix` before their paths. `None`: a tree is missing, or the list is too long.
-    pub fn list(&self, id: &str, prefix: &str, is_deep: bool) -> Option<Vec<FolderEntry>> {
+    pub fn list(&self, id: &str, prefix: &str, depth: Depth) -> Option<Vec<FolderEntry>> {
         let mut all = Vec::new();
         let mut path_bytes = 0;
         let mut unread = vec![(self.root_tree(id)?, prefix.to_owned())];
@@ -103,7 +103,7 @@ impl Objects {
                     return None;
                 }
                 let entry = FolderEntry::new(format!("{prefix}{name}"), mode, hex::encode(&id[1..]));
-                if is_deep && entry.kind == Kind::Folder {
+                if depth == Depth::All && entry.kind == Kind::Folder {
                     unread.push((entry.blob_id.clone(), format!("{}/", entry.path)));
                 }
                 all.push(entry);
@@ -125,6 +125,17 @@ fn number<'b>(bytes: &mut &'b [u8]) -> Option<&'b [u8]> {
     bytes.split_off(..=bytes.iter().position(|byte| *byte < 0x80)?)
 }
 
+/// Takes a number of up to four bytes, the lowest first. Each bit of `present` stands for one byte. An absent byte is zero.
+fn sparse_number(bytes: &mut &[u8], present: u8) -> Option<usize> {
+    let mut number = 0;
+    for position in 0..4 {
+        if (present >> position) & 1 == 1 {
+            number |= usize::from(*bytes.split_off_first()?) << (position * 8);
+        }
+    }
+    Some(number)
+}
+
 /// Applies a delta: two sizes, and then steps that each insert new bytes or copy a range of the base.
 fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
     number(&mut delta).and(number(&mut delta))?;
@@ -134,11 +145,12 @@ fn patched(base: &[u8], mut delta: &[u8], most: usize) -> Option<Vec<u8>> {
             delta.split_off(..usize::from(step))?
         } else {
             // Four bits say which bytes of the start follow, and three bits which bytes of the length.
-            let mut range = [0_usize; 2];
-            for bit in (0..7).filter(|bit| (step >> bit) & 1 == 1) {
-                range[bit / 4] |= usize::from(*delta.split_off_first()?) << (bit % 4 * 8);
-            }
-            base.get(range[0]..)?.get(..if range[1] == 0 { 0x10000 } else { range[1] })?
+            let start = sparse_number(&mut delta, step & 0x0f)?;
+            let length = match sparse_number(&mut delta, (step >> 4) & 0x07)? {
+                0 => 0x10000,
+                length => length,
+            };
+            base.get(start..)?.get(..length)?
         };
         if content.len() + piece.len() > most {
             return None;
