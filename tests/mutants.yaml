@@ -4433,6 +4433,20 @@
   replacement: "reports_fault(&pause.by, &pause.reason) && false"
   killers: [ops::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
 
+- id: R-pause-keeps-fault
+  what: "an operator's pause does not replace one that reports a fault"
+  file: shared/src/transactions/pause.rs
+  text: "self.yields_to(pause)"
+  replacement: "self.yields_to(pause) && false"
+  killers: [ops::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
+
+- id: R-pause-later-fault
+  what: "a later fault gets its own pause"
+  file: shared/src/transactions/pause.rs
+  text: "!reports_fault(self.command.name(), &self.command.reason)"
+  replacement: "true"
+  killers: [ops::auditing::each_fault_replaces_the_pause_before_it]
+
 - id: S-apply-in-batch
   what: "only a member of an active batch gets its files"
   statement: expect_apply.store_batched_members

@@ -125,3 +125,13 @@ async fn a_pause_and_a_freeze_name_what_still_runs_and_one_command_stops_all() {
     assert_eq!(shop.journey.world.rows::<String>(sql, ()).await, ["default incident 0", "eu incident 0", "us audit 1"]);
     assert_eq!(shop.journey.world.count("audit_record WHERE action = 'pause'").await, 3);
 }
+
+#[tokio::test]
+async fn a_pause_by_name_leaves_the_pause_for_a_fault_and_says_so() {
+    let shop = Shop::new(&[]).await;
+    shop.journey.world.sql("UPDATE merge_partition SET pause_by = 'muster', pause_reason = 'the pipeline failed'", ()).await;
+    shop.expect("pause default --until 1h -m maintenance", 0, "stays as it is, because Muster has found a fault: the pipeline failed")
+        .await;
+    shop.expect("resume --all -m over", 0, "`default` stays paused, because Muster has found a fault: the pipeline failed").await;
+    shop.expect("resume default -m repaired", 0, "Resumed `default`.").await;
+}

@@ -1,6 +1,7 @@
 //! Pauses or resumes the rounds of a partition. A running batch is settled during a pause, too.
 //!
-//! Guard: the row is in the version read under the gate. Refusals: `UnknownPartition`, `UntilInThePast`.
+//! Guards: the row is in the version read under the gate; an operator's pause does not replace one that reports a fault.
+//! Refusals: `UnknownPartition`, `UntilInThePast`.
 //! Locks: gate, audit.
 
 use crate::error::StoreError;
@@ -105,6 +106,7 @@ impl Pause {
             (Rounds::ResumedUnlessFault, None) => true,
             (Rounds::ResumedUnlessFault, Some(pause)) => reports_fault(&pause.by, &pause.reason),
             (Rounds::Paused { .. }, None) => false,
+            (Rounds::Paused { .. }, Some(pause)) if self.yields_to(pause) => true,
             (Rounds::Paused { until, spares_revokes }, Some(pause)) => {
                 pause.holds
                     && pause.spares_revokes == spares_revokes
@@ -113,5 +115,11 @@ impl Pause {
                     && pause.until == until.map(Moment::to_rfc3339)
             }
         }
+    }
+
+    /// The pause for a fault already stops everything. If an operator's pause replaced it, `resume --all` would end it.
+    fn yields_to(&self, present: &partitions::Pause) -> bool {
+        let stops_everything = present.until.is_none() && !present.spares_revokes;
+        stops_everything && reports_fault(&present.by, &present.reason) && !reports_fault(self.command.name(), &self.command.reason)
     }
 }

@@ -2,6 +2,7 @@
 
 use shared::answers::ops::partitions::PauseView;
 use shared::answers::ops::{Outcome, orders, texts};
+use shared::transactions::pause::reports_fault;
 
 use super::Done;
 use super::send::order;
@@ -29,7 +30,8 @@ async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, scre
     let answered = order(client, pause, signed).await?;
     answered.print(screen, |answer, screen| {
         let name = &pause.partition;
-        let terms = terms(answer.after.as_ref().and_then(|after| after.paused.as_ref()));
+        let present = answer.after.as_ref().and_then(|after| after.paused.as_ref());
+        let terms = terms(present);
         let result = result(
             answer.outcome,
             format!("Paused `{name}`{terms}."),
@@ -45,6 +47,12 @@ async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, scre
             format!(" `muster resume{}` ends the pause.", partition_option(name))
         };
         screen.say(&(result + &next));
+        if let Some(PauseView { by, reason, .. }) = present
+            && answer.outcome == Outcome::Already
+            && reports_fault(by, reason)
+        {
+            screen.say(&format!("That pause stays as it is, because Muster has found a fault: {reason}"));
+        }
     });
     Ok(answered.typed.outcome)
 }

@@ -6,8 +6,10 @@ use muster_tests::{World, begin_fail, fail, grant, succeed};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::audit::INVARIANTS;
-use shared::ids::BatchId;
+use shared::ids::{BatchId, Principal};
 use shared::state::FailCause;
+use shared::transactions::command::Command;
+use shared::transactions::pause::{Pause, Rounds};
 
 use super::said::Said;
 use super::{already, order, rehearsed_then_done};
@@ -296,4 +298,29 @@ async fn the_audit_reports_rows_that_a_missing_key_allowed() {
         assert_eq!(breach(&answer, invariant).map(|found| &found["ids"]), Some(&json!([id])), "{answer}");
     }
     assert_eq!(answer["paused"], json!(["default"]), "{answer}");
+}
+
+#[tokio::test]
+async fn the_pause_of_an_audit_survives_the_pause_of_an_operator() {
+    let journey = eventful().await;
+    journey.world.sql("UPDATE target SET used = used + 1 WHERE target_key = 'db'", ()).await;
+    assert_eq!(order(&journey, "audit", json!({})).await["paused"], json!(["default"]));
+    let answer = already(&journey, "pause", json!({ "partition": "default", "except": "revokes" })).await;
+    let reason = answer["after"]["paused"]["reason"].as_str();
+    assert!(reason.is_some_and(|reason| reason.starts_with("the audit found broken: ")), "{answer}");
+    assert_eq!(order(&journey, "resume", json!({ "all": true })).await["resumed"], json!([]));
+}
+
+#[tokio::test]
+async fn each_fault_replaces_the_pause_before_it() {
+    let journey = Journey::new().await;
+    order(&journey, "pause", json!({ "partition": "default", "until": "2999-01-01T00:00:00Z", "except": "revokes" })).await;
+    for fault in ["the pipeline failed", "other content was merged"] {
+        let rounds = Rounds::Paused { until: None, spares_revokes: false };
+        let command = Command::new("pause", Principal::muster(), fault, false);
+        let _ = journey.world.run(&Pause { partition: muster_tests::partition_key("default"), rounds, command }).await;
+        let answer = order(&journey, "resume", json!({ "all": true })).await;
+        let pause = json!({ "reason": fault, "by": "muster", "until": null, "holds": true, "except": null });
+        assert_eq!(answer["after"]["default"], pause, "{answer}");
+    }
 }
