@@ -6,6 +6,7 @@ mod values;
 
 use shared::decide::message::ISSUE_VERBS;
 use shared::decide::render::{BaseFiles, Members};
+use shared::decide::values::secrets::SecretFiles;
 use shared::read::batch::Batch;
 use shared::read::requesters::Requested;
 use shared::state::Action;
@@ -27,10 +28,11 @@ pub(super) fn description(
     requested: &[Requested],
     members: &Members,
     base: &BaseFiles,
+    secrets: &SecretFiles,
     changes: &[String],
     bytes_max: usize,
 ) -> String {
-    let mut values = Values::new(&batch.layout, base);
+    let mut values = Values::new(&batch.layout, base, secrets);
     let rows = requested.iter().zip(1..).map(|(one, number)| {
         let change = members.iter().find(|(operation, _)| *operation == one.operation_id);
         row(number, one, change.map(|(_, change)| values.cell(one, change)).unwrap_or_default())

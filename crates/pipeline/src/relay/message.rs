@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use shared::StoreError;
 use shared::decide::message::{Message, Values, message, wrapped};
+use shared::decide::values::secrets::SecretFiles;
 use shared::decide::words::asked;
 use shared::read::batch::Batch;
 use shared::read::changes::changes;
@@ -25,9 +26,16 @@ const SHORT_HASH_DIGITS: usize = 12;
 
 /// The message lists the values that changes set, and the revokes: a revert of the commit would restore these accesses. `usual` is the
 /// title if the partition has no template, and the values do not fit into a title.
-pub(super) async fn text(store: &Store, batch: &Batch, requested: &[Requested], usual: String) -> Result<Message, StoreError> {
+pub(super) async fn text(
+    store: &Store,
+    batch: &Batch,
+    requested: &[Requested],
+    secrets: &SecretFiles,
+    usual: String,
+) -> Result<Message, StoreError> {
     let ids: Vec<_> = requested.iter().filter(|one| one.action == Action::Change).map(|one| &one.operation_id).collect();
-    let lines = asked(changes(store, &ids).await?.iter().map(|(_, change)| change));
+    let shown: Vec<_> = changes(store, &ids).await?.iter().map(|(_, change)| secrets.shown_change(change)).collect();
+    let lines = asked(&shown);
     let named = if ids.len() == requested.len() { lines.as_slice() } else { &[] };
     let mut text = match &batch.message_template {
         None => Message::titled(summaries(named, "Change").into_iter().next().unwrap_or(usual)),

@@ -8,6 +8,7 @@ use std::borrow::Cow;
 use shared::decide::message::Message;
 use shared::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
 use shared::decide::values::recording;
+use shared::decide::values::secrets::SecretFiles;
 use shared::decide::words::words;
 use shared::ids::ClaimToken;
 use shared::read::batch::{self, Batch};
@@ -49,7 +50,7 @@ impl Relay {
             return Ok(Performed::Done);
         }
         let project = project_of(&batch);
-        let (start_sha, members, base, rendered) = match self.rendered(&batch, &project).await? {
+        let (start_sha, members, base, mut rendered) = match self.rendered(&batch, &project).await? {
             Start::Rendered(start_sha, members, base, rendered) => (start_sha, members, base, rendered),
             Start::Ended => return Ok(Performed::Done),
             // The other runner may have died since, so this effect stays until a merge request is recorded.
@@ -67,10 +68,12 @@ impl Relay {
             let _ = self.store.run(&transaction).await?;
             return Ok(Performed::Done);
         }
+        let secrets = SecretFiles::of_batch(&members, &base, &rendered.files);
+        secrets.hide_in_files(&mut rendered.files);
         let changes = words(&rendered.files);
         let requested = requested(&self.store, batch.id).await?;
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
-        let message = message::text(&self.store, &batch, &requested, usual).await?;
+        let message = message::text(&self.store, &batch, &requested, &secrets, usual).await?;
         let title = message.title();
         let plan = commit_plan(&batch, start_sha, &requested, rendered.files, message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
@@ -102,7 +105,7 @@ impl Relay {
         if !batch::find(&self.store, batch.id).await?.is_some_and(|now| now.may_proceed()) {
             return Ok(Performed::Done);
         }
-        let description = description(&batch, &requested, &members, &base, &changes, self.forge.features().description_bytes_max);
+        let description = description(&batch, &requested, &members, &base, &secrets, &changes, self.forge.features().description_bytes_max);
         let request = MergeRequestPlan {
             branch: batch.branch(),
             head_sha: head_sha.clone(),

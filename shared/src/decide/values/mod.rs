@@ -3,6 +3,7 @@
 pub mod environments;
 pub mod recording;
 pub mod rollback;
+pub mod secrets;
 
 use edits::{Action, Cause, Edit, Refusal, Step};
 use places::Places;

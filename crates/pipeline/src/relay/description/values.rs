@@ -3,6 +3,7 @@
 use edits::{Action, in_words};
 use serde_json::Value;
 use shared::decide::render::BaseFiles;
+use shared::decide::values::secrets::{NOT_SHOWN, SecretFiles};
 use shared::ids::{SubjectId, TargetKey};
 use shared::layout::Layout;
 use shared::layout::attributes::attributes;
@@ -21,17 +22,18 @@ pub(super) struct Values<'b> {
     layout: &'b Layout,
     /// The files at the batch's start commit.
     base: &'b BaseFiles,
+    secrets: &'b SecretFiles,
     read_bytes: usize,
 }
 
 impl<'b> Values<'b> {
-    pub fn new(layout: &'b Layout, base: &'b BaseFiles) -> Self {
-        Self { layout, base, read_bytes: 0 }
+    pub fn new(layout: &'b Layout, base: &'b BaseFiles, secrets: &'b SecretFiles) -> Self {
+        Self { layout, base, secrets, read_bytes: 0 }
     }
 
     pub fn cell(&mut self, one: &Requested, change: &Change) -> String {
         match change {
-            Change::Value(_) => self.places(change),
+            Change::Value(_) => self.places(&self.secrets.shown_change(change)),
             Change::Grant(grant) => self.roles(one, grant),
             Change::Revoke(_) => String::new(),
         }
@@ -79,6 +81,9 @@ impl<'b> Values<'b> {
         }
         self.read_bytes += text.len();
         let value = edits::value_at(&file.path, text, &file.edit).ok()?;
+        if value.as_ref().is_some_and(|value| self.secrets.hides(&file.path, &file.edit, value)) {
+            return Some(code(NOT_SHOWN));
+        }
         Some(value.map_or_else(|| "none".to_owned(), |value| code(&in_words(&value))))
     }
 
