@@ -45,6 +45,7 @@ def review_a_target(company: Company, bob: Person, olga: Person) -> None:
     bob.button("Keep").click()
     expect(bob.main.get_by_role("alert")).to_have_text("Select at least one person.")
     select(bob, "eli")
+    expect(bob.main).not_to_contain_text("Select at least one person.")
     look(bob.page, "review of a target")
     bob.button("Remove…").click()
     look(bob.page, "removal in a review")

@@ -12,6 +12,7 @@ import { attributesInWords } from "muster/words.js";
 
 /** The largest page of the API, which is also the most that one decision can name. */
 const PAGE = "100";
+const NONE_SELECTED = "Select at least one person.";
 
 /** @param {number} count */
 function accessesInWords(count) {
@@ -115,12 +116,16 @@ function reviewForm(target, reviews) {
   const fields = [element("div", { class: "buttons" }, all), list, field("Comment", comment, "(optional; for the audit)")];
   const form = writingForm(fields, buttons, async (verdict) => {
     const chosen = reviews.filter((one, at) => one.may_decide && boxes[at].checked);
-    if (chosen.length === 0) throw new Refusal(400, "Select at least one person.");
+    if (chosen.length === 0) throw new Refusal(400, NONE_SELECTED);
     const act = () => decide(verdict, chosen, comment.value.trim());
     if (verdict === "keep") return go(location.hash, await act());
     const names = element("p", {}, chosen.map(({ access }) => access.subject_id).join(", "));
     const effect = element("p", {}, "This needs no approval. Only a new request brings an access back.");
     confirmThen(`Remove ${accessesInWords(chosen.length)} to ${target}?`, [names, effect], "Remove", act);
+  });
+  form.addEventListener("input", () => {
+    const refused = form.querySelector("[role=alert]");
+    if (refused?.textContent === NONE_SELECTED && boxes.some((box) => box.checked)) refused.replaceChildren();
   });
   form.classList.add("decision");
   return form;
