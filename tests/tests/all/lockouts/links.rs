@@ -258,3 +258,27 @@ async fn a_claim_links_only_a_free_name_and_no_second_account_gets_the_person() 
     assert_eq!(me(&api, &renamed(ANN, "ann-gh")).await.body["other_names"], json!([ANN]));
     assert_eq!(journey.world.snapshot().await, before);
 }
+
+#[tokio::test]
+async fn the_inbox_has_no_proposal_for_an_earlier_name_and_none_decided_under_it() {
+    let (journey, api) = company().await;
+    let world = &journey.world;
+    let bob = person(BOB);
+    let earlier_name = "INSERT INTO sign_in_account (person, issuer, principal, is_current) VALUES ('robert', '', ?, NULL)";
+    world.sql(earlier_name, (&bob.principal,)).await;
+    let mut own = Vec::new();
+    for name in ["robert", "robert-gh", "bob-gl"] {
+        own.push(world.proposed(&person(ANN), grant(name, "vault")).await);
+    }
+    let other = world.proposed(&person(ANN), grant("fay", "vault")).await;
+    link(world, "robert", "robert-gh").await;
+    link(world, bob.principal.as_str(), "bob-gl").await;
+    assert_eq!(api.call(&bob, "GET", "/proposals?view=inbox", None).await.each("proposals", "subject_id"), ["fay"]);
+    assert_eq!(me(&api, &bob).await.body["waiting_for_me"], 1);
+    for proposal in &own {
+        assert_refused(&approve(world, &api, &bob, proposal).await, "cannot decide");
+    }
+    assert_eq!(approve(world, &api, &bob, &other).await.status, 200);
+    world.sql("UPDATE decision SET person = 'robert'", ()).await;
+    assert_eq!(me(&api, &bob).await.body["waiting_for_me"], 0);
+}
