@@ -202,7 +202,7 @@ impl Haystack {
 
 /// Whether no letter or digit is directly before or behind this part of the text. The digits of a percent-encoded character before it do
 /// not count.
-fn is_word(text: &str, from: usize, to: usize) -> bool {
+pub fn is_word(text: &str, from: usize, to: usize) -> bool {
     let before = &text.as_bytes()[..from];
     let follows_encoded = matches!(before, [.., b'%', one, other] if one.is_ascii_hexdigit() && other.is_ascii_hexdigit());
     (follows_encoded || !text[..from].chars().next_back().is_some_and(char::is_alphanumeric))

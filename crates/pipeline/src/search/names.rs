@@ -1,7 +1,7 @@
 //! Finds the names of one person in a text, as whole words and in every spelling.
 
 use edits::folded;
-use shared::decide::forgotten::Forgotten;
+use shared::decide::forgotten::{Forgotten, is_word};
 use shared::ids::SubjectId;
 use shared::paths::encoded;
 
@@ -43,7 +43,17 @@ impl Names {
 
     /// A quick test. `false` is certain.
     pub(super) fn may_be_in(&self, text: &str) -> bool {
-        self.has_form(text) || text.contains("\\u") && self.has_form(&unescaped(text))
+        let has_form = self.has_form(text) || text.contains("\\u") && self.has_form(&unescaped(text));
+        has_form && text.lines().any(|line| line.contains('\\') || self.may_be_word_in(line))
+    }
+
+    /// The finders fold each character by itself, which is slow. ASCII keeps its positions when it is folded as a whole.
+    fn may_be_word_in(&self, text: &str) -> bool {
+        if !text.is_ascii() {
+            return self.has_form(text);
+        }
+        let text = folded(text);
+        self.forms.iter().any(|form| has_word(&text, form))
     }
 
     fn has_form(&self, text: &str) -> bool {
@@ -53,9 +63,22 @@ impl Names {
 
     /// In a quoted text, `\n` and `\t` separate words. Elsewhere, as in `CORP\nina`, they do not.
     pub(super) fn are_in(&self, text: &str) -> bool {
-        let has = |text: &str| self.has_form(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
+        let has = |text: &str| self.may_be_word_in(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
         has(text) || text.contains('\\') && has(&unescaped(text))
     }
+}
+
+/// `text` is ASCII. Occurrences can overlap, as those of `a-a` do in `ba-a-a`.
+fn has_word(text: &str, word: &str) -> bool {
+    let mut from = 0;
+    while let Some(offset) = text.get(from..).and_then(|rest| rest.find(word)) {
+        let start = from + offset;
+        if is_word(text, start, start + word.len()) {
+            return true;
+        }
+        from = start + 1;
+    }
+    false
 }
 
 /// The text with spaces for `\n` and `\t`, and with the characters that escapes such as `\u003c` stand for.
@@ -101,5 +124,13 @@ mod tests {
         for text in ["annual", "joann", "- Ann-Marie", "ben@ann.example", "mary.ann@example.com", "a.müller@example.community"] {
             assert!(!names.are_in(text), "{text}");
         }
+    }
+
+    #[test]
+    fn a_file_with_the_name_only_inside_words_is_not_parsed() {
+        let own = ["ann", "a-a"].map(|name| SubjectId::parse(name).expect("a name"));
+        let names = Names::new(&own, &[]);
+        assert!(!names.may_be_in("# größer\n- joanne\n- annual\n- joann"));
+        assert!(names.may_be_in("- joanne\n- ba-a-a"));
     }
 }

@@ -125,3 +125,19 @@ async fn a_shared_branch_is_searched_once_in_parts_that_read_one_commit() {
     }
     assert_eq!(found, ["", "", "a.yaml:1", "z.yaml:1"]);
 }
+
+#[tokio::test]
+async fn a_name_is_found_beside_longer_words_that_contain_it() {
+    let files = [
+        (CORE, "members: [joanne]\n"),
+        ("encoded.yaml", "annual: x%3Aann\n"),
+        ("escaped.json", r#"{"annual": "ben\nann"}"#),
+        ("late.yaml", "annual: joanne\nowners: joanne ANN\n"),
+        ("umlaut.yaml", "jährlich: joanne\ngröße: ann\n"),
+    ];
+    let journey = with_places(places(), &files).await;
+    let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
+    let mut open = texts(&found["unexplained"]);
+    open.sort_unstable();
+    assert_eq!(open, ["encoded.yaml:1", "escaped.json:1", "late.yaml:2", "umlaut.yaml:2"], "{found}");
+}
