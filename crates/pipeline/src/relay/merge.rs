@@ -1,5 +1,7 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
+use shared::decide::render::Members;
+use shared::decide::values::secrets::{SecretFiles, may_set_data};
 use shared::read::batch::Batch;
 use shared::state::BatchStatus;
 use shared::transactions::deliveries::Delivery;
@@ -7,6 +9,7 @@ use shared::transactions::note_progress::NoteProgress;
 
 use super::open::trailer;
 use super::{Effected, Performed, Relay, message, project_of};
+use crate::contents::base;
 use crate::forge::{ArmAnswer, ForgeResult, MrFacts, MrState, PipelineState, Rerun};
 use crate::settlement::RUN_AGAIN;
 
@@ -36,7 +39,9 @@ impl Relay {
         }
         // The project's rules also apply to merge commits.
         let requested = shared::read::requesters::requested(&self.store, batch.id).await?;
-        let text = message::text(&self.store, &batch, &requested, format!("Merge the round of partition {}", batch.partition)).await?;
+        let changes = message::value_changes(&self.store, &requested).await?;
+        let secrets = Box::pin(self.secret_files(&batch, head_sha, &changes)).await?;
+        let text = message::text(&batch, &requested, &changes, &secrets, format!("Merge the round of partition {}", batch.partition));
         let message = text.ended_by(&trailer(batch.token));
         let known = seen.filter(|facts| facts.iid == iid && !self.forge.has_auto_merge());
         let answer = match known.map(|facts| facts.readiness(self.forge.words(), &batch.target_branch, head_sha)) {
@@ -62,6 +67,18 @@ impl Relay {
                 Ok(Performed::Done)
             }
         }
+    }
+
+    /// Calls the forge only if a change may set the data of a Secret.
+    async fn secret_files(&self, batch: &Batch, head_sha: &str, changes: &Members) -> ForgeResult<SecretFiles> {
+        let doubtful: Members = changes.iter().filter(|(_, change)| may_set_data(change)).cloned().collect();
+        if doubtful.is_empty() {
+            return Ok(SecretFiles::default());
+        }
+        let project = project_of(batch);
+        let places = batch.layout.places();
+        let files = base(project.at(&*self.forge, head_sha), &places, &doubtful).await?;
+        Ok(SecretFiles::of_batch(&doubtful, &files, &[]))
     }
 
     /// After a force-push, the batch's commit can have ancestors that were removed from the target branch. A merge would bring them back.

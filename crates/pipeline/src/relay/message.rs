@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use shared::StoreError;
 use shared::decide::message::{Message, Values, message, wrapped};
+use shared::decide::render::Members;
 use shared::decide::values::secrets::SecretFiles;
 use shared::decide::words::asked;
 use shared::read::batch::Batch;
@@ -26,17 +27,10 @@ const SHORT_HASH_DIGITS: usize = 12;
 
 /// The message lists the values that changes set, and the revokes: a revert of the commit would restore these accesses. `usual` is the
 /// title if the partition has no template, and the values do not fit into a title.
-pub(super) async fn text(
-    store: &Store,
-    batch: &Batch,
-    requested: &[Requested],
-    secrets: &SecretFiles,
-    usual: String,
-) -> Result<Message, StoreError> {
-    let ids: Vec<_> = requested.iter().filter(|one| one.action == Action::Change).map(|one| &one.operation_id).collect();
-    let shown: Vec<_> = changes(store, &ids).await?.iter().map(|(_, change)| secrets.shown_change(change)).collect();
+pub(super) fn text(batch: &Batch, requested: &[Requested], changes: &Members, secrets: &SecretFiles, usual: String) -> Message {
+    let shown: Vec<_> = changes.iter().map(|(_, change)| secrets.shown_change(change)).collect();
     let lines = asked(&shown);
-    let named = if ids.len() == requested.len() { lines.as_slice() } else { &[] };
+    let named = if requested.iter().all(|one| one.action == Action::Change) { lines.as_slice() } else { &[] };
     let mut text = match &batch.message_template {
         None => Message::titled(summaries(named, "Change").into_iter().next().unwrap_or(usual)),
         Some(template) => {
@@ -55,7 +49,13 @@ pub(super) async fn text(
     let revokes: Vec<String> = revokes.map(|one| format!("revoke of {} for {}", one.target_key, one.subject_id)).collect();
     text.add(&list(&lines, "files"));
     text.add(&list(&revokes, "revokes"));
-    Ok(text)
+    text
+}
+
+/// The changes of the requests that set values.
+pub(super) async fn value_changes(store: &Store, requested: &[Requested]) -> Result<Members, StoreError> {
+    let ids: Vec<_> = requested.iter().filter(|one| one.action == Action::Change).map(|one| &one.operation_id).collect();
+    changes(store, &ids).await
 }
 
 /// With the dash, no line is a trailer, whatever the name of its file is.

@@ -73,7 +73,8 @@ impl Relay {
         let changes = words(&rendered.files);
         let requested = requested(&self.store, batch.id).await?;
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
-        let message = message::text(&self.store, &batch, &requested, &secrets, usual).await?;
+        let value_changes = message::value_changes(&self.store, &requested).await?;
+        let message = message::text(&batch, &requested, &value_changes, &secrets, usual);
         let title = message.title();
         let plan = commit_plan(&batch, start_sha, &requested, rendered.files, message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {

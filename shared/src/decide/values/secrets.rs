@@ -14,7 +14,7 @@ use crate::state;
 pub const NOT_SHOWN: &str = "(not shown)";
 
 /// The paths of the edited files that have a Secret before or after a batch.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct SecretFiles(BTreeSet<String>);
 
 impl SecretFiles {
@@ -37,9 +37,9 @@ impl SecretFiles {
         Self(paths)
     }
 
-    /// Whether people must not read this old or new value of the edit. A whole list or map may contain the data.
+    /// Whether people must not read this old or new value of the edit.
     pub fn hides(&self, path: &str, edit: &Edit, value: &Value) -> bool {
-        self.0.contains(path) && (may_be_secret(edit) || !is_single(value))
+        self.0.contains(path) && may_be_data(edit, value)
     }
 
     /// Replaces the values that people must not read. The edits then only serve to describe the batch.
@@ -69,4 +69,17 @@ impl SecretFiles {
             edit.action = action;
         }
     }
+}
+
+/// Whether the change has a value that people must not read if its file has a Secret.
+pub fn may_set_data(change: &Change) -> bool {
+    change.edits().iter().any(|file| match &file.edit.action {
+        Action::Set(value) | Action::Add { value, .. } | Action::Remove { value, .. } => may_be_data(&file.edit, value),
+        Action::Unset => false,
+    })
+}
+
+/// A whole list or map may contain the data.
+fn may_be_data(edit: &Edit, value: &Value) -> bool {
+    may_be_secret(edit) || !is_single(value)
 }
