@@ -2080,7 +2080,7 @@
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
   file: shared/src/transactions/admit/checks/grant.rs
-  text: "at.to_sql() <= state.now"
+  text: "at <= state.now"
   replacement: "false"
   killers: [admit_refusals::an_expiry_in_the_past_is_refused]
 

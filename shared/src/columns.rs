@@ -1,7 +1,8 @@
-//! Ids, states and tokens as columns of a row.
+//! Ids, states, tokens and times as columns of a row.
 
 use mysql_async::prelude::FromValue;
 use mysql_async::{FromValueError, Value};
+use time::{Date, Month, Time};
 
 use crate::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
 use crate::moment::Moment;
@@ -36,10 +37,26 @@ fn read<T: FromValue>(value: Value) -> Option<T> {
 fn moment(value: Value) -> Option<Moment> {
     match value {
         Value::Date(year, month, day, hour, minute, second, micros) => {
-            Moment::from_sql(&format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}.{micros:06}"))
+            let date = Date::from_calendar_date(i32::from(year), Month::try_from(month).ok()?, day).ok()?;
+            Some(Moment::in_utc(date, Time::from_hms_micro(hour, minute, second, micros).ok()?))
         }
         text => Moment::from_sql(&read::<String>(text)?),
     }
+}
+
+/// For `#[mysql(deserialize_with)]`: a DATETIME as the text that answers and events have.
+pub(crate) fn rfc3339(value: Value) -> Result<String, FromValueError> {
+    Ok(Moment::from_value_opt(value)?.to_rfc3339())
+}
+
+/// As [`rfc3339`], for a column that may be NULL.
+pub(crate) fn optional_rfc3339(value: Value) -> Result<Option<String>, FromValueError> {
+    Ok(Option::<Moment>::from_value_opt(value)?.map(Moment::to_rfc3339))
+}
+
+/// For `#[mysql(deserialize_with)]`: a DATETIME or NULL that a later statement gets back in a JSON list.
+pub(crate) fn optional_sql_time(value: Value) -> Result<Option<String>, FromValueError> {
+    Ok(Option::<Moment>::from_value_opt(value)?.map(Moment::to_sql))
 }
 
 columns! {
@@ -81,5 +98,30 @@ mod tests {
         assert_eq!(read::<PartitionKey>(Value::Bytes(b"a b".to_vec())), None);
         assert_eq!(read::<Option<PartitionKey>>(Value::NULL), Some(None));
         assert_eq!(read::<ClaimToken>(Value::Bytes(vec![7; 15])), None);
+    }
+
+    #[test]
+    fn both_protocols_give_the_same_time() {
+        for (text, numbers, expected) in [
+            ("2027-01-31 09:08:07.000120", Value::Date(2027, 1, 31, 9, 8, 7, 120), "2027-01-31T09:08:07.000120Z"),
+            ("2027-01-31 09:08:07.5", Value::Date(2027, 1, 31, 9, 8, 7, 500_000), "2027-01-31T09:08:07.500000Z"),
+            ("2027-01-31 09:08:07", Value::Date(2027, 1, 31, 9, 8, 7, 0), "2027-01-31T09:08:07.000000Z"),
+            ("2027-01-31", Value::Date(2027, 1, 31, 0, 0, 0, 0), "2027-01-31T00:00:00.000000Z"),
+            ("1000-01-01 00:00:00.000000", Value::Date(1000, 1, 1, 0, 0, 0, 0), "1000-01-01T00:00:00.000000Z"),
+            ("9999-12-31 23:59:59.999999", Value::Date(9999, 12, 31, 23, 59, 59, 999_999), "9999-12-31T23:59:59.999999Z"),
+        ] {
+            assert_eq!(rfc3339(Value::from(text)).expect("a time"), expected);
+            assert_eq!(rfc3339(numbers).expect("a time"), expected);
+        }
+    }
+
+    #[test]
+    fn an_invalid_time_is_an_error_and_null_is_no_time() {
+        let zero_date = Value::Date(0, 0, 0, 0, 0, 0, 0);
+        for invalid in [zero_date, Value::from("0000-00-00 00:00:00"), Value::from("2027-02-30"), Value::Int(1), Value::NULL] {
+            assert_eq!(read::<Moment>(invalid), None);
+        }
+        assert_eq!(optional_rfc3339(Value::NULL).expect("no time"), None);
+        assert_eq!(optional_sql_time(Value::from("2027-01-31 09:08:07")).expect("a time").as_deref(), Some("2027-01-31 09:08:07.000000"));
     }
 }

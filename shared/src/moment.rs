@@ -1,11 +1,11 @@
-//! The times that Muster takes from clients: an RFC 3339 date and time, in UTC with microseconds, and a duration.
+//! The times that Muster takes from clients and from the database: a date and time, in UTC with microseconds, and a duration.
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use time::format_description::well_known::Rfc3339;
 use time::macros::format_description;
-use time::{OffsetDateTime, UtcOffset};
+use time::{Date, OffsetDateTime, Time, UtcOffset};
 
-/// A moment given by a client, in UTC, truncated to microseconds (the database's precision).
+/// A moment in UTC, truncated to microseconds (the database's precision).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment(OffsetDateTime);
 
@@ -31,9 +31,20 @@ impl Moment {
         self.0.format(&format).unwrap_or_default()
     }
 
-    /// Reads what [`to_sql`](Self::to_sql) writes.
+    /// Reads the server's text of a DATETIME, with or without a fraction, or of a DATE. Unlike a client's time, it may be before 1970.
     pub fn from_sql(text: &str) -> Option<Self> {
-        Self::parse(&(text.replace(' ', "T") + "Z")).ok()
+        let (date, clock) = text.split_once(' ').unwrap_or((text, "00:00:00"));
+        let date = Date::parse(date, format_description!("[year]-[month]-[day]")).ok()?;
+        let clock = if clock.contains('.') {
+            Time::parse(clock, format_description!("[hour]:[minute]:[second].[subsecond]"))
+        } else {
+            Time::parse(clock, format_description!("[hour]:[minute]:[second]"))
+        };
+        Some(Self::in_utc(date, clock.ok()?))
+    }
+
+    pub(crate) fn in_utc(date: Date, clock: Time) -> Self {
+        Self(date.with_time(clock).assume_utc())
     }
 
     /// This many microseconds later; earlier for a negative number.
@@ -54,6 +65,22 @@ impl Moment {
     pub fn to_rfc3339(self) -> String {
         let format = format_description!("[year]-[month]-[day]T[hour]:[minute]:[second].[subsecond digits:6]Z");
         self.0.format(&format).unwrap_or_default()
+    }
+
+    /// `2027-01-31 09:00`.
+    pub(crate) fn to_minute(self) -> String {
+        self.0.format(&format_description!("[year]-[month]-[day] [hour]:[minute]")).unwrap_or_default()
+    }
+
+    /// `2027-01-31`.
+    pub(crate) fn to_day(self) -> String {
+        self.0.format(&format_description!("[year]-[month]-[day]")).unwrap_or_default()
+    }
+}
+
+impl Default for Moment {
+    fn default() -> Self {
+        Self::EPOCH
     }
 }
 

@@ -1,4 +1,4 @@
-//! Names in SQL texts: states, the column types of `JSON_TABLE`, and the guard that ends a packet.
+//! Names in SQL texts: states, the column types of `JSON_TABLE`, the format of times, and the guard that ends a packet.
 //!
 //! `sql!` replaces the names at compile time, so the server gets a constant text.
 
@@ -65,6 +65,8 @@ pub const NAMES: &[(&str, &str)] = names! {
     // A principal, an idempotency key, or a word of a search.
     ("{ASCII_TEXT}", "VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin"),
     ("{FILE_PATH}", "VARCHAR(1024) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
+    // For DATE_FORMAT inside JSON: the text of `Moment::to_rfc3339`. A time in a column of its own is read as a `Moment`.
+    ("{RFC_3339}", "'%Y-%m-%dT%H:%i:%s.%fZ'"),
     ("{Spelling::Subject}", digit(crate::read::spellings::SUBJECT as i64)),
     ("{Spelling::Target}", digit(crate::read::spellings::TARGET as i64));
     Action: Grant | Revoke | Change,

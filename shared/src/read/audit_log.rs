@@ -110,7 +110,7 @@ macro_rules! select_records {
         concat!(
             "/* audit_log.",
             $name,
-            " */ SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f'), dedup_key, JSON_OBJECT('action', record.action, 'actor', actor, \
+            " */ SELECT at, dedup_key, JSON_OBJECT('action', record.action, 'actor', actor, \
              'reason', record.reason, 'partition', record.partition_key, 'operation_id', record.operation_id, \
              'batch_id', CAST(record.batch_id AS CHAR), 'person', ",
             person_of_record!(),
@@ -142,11 +142,11 @@ const READ_OF_BATCH: &str = select_records!("read_of_batch", "idx_batch", "recor
 
 /// The time of the last record of a window. There is no row if the records end before.
 const READ_END_OF_WINDOW: &str = "/* audit_log.read_end_of_window */ \
-    SELECT DATE_FORMAT(at, '%Y-%m-%d %H:%i:%s.%f') FROM audit_record FORCE INDEX (idx_at) \
+    SELECT at FROM audit_record FORCE INDEX (idx_at) \
     WHERE at >= ? AND at < ? ORDER BY at DESC LIMIT 1 OFFSET ?";
 
 /// Time, key, the other plain columns as a JSON object, and the states before and after.
-type Row = (String, String, String, Option<String>, Option<String>);
+type Row = (Moment, String, String, Option<String>, Option<String>);
 
 pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: u32) -> Result<Page, StoreError> {
     let start = after.into_iter().chain(filter.until.map(Cursor::before)).min();
@@ -156,8 +156,8 @@ pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: 
         (Some(operation), _) => (READ_OF_OPERATION, vec![operation.into()], None),
         (None, Some(batch)) => (READ_OF_BATCH, vec![batch.into()], None),
         (None, None) => {
-            let end = store.first::<(String,)>(READ_END_OF_WINDOW, (&since, &newest, WINDOW - 1)).await?;
-            (READ_BY_TIME, Vec::new(), end.map(|(at,)| moment(&at)).transpose()?)
+            let end = store.first::<Moment>(READ_END_OF_WINDOW, (&since, &newest, WINDOW - 1)).await?;
+            (READ_BY_TIME, Vec::new(), end)
         }
     };
     params.extend([end_of_window.map_or(since, Moment::to_sql), newest.clone(), newest, key].map(Parameter::from));
@@ -189,7 +189,6 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page
         }
         bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
         let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text));
-        let at = moment(&at)?;
         records.push(Record {
             audit_id: key.clone(),
             at: at.to_rfc3339(),
@@ -200,8 +199,4 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page
         last = Some(Cursor { at, key });
     }
     Ok(Page { records, next: end_of_window.map(Cursor::before) })
-}
-
-fn moment(text: &str) -> Result<Moment, StoreError> {
-    Moment::from_sql(text).ok_or_else(|| StoreError::corrupt(format!("an audit record has the time {text}")))
 }

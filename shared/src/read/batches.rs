@@ -5,6 +5,7 @@ use serde::Deserialize;
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use crate::read::view::{Listed, MergeRequestView, Page, by_code, from_json, from_optional_json};
+use crate::sql::sql;
 use crate::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 use crate::store::Store;
 
@@ -67,7 +68,7 @@ pub struct MemberView {
 /// `$rows` chooses rows of `merge_batch`; `$order` keeps their order after the join.
 macro_rules! select_batches {
     ($name:literal, $rows:literal, $order:literal) => {
-        concat!(
+        sql!(
             "/* ",
             $name,
             " */ SELECT JSON_OBJECT('batch_id', CAST(b.id AS CHAR), 'partition', b.partition_key, 'status', b.status, \
@@ -75,11 +76,11 @@ macro_rules! select_batches {
                 'branch', CONCAT('muster/', b.partition_key, '/', LOWER(HEX(b.claim_token))), 'step', b.step, \
                 'start_sha', b.start_sha, 'head_sha', b.head_sha, 'merge_sha', b.merge_sha, \
                 'fail_code', b.fail_code, 'fail_cause', b.fail_cause, 'code', b.code, 'message', b.message, \
-                'created_at', DATE_FORMAT(b.created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'updated_at', DATE_FORMAT(b.updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'progress_at', DATE_FORMAT(b.progress_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'settled_at', DATE_FORMAT(b.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'settled_by', b.settled_by, \
-                'late_merged_at', DATE_FORMAT(b.late_merged_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+                'created_at', DATE_FORMAT(b.created_at, {RFC_3339}), \
+                'updated_at', DATE_FORMAT(b.updated_at, {RFC_3339}), \
+                'progress_at', DATE_FORMAT(b.progress_at, {RFC_3339}), \
+                'settled_at', DATE_FORMAT(b.settled_at, {RFC_3339}), 'settled_by', b.settled_by, \
+                'late_merged_at', DATE_FORMAT(b.late_merged_at, {RFC_3339}), \
                 'member_count', (SELECT COUNT(*) FROM merge_batch_member m WHERE m.batch_id = b.id)), \
             CASE WHEN b.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(b.mr_iid AS CHAR), 'url', b.mr_url) END \
             FROM (SELECT * FROM merge_batch ",

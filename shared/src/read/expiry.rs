@@ -22,7 +22,7 @@ const LIST_EXPIRED_BINDINGS: &str = sql!(
 
 const READ_EXPIRED_GRANT: &str = sql!(
     "/* expiry.read_expired_grant */ SELECT content.content, granted.withdraw_requested_at IS NOT NULL, binding.expiry_rejections, \
-        DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') \
+        CURRENT_TIMESTAMP(6) \
     FROM binding FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
@@ -86,12 +86,12 @@ pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAc
 
 /// The state to which an expired access returns: its grant was temporary, or was withdrawn too late. `None`: the access ends.
 pub async fn earlier_state(store: &Store, access: &ExpiredAccess) -> Result<Option<Earlier>, StoreError> {
-    let row = store.first::<(String, bool, u64, String)>(READ_EXPIRED_GRANT, (&access.subject, &access.target, access.version)).await?;
+    let row = store.first::<(String, bool, u64, Moment)>(READ_EXPIRED_GRANT, (&access.subject, &access.target, access.version)).await?;
     let Some((content, is_withdrawn, failures, now)) = row else { return Ok(None) };
     let granted: GrantChange =
         serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
     let returns = (granted.is_temporary || is_withdrawn) && failures < RESTORES_MAX;
-    Ok(Moment::from_sql(&now).filter(|_| returns).and_then(|now| granted.restored_at(now)))
+    Ok(if returns { granted.restored_at(now) } else { None })
 }
 
 /// A revoke that a pipeline or a person stopped: the access still exists.

@@ -1,9 +1,11 @@
 //! The known state of each forge, which all processes share.
 
+use mysql_async::prelude::FromRow;
 use serde::{Deserialize, Serialize};
 
 pub use crate::answers::ForgeView;
 use crate::error::StoreError;
+use crate::moment::Moment;
 use crate::sql::sql;
 use crate::state::ForgeState;
 use crate::store::Store;
@@ -39,36 +41,41 @@ pub struct KnownForge {
     pub noted_age_s: u64,
 }
 
-/// An expired hold is shown as CLOSED: the next caller may call the forge.
-macro_rules! state_now {
-    () => {
-        concat!("CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN state ", "ELSE {ForgeState::Closed} END")
-    };
-}
-
+/// Here and below, an expired hold is shown as CLOSED: the next caller may call the forge.
 const LIST_FORGES: &str = sql!(
-    "/* forge.list */ SELECT forge_key, ",
-    state_now!(),
-    ", DATE_FORMAT(CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN until_at END, '%Y-%m-%dT%H:%i:%s.%fZ'), detail, \
-        DATE_FORMAT(noted_at, '%Y-%m-%dT%H:%i:%s.%fZ'), budget, budget_left \
+    "/* forge.list */ SELECT forge_key, CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN state ELSE {ForgeState::Closed} END AS state, \
+        CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN until_at END AS until_at, detail, noted_at, budget, budget_left \
     FROM forge_circuit ORDER BY forge_key"
 );
 
 const READ_FORGE: &str = sql!(
-    "/* forge.read */ SELECT ",
-    state_now!(),
-    " AS state, CEILING(GREATEST(0, COALESCE(TIMESTAMPDIFF(MICROSECOND, CURRENT_TIMESTAMP(6), until_at), 0)) / 1000000) AS hold_s, detail, \
+    "/* forge.read */ SELECT CASE WHEN until_at > CURRENT_TIMESTAMP(6) THEN state ELSE {ForgeState::Closed} END AS state, \
+        CEILING(GREATEST(0, COALESCE(TIMESTAMPDIFF(MICROSECOND, CURRENT_TIMESTAMP(6), until_at), 0)) / 1000000) AS hold_s, detail, \
         budget, budget_left, GREATEST(0, TIMESTAMPDIFF(SECOND, noted_at, CURRENT_TIMESTAMP(6))) AS noted_age_s \
     FROM forge_circuit WHERE forge_key = ?"
 );
 
+#[derive(FromRow)]
+struct ForgeRow {
+    forge_key: String,
+    state: ForgeState,
+    until_at: Option<Moment>,
+    detail: Option<String>,
+    noted_at: Moment,
+    budget: Option<u32>,
+    budget_left: Option<u32>,
+}
+
 pub async fn forges(store: &Store) -> Result<Vec<ForgeView>, StoreError> {
-    let view = |(forge, state, until, detail, noted_at, limit, left)| {
-        let state = ForgeState::name(state).to_owned();
-        let budget = budget(limit, left);
-        ForgeView { forge, state, until, detail, budget, noted_at }
+    let view = |row: ForgeRow| ForgeView {
+        forge: row.forge_key,
+        state: row.state.name().to_owned(),
+        until: row.until_at.map(Moment::to_rfc3339),
+        detail: row.detail,
+        budget: budget(row.budget, row.budget_left),
+        noted_at: row.noted_at.to_rfc3339(),
     };
-    Ok(store.rows(LIST_FORGES, ()).await?.into_iter().map(view).collect())
+    Ok(store.rows::<ForgeRow>(LIST_FORGES, ()).await?.into_iter().map(view).collect())
 }
 
 /// `None` until a process has stored something about it.

@@ -2,11 +2,10 @@
 
 use mysql_async::prelude::FromRow;
 use serde::Serialize;
-use time::macros::format_description;
-use time::{Date, Duration};
 
 use crate::error::StoreError;
 use crate::ids::PartitionKey;
+use crate::moment::Moment;
 use crate::sql::sql;
 use crate::state::OperationStatus;
 use crate::store::Store;
@@ -15,6 +14,7 @@ use crate::store::Store;
 pub const DAYS_MAX: u32 = 31;
 /// Only the newest requests are counted, so the cost does not grow with the history.
 const REQUESTS_MAX: u32 = 50_000;
+const DAY_US: i64 = 86_400 * 1_000_000;
 /// Above every id.
 const ABOVE_ALL: &str = "~";
 
@@ -47,8 +47,7 @@ pub struct Day {
 const COUNT_NEWEST_REQUESTS: &str = sql!(
     "/* history.count_newest_requests */ \
     SELECT (? IS NULL OR partition_key = ?) AND NOT code <=> 'adopted' AS is_wanted, \
-        DATE_FORMAT(created_at, '%Y-%m-%d') AS asked, \
-        DATE_FORMAT(settled_at, '%Y-%m-%d') AS ended, status, \
+        DATE(created_at) AS asked, DATE(settled_at) AS ended, status, \
         FLOOR(4 * LOG2(1 + GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, settled_at)))) AS took, COUNT(*) AS requests, \
         CAST(COALESCE(AVG(TIMESTAMPDIFF(MICROSECOND, created_at, settled_at)), 0) / 1000000 AS DOUBLE) AS took_s \
     FROM (SELECT created_at, settled_at, IF(superseded_by IS NULL, status, {OperationStatus::Withdrawn}) AS status, partition_key, code \
@@ -57,15 +56,16 @@ const COUNT_NEWEST_REQUESTS: &str = sql!(
     GROUP BY is_wanted, asked, ended, status, took"
 );
 
-const READ_TODAY: &str = "/* history.read_today */ SELECT DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d')";
+const READ_TODAY: &str = "/* history.read_today */ SELECT DATE(CURRENT_TIMESTAMP(6))";
 
 /// Requests with the same days, status and class of duration.
 #[derive(FromRow)]
 struct Alike {
     /// In the partition that is asked for, and no adopted access.
     is_wanted: bool,
-    asked: String,
-    ended: Option<String>,
+    /// The midnight with which the day of the request begins. The same holds for `ended`.
+    asked: Moment,
+    ended: Option<Moment>,
     status: OperationStatus,
     requests: u64,
     took_s: f64,
@@ -73,27 +73,24 @@ struct Alike {
 
 /// The last `days` days, of one partition or of all.
 pub async fn history(store: &Store, partition: Option<&PartitionKey>, days: u32) -> Result<History, StoreError> {
-    let (today,) = store.first::<(String,)>(READ_TODAY, ()).await?.ok_or_else(|| StoreError::corrupt("the database names no day"))?;
+    let today = store.first::<Moment>(READ_TODAY, ()).await?.ok_or_else(|| StoreError::corrupt("the database names no day"))?;
     let mut alike: Vec<Alike> = store.rows(COUNT_NEWEST_REQUESTS, (partition, partition, ABOVE_ALL, REQUESTS_MAX)).await?;
     let looked_at: u64 = alike.iter().map(|one| one.requests).sum();
     alike.retain(|one| one.is_wanted);
-    let days = days_until(&today, days.clamp(1, DAYS_MAX))?.iter().map(|day| count(day, &alike)).collect();
+    let days = days_until(today, days.clamp(1, DAYS_MAX)).into_iter().map(|day| count(day, &alike)).collect();
     Ok(History { days, complete: looked_at < u64::from(REQUESTS_MAX) })
 }
 
-fn days_until(today: &str, days: u32) -> Result<Vec<String>, StoreError> {
-    let form = format_description!("[year]-[month]-[day]");
-    let today = Date::parse(today, form).map_err(|why| StoreError::corrupt(format!("the database's day {today}: {why}")))?;
-    let ago = |days: u32| (today - Duration::days(days.into())).format(form);
-    (0..days).rev().map(ago).collect::<Result<_, _>>().map_err(|why| StoreError::corrupt(format!("a day before {today}: {why}")))
+fn days_until(today: Moment, days: u32) -> Vec<Moment> {
+    (0..days).rev().map(|ago| today.plus_us(-i64::from(ago) * DAY_US)).collect()
 }
 
-fn count(day: &str, alike: &[Alike]) -> Day {
+fn count(day: Moment, alike: &[Alike]) -> Day {
     let ended_so = |status: OperationStatus| {
-        let is_it = |one: &&Alike| one.status == status && one.ended.as_deref() == Some(day);
+        let is_it = |one: &&Alike| one.status == status && one.ended == Some(day);
         alike.iter().filter(is_it).map(|one| one.requests).sum::<u64>()
     };
-    let is_open = |one: &&Alike| one.asked.as_str() <= day && one.ended.as_deref().is_none_or(|ended| ended > day);
+    let is_open = |one: &&Alike| one.asked <= day && one.ended.is_none_or(|ended| ended > day);
     let still_failed = alike.iter().filter(|one| one.status == OperationStatus::Failed && one.asked == day);
     Day {
         open: alike.iter().filter(is_open).map(|one| one.requests).sum(),
@@ -102,13 +99,13 @@ fn count(day: &str, alike: &[Alike]) -> Day {
         rejected: ended_so(OperationStatus::Rejected),
         failed: ended_so(OperationStatus::Closed) + still_failed.map(|one| one.requests).sum::<u64>(),
         withdrawn: ended_so(OperationStatus::Withdrawn),
-        day: day.to_owned(),
+        day: day.to_day(),
     }
 }
 
 /// The mean of the class that contains the median.
-fn median_merge_s(day: &str, alike: &[Alike]) -> Option<f64> {
-    let is_it = |one: &&Alike| one.status == OperationStatus::Merged && one.ended.as_deref() == Some(day);
+fn median_merge_s(day: Moment, alike: &[Alike]) -> Option<f64> {
+    let is_it = |one: &&Alike| one.status == OperationStatus::Merged && one.ended == Some(day);
     let mut merged: Vec<&Alike> = alike.iter().filter(is_it).collect();
     merged.sort_by(|a, b| a.took_s.total_cmp(&b.took_s));
     let middle = merged.iter().map(|one| one.requests).sum::<u64>().div_ceil(2);
@@ -123,8 +120,12 @@ fn median_merge_s(day: &str, alike: &[Alike]) -> Option<f64> {
 mod tests {
     use super::*;
 
+    fn midnight(day: &str) -> Moment {
+        Moment::from_sql(day).expect("a day")
+    }
+
     fn alike(asked: &str, ended: Option<&str>, status: OperationStatus, requests: u64, took_s: f64) -> Alike {
-        Alike { is_wanted: true, asked: asked.into(), ended: ended.map(str::to_owned), status, requests, took_s }
+        Alike { is_wanted: true, asked: midnight(asked), ended: ended.map(midnight), status, requests, took_s }
     }
 
     #[test]
@@ -133,7 +134,7 @@ mod tests {
             alike("2027-01-01", Some("2027-01-03"), OperationStatus::Merged, 2, 9.0),
             alike("2027-01-02", None, OperationStatus::Waiting, 3, 0.0),
         ];
-        let open = ["2026-12-31", "2027-01-01", "2027-01-02", "2027-01-03"].map(|day| count(day, &all).open);
+        let open = ["2026-12-31", "2027-01-01", "2027-01-02", "2027-01-03"].map(|day| count(midnight(day), &all).open);
         assert_eq!(open, [0, 2, 5, 3]);
     }
 
@@ -141,13 +142,14 @@ mod tests {
     fn the_median_is_the_time_of_the_middle_request() {
         let day = "2027-01-01";
         let merged = |requests, took_s| alike(day, Some(day), OperationStatus::Merged, requests, took_s);
-        assert_eq!(median_merge_s(day, &[merged(1, 400.0), merged(5, 3.0), merged(4, 60.0)]), Some(3.0));
-        assert_eq!(median_merge_s(day, &[merged(1, 400.0), merged(4, 60.0), merged(2, 3.0)]), Some(60.0));
-        assert_eq!(median_merge_s(day, &[]), None);
+        assert_eq!(median_merge_s(midnight(day), &[merged(1, 400.0), merged(5, 3.0), merged(4, 60.0)]), Some(3.0));
+        assert_eq!(median_merge_s(midnight(day), &[merged(1, 400.0), merged(4, 60.0), merged(2, 3.0)]), Some(60.0));
+        assert_eq!(median_merge_s(midnight(day), &[]), None);
     }
 
     #[test]
     fn a_range_of_days_can_cross_the_end_of_a_month() {
-        assert_eq!(days_until("2027-03-01", 2).expect("days"), ["2027-02-28", "2027-03-01"]);
+        let days: Vec<String> = days_until(midnight("2027-03-01"), 2).into_iter().map(Moment::to_day).collect();
+        assert_eq!(days, ["2027-02-28", "2027-03-01"]);
     }
 }

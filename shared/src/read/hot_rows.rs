@@ -33,12 +33,13 @@ pub struct MergedGroups {
     pub group_last: u32,
     pub group_max: u32,
     /// RFC 3339, in UTC.
+    #[mysql(deserialize_with = "crate::columns::optional_rfc3339")]
     pub merged_at: Option<String>,
 }
 
 const READ_HOT_ROWS: &str = "/* hot_rows.read */ \
     SELECT row_key, groups_merged, operations, intents, group_last, group_max, CAST(wait_us / 1000 AS DOUBLE) AS wait_ms, waiting, \
-        CAST(oldest_waiting_us / 1000 AS DOUBLE) AS oldest_waiting_ms, DATE_FORMAT(merged_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS merged_at \
+        CAST(oldest_waiting_us / 1000 AS DOUBLE) AS oldest_waiting_ms, merged_at \
     FROM hot_row_stats ORDER BY merged_at DESC, row_key LIMIT ?";
 
 /// The rows that were merged last, newest first.

@@ -14,17 +14,19 @@ use crate::store::Store;
 const ROWS_MAX: u32 = 1_000;
 const EFFECTS_MAX: u32 = 200;
 
-const READ_BATCH: &str = "/* ops_show.read_batch */ SELECT JSON_OBJECT('batch_id', CAST(id AS CHAR), 'partition', partition_key, \
+const READ_BATCH: &str = sql!(
+    "/* ops_show.read_batch */ SELECT JSON_OBJECT('batch_id', CAST(id AS CHAR), 'partition', partition_key, \
      'status', ELT(status, 'RUNNING', 'SUCCEEDED', 'FAILED', 'BLOCKED'), \
      'trigger', ELT(trigger_kind, 'scheduled', 'manual', 'follow_up'), 'requested_by', requested_by, \
      'mr_iid', CAST(mr_iid AS CHAR), 'mr_url', mr_url, 'start_sha', start_sha, 'head_sha', head_sha, 'merge_sha', merge_sha, \
      'fail_code', fail_code, 'fail_cause', ELT(fail_cause, 'content', 'infrastructure', 'rejected'), 'code', code, 'message', message, \
      'step', step, 'suspect_of', CAST(suspect_of AS CHAR), 'settled_by', settled_by, 'version', version, \
-     'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'progress_at', DATE_FORMAT(progress_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'fail_at', DATE_FORMAT(fail_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'settled_at', DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'late_merged_at', DATE_FORMAT(late_merged_at, '%Y-%m-%dT%H:%i:%s.%fZ')), claim_token, partition_key FROM merge_batch WHERE id = ?";
+     'created_at', DATE_FORMAT(created_at, {RFC_3339}), \
+     'updated_at', DATE_FORMAT(updated_at, {RFC_3339}), \
+     'progress_at', DATE_FORMAT(progress_at, {RFC_3339}), 'fail_at', DATE_FORMAT(fail_at, {RFC_3339}), \
+     'settled_at', DATE_FORMAT(settled_at, {RFC_3339}), \
+     'late_merged_at', DATE_FORMAT(late_merged_at, {RFC_3339})), claim_token, partition_key FROM merge_batch WHERE id = ?"
+);
 
 const READ_MEMBERS: &str = "/* ops_show.read_members */ \
     SELECT JSON_OBJECT('operation_id', m.operation_id, 'position', m.position, \
@@ -35,14 +37,14 @@ const READ_MEMBERS: &str = "/* ops_show.read_members */ \
 
 macro_rules! select_effects {
     ($name:literal, $rest:literal) => {
-        concat!(
+        sql!(
             "/* ops_show.",
             $name,
             " */ SELECT JSON_OBJECT('key', dedup_key, 'kind', kind, 'attempts', attempts, 'last_error', last_error, \
-             'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'due_at', DATE_FORMAT(due_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-             'leased_until', DATE_FORMAT(leased_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-             'delivered_at', DATE_FORMAT(delivered_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-             'given_up_at', DATE_FORMAT(given_up_at, '%Y-%m-%dT%H:%i:%s.%fZ')), payload FROM outbox ",
+             'created_at', DATE_FORMAT(created_at, {RFC_3339}), 'due_at', DATE_FORMAT(due_at, {RFC_3339}), \
+             'leased_until', DATE_FORMAT(leased_until, {RFC_3339}), \
+             'delivered_at', DATE_FORMAT(delivered_at, {RFC_3339}), \
+             'given_up_at', DATE_FORMAT(given_up_at, {RFC_3339})), payload FROM outbox ",
             $rest
         )
     };
@@ -66,11 +68,11 @@ const REQUEST_EVENTS: [&str; 6] =
 
 macro_rules! select_audit {
     ($name:literal, $rest:literal) => {
-        concat!(
+        sql!(
             "/* ops_show.",
             $name,
             " */ SELECT JSON_OBJECT('audit_id', dedup_key, 'action', action, 'actor', actor, 'reason', reason, \
-             'at', DATE_FORMAT(at, '%Y-%m-%dT%H:%i:%s.%fZ')), before_state, after_state FROM audit_record ",
+             'at', DATE_FORMAT(at, {RFC_3339})), before_state, after_state FROM audit_record ",
             $rest
         )
     };
@@ -82,42 +84,48 @@ const READ_AUDIT_OF_BATCH: &str =
 const READ_AUDIT_OF_OPERATION: &str =
     select_audit!("read_audit_of_operation", "FORCE INDEX (idx_operation) WHERE operation_id = ? ORDER BY at, dedup_key LIMIT ?");
 
-const READ_OPERATION: &str = "/* ops_show.read_operation */ SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
+const READ_OPERATION: &str = sql!(
+    "/* ops_show.read_operation */ SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
      'subject_id', subject_id, 'target_key', target_key, 'action', ELT(action, 'grant', 'revoke', 'change'), \
      'status', ELT(status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED'), \
      'requested_by', requested_by, 'approval_ref', approval_ref, 'priority', priority, 'batch_id', CAST(batch_id AS CHAR), \
      'code', code, 'message', message, 'version', version, \
-     'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'withdraw_requested_at', DATE_FORMAT(withdraw_requested_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'created_at', DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-     'settled_at', DATE_FORMAT(settled_at, '%Y-%m-%dT%H:%i:%s.%fZ')), subject_id, target_key FROM operation WHERE operation_id = ?";
+     'expires_at', DATE_FORMAT(expires_at, {RFC_3339}), \
+     'withdraw_requested_at', DATE_FORMAT(withdraw_requested_at, {RFC_3339}), \
+     'created_at', DATE_FORMAT(created_at, {RFC_3339}), 'updated_at', DATE_FORMAT(updated_at, {RFC_3339}), \
+     'settled_at', DATE_FORMAT(settled_at, {RFC_3339})), subject_id, target_key FROM operation WHERE operation_id = ?"
+);
 
 const READ_BINDING: &str = sql!(
     "/* ops_show.read_binding */ SELECT JSON_OBJECT('status', ",
     state_of!("binding"),
     ", 'operation_id', operation_id, \
      'granted_by_operation_id', granted_by_operation_id, 'expiry_rejections', expiry_rejections, 'version', version, \
-     'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'updated_at', DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
+     'expires_at', DATE_FORMAT(expires_at, {RFC_3339}), 'updated_at', DATE_FORMAT(updated_at, {RFC_3339})) \
      FROM binding WHERE subject_id = ? AND target_key = ?"
 );
 
-const READ_WAITING_ROW: &str = "/* ops_show.read_waiting_row */ \
+const READ_WAITING_ROW: &str = sql!(
+    "/* ops_show.read_waiting_row */ \
      SELECT JSON_OBJECT('id', CAST(id AS CHAR), 'batch_id', CAST(batch_id AS CHAR), 'bytes', bytes, \
      'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'suspect_of', CAST(suspect_of AS CHAR), \
      'peer_limit', peer_limit, 'version', version, \
-     'rank_at', DATE_FORMAT(rank_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'expires_at', DATE_FORMAT(expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
-     FROM merge_batch_request WHERE operation_id = ?";
+     'rank_at', DATE_FORMAT(rank_at, {RFC_3339}), 'expires_at', DATE_FORMAT(expires_at, {RFC_3339})) \
+     FROM merge_batch_request WHERE operation_id = ?"
+);
 
 const READ_PATHS: &str = "/* ops_show.read_paths */ \
     SELECT JSON_OBJECT('path', CONVERT(path USING utf8mb4), 'deletes', deletes) FROM request_path \
     WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%' ORDER BY path LIMIT ?";
 
 /// History of the access, which includes the time before and after this request.
-const READ_HISTORY: &str = "/* ops_show.read_history */ SELECT JSON_OBJECT('operation_id', operation_id, \
+const READ_HISTORY: &str = sql!(
+    "/* ops_show.read_history */ SELECT JSON_OBJECT('operation_id', operation_id, \
      'from', ELT(from_status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED', 'CHANGING'), \
      'to', ELT(to_status, 'APPLYING', 'ACTIVE', 'REVOKING', 'REJECTED', 'FAILED', 'CLOSED', 'CHANGING'), \
-     'batch_id', CAST(batch_id AS CHAR), 'actor', actor, 'at', DATE_FORMAT(at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
-     FROM binding_history FORCE INDEX (idx_relationship) WHERE subject_id = ? AND target_key = ? ORDER BY id DESC LIMIT ?";
+     'batch_id', CAST(batch_id AS CHAR), 'actor', actor, 'at', DATE_FORMAT(at, {RFC_3339})) \
+     FROM binding_history FORCE INDEX (idx_relationship) WHERE subject_id = ? AND target_key = ? ORDER BY id DESC LIMIT ?"
+);
 
 const READ_MEMBERSHIPS: &str = "/* ops_show.read_memberships */ \
     SELECT JSON_OBJECT('batch_id', CAST(m.batch_id AS CHAR), 'position', m.position, \

@@ -9,6 +9,7 @@ use crate::error::StoreError;
 use crate::freeze::Freeze;
 use crate::ids::PartitionKey;
 use crate::layout::{Form, Layout, NO_ACCESSES};
+use crate::moment::Moment;
 use crate::settings::Settings;
 use crate::settings::limits::Limits;
 use crate::store::Store;
@@ -71,10 +72,9 @@ macro_rules! select_partition {
                  'content_attempts', content_attempts, 'infra_attempts', infra_attempts, 'job_retries', job_retries, 'convictions', convictions, \
                  'log_lines', log_lines, 'gather_ms', gather_ms, 'priority_max', priority_max, 'waiting_max', waiting_max, \
                  'apply_limit_s', apply_limit_s) AS limits, \
-             pause_reason, pause_by, DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ') AS pause_until, pause_spares_revokes, \
+             pause_reason, pause_by, pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
-             DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS closed_at, DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
-             DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS updated_at, version, branch_position, split_from \
+             closed_at, created_at, updated_at, version, branch_position, split_from \
              FROM merge_partition ",
             $rest
         )
@@ -115,12 +115,12 @@ pub(crate) struct Row {
     limits: Limits,
     pause_reason: Option<String>,
     pause_by: Option<String>,
-    pause_until: Option<String>,
+    pause_until: Option<Moment>,
     pause_spares_revokes: bool,
     pause_holds: bool,
-    closed_at: Option<String>,
-    created_at: String,
-    updated_at: String,
+    closed_at: Option<Moment>,
+    created_at: Moment,
+    updated_at: Moment,
     version: u64,
     branch_position: u32,
     split_from: Option<PartitionKey>,
@@ -150,7 +150,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
             reason,
             by,
-            until: row.pause_until,
+            until: row.pause_until.map(Moment::to_rfc3339),
             holds: row.pause_holds,
             spares_revokes: row.pause_spares_revokes,
         }),
@@ -173,9 +173,9 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             closed: row.closed_at.is_some(),
         },
         key: row.partition_key,
-        closed_at: row.closed_at,
-        created_at: row.created_at,
-        updated_at: row.updated_at,
+        closed_at: row.closed_at.map(Moment::to_rfc3339),
+        created_at: row.created_at.to_rfc3339(),
+        updated_at: row.updated_at.to_rfc3339(),
         version: row.version,
         position: Position { number: row.branch_position, split_from: row.split_from },
     })

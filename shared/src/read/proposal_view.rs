@@ -32,10 +32,8 @@ const READ_PROPOSALS: &str = sql!(
     "/* proposal_view.read */ SELECT proposal.proposal_id, proposal.status, proposal.action, proposal.subject_id, proposal.target_key, \
         proposal.partition_key, proposal.rule_name, proposal.principal, proposal.requester, proposal.content_hash, proposal.needed, \
         proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.content, request.clearance, \
-        proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, \
-        DATE_FORMAT(proposal.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, \
-        DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%dT%H:%i:%s.%fZ') AS now, \
-        DATE_FORMAT(proposal.ended_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS ended_at",
+        proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, proposal.deadline, proposal.created_at, proposal.ended_at, \
+        CURRENT_TIMESTAMP(6) AS now",
     proposal_ids!(),
     " STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id \
       LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
@@ -43,7 +41,7 @@ const READ_PROPOSALS: &str = sql!(
 
 const READ_DECISIONS: &str = sql!(
     "/* proposal_view.read_decisions */ SELECT decision.proposal_id, decision.person, decision.verdict, decision.comment, \
-        DATE_FORMAT(decision.decided_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS decided_at, ",
+        decision.decided_at, ",
     by_subjects_account!(),
     " AS is_by_subject",
     proposal_ids!(),
@@ -82,10 +80,14 @@ pub struct ProposalRow {
     pub code: Option<String>,
     pub message: Option<String>,
     pub operation_id: Option<OperationId>,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub deadline: String,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub created_at: String,
+    #[mysql(deserialize_with = "crate::columns::optional_rfc3339")]
     pub ended_at: Option<String>,
     pub is_late: bool,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub now: String,
     content: String,
     clearance: Option<String>,
@@ -98,6 +100,7 @@ pub struct DecisionView {
     pub person: String,
     pub verdict: OwnerVerdict,
     pub comment: String,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub decided_at: String,
     /// The account that decided belongs to the subject, by the present links.
     pub is_by_subject: bool,

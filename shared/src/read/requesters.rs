@@ -1,9 +1,11 @@
 //! Who asked for what in a batch. The text of its commit and of its merge request is made from this.
 
-use mysql_async::prelude::FromRow;
+use mysql_async::prelude::{FromRow, FromValue};
+use mysql_async::{FromValueError, Value};
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
+use crate::moment::Moment;
 use crate::rules::Clearance;
 use crate::sql::sql;
 use crate::state::Action;
@@ -19,6 +21,7 @@ pub struct Requested {
     pub target_key: String,
     pub requested_by: String,
     /// Such as `2027-01-31 09:00`, in UTC.
+    #[mysql(deserialize_with = "to_the_minute")]
     pub ends_at: Option<String>,
     pub approval_ref: Option<String>,
     pub reason: Option<String>,
@@ -26,6 +29,10 @@ pub struct Requested {
     requester: Option<String>,
     /// JSON.
     clearance: Option<String>,
+}
+
+fn to_the_minute(time: Value) -> Result<Option<String>, FromValueError> {
+    Ok(Option::<Moment>::from_value_opt(time)?.map(Moment::to_minute))
 }
 
 impl Requested {
@@ -42,7 +49,7 @@ impl Requested {
 
 const LIST_REQUESTED: &str = sql!(
     "/* batch.list_requested_not_expelled */ SELECT o.operation_id, o.action, o.changes, o.subject_id, o.target_key, o.requested_by, \
-           DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i') AS ends_at, o.approval_ref, o.reason, o.requester, o.clearance \
+           o.expires_at AS ends_at, o.approval_ref, o.reason, o.requester, o.clearance \
     FROM merge_batch_member m JOIN operation o ON o.operation_id = m.operation_id \
     WHERE m.batch_id = ? AND (m.outcome IS NULL OR m.outcome <> {MemberOutcome::Expelled}) ORDER BY m.position"
 );

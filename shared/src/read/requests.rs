@@ -150,12 +150,12 @@ macro_rules! select_requests {
             " */ SELECT JSON_OBJECT('operation_id', o.operation_id, 'status', o.status, 'action', o.action, \
                 'subject_id', o.subject_id, 'target_key', o.target_key, 'partition', o.partition_key, \
                 'requested_by', o.requested_by, 'approval_ref', o.approval_ref, 'priority', o.priority, \
-                'expires_at', DATE_FORMAT(o.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'batch_id', CAST(o.batch_id AS CHAR), \
+                'expires_at', DATE_FORMAT(o.expires_at, {RFC_3339}), 'batch_id', CAST(o.batch_id AS CHAR), \
                 'code', o.code, 'message', o.message, 'withdraw_requested', o.withdraw_requested_at IS NOT NULL, \
-                'withdraw_requested_at', DATE_FORMAT(o.withdraw_requested_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'created_at', DATE_FORMAT(o.created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'updated_at', DATE_FORMAT(o.updated_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'settled_at', DATE_FORMAT(o.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'changes_access', o.changes, \
+                'withdraw_requested_at', DATE_FORMAT(o.withdraw_requested_at, {RFC_3339}), \
+                'created_at', DATE_FORMAT(o.created_at, {RFC_3339}), \
+                'updated_at', DATE_FORMAT(o.updated_at, {RFC_3339}), \
+                'settled_at', DATE_FORMAT(o.settled_at, {RFC_3339}), 'changes_access', o.changes, \
                 'sequence', o.sequence, 'superseded_by', o.superseded_by, 'requester', o.requester, 'reason', o.reason, \
                 'clearance', o.clearance, 'proposal_id', proposal.proposal_id, \
                 'may_return', o.status = {OperationStatus::Closed} AND o.withdraw_requested_at IS NULL \
@@ -165,7 +165,7 @@ macro_rules! select_requests {
                 THEN JSON_OBJECT('status', ",
             state_of!("b"),
             ", 'operation_id', b.operation_id, \
-                'expires_at', DATE_FORMAT(b.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) END \
+                'expires_at', DATE_FORMAT(b.expires_at, {RFC_3339})) END \
             FROM (SELECT * FROM operation ",
             $rows,
             ") o LEFT JOIN merge_batch m ON m.id = o.batch_id \

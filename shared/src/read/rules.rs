@@ -16,8 +16,7 @@ macro_rules! rule_set_columns {
         concat!(
             "rule_set.partition_key, rule_set.commit_sha, rule_set.blob_id, rule_set.problem, rule_set.version, \
          IF(rule_set.full_blob_id = rule_set.blob_id, rule_set.full_content, rule_set.content) AS content, \
-         rule_set.targets, rule_set.targets_source, \
-         DATE_FORMAT(rule_set.confirmed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS confirmed_at, \
+         rule_set.targets, rule_set.targets_source, rule_set.confirmed_at, \
          TIMESTAMPDIFF(SECOND, rule_set.confirmed_at, CURRENT_TIMESTAMP(6)) AS unconfirmed_s"
         )
     };
@@ -43,6 +42,7 @@ pub struct RuleSet {
     #[mysql(rename = "content", json)]
     pub rules: Rules,
     /// RFC 3339.
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub confirmed_at: String,
     /// The rules were not confirmed for so long that Muster admits only revokes.
     #[mysql(rename = "unconfirmed_s", deserialize_with = "is_too_long")]

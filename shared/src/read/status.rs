@@ -18,7 +18,7 @@ macro_rules! pause_and_freeze {
     () => {
         concat!(
             "CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
-                JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, '%Y-%m-%dT%H:%i:%s.%fZ'), \
+                JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, {RFC_3339}), \
                     'except', IF(pause_spares_revokes = 1, 'revokes', NULL)) END, \
             freeze_windows, freeze_time_zone, UNIX_TIMESTAMP()"
         )
@@ -42,9 +42,9 @@ macro_rules! active_batch {
 
 pub(super) use {active_batch, pause_and_freeze};
 
-const READ_PARTITIONS: &str = concat!(
+const READ_PARTITIONS: &str = sql!(
     "/* status.read_partitions */ SELECT JSON_OBJECT('partition', partition_key, 'project', project, 'target_branch', target_branch, \
-        'closed_at', DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ')), ",
+        'closed_at', DATE_FORMAT(closed_at, {RFC_3339})), ",
     pause_and_freeze!(),
     " FROM merge_partition ORDER BY partition_key"
 );

@@ -22,8 +22,11 @@ pub struct Target {
     pub capacity: Option<u64>,
     /// Counted only while a capacity is set.
     pub used: u64,
+    #[mysql(deserialize_with = "crate::columns::optional_rfc3339")]
     pub closed_at: Option<String>,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub created_at: String,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub updated_at: String,
     pub version: u64,
 }
@@ -33,8 +36,7 @@ macro_rules! select_target {
         concat!(
             "/* ",
             $name,
-            " */ SELECT target_key, partition_key, capacity, used, DATE_FORMAT(closed_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS closed_at, \
-             DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, DATE_FORMAT(updated_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS updated_at, version FROM target ",
+            " */ SELECT target_key, partition_key, capacity, used, closed_at, created_at, updated_at, version FROM target ",
             $rest
         )
     };

@@ -22,14 +22,14 @@ const READ_SITUATION: &str = sql!(
         'passes_freeze', EXISTS (SELECT 1 FROM place_mark mark \
             WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1 AND mark.passes_freeze = 1), \
         'is_suspect', waiting.suspect_of IS NOT NULL, 'is_too_new', IF(waiting.created_at >= CURRENT_TIMESTAMP(6), 1, 0), \
-        'expired_at', DATE_FORMAT(IF(waiting.expires_at <= CURRENT_TIMESTAMP(6), waiting.expires_at, NULL), '%Y-%m-%dT%H:%i:%s.%fZ')), \
+        'expired_at', DATE_FORMAT(IF(waiting.expires_at <= CURRENT_TIMESTAMP(6), waiting.expires_at, NULL), {RFC_3339})), \
     CASE WHEN batch.id IS NOT NULL THEN JSON_OBJECT('message', batch.message, \
-        'created_at', DATE_FORMAT(batch.created_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-        'progress_at', DATE_FORMAT(batch.progress_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-        'fail_at', DATE_FORMAT(batch.fail_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-        'not_started_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.not_started_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-        'no_progress_until', DATE_FORMAT(batch.progress_at + INTERVAL settings.no_progress_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-        'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, '%Y-%m-%dT%H:%i:%s.%fZ')) END, ",
+        'created_at', DATE_FORMAT(batch.created_at, {RFC_3339}), \
+        'progress_at', DATE_FORMAT(batch.progress_at, {RFC_3339}), \
+        'fail_at', DATE_FORMAT(batch.fail_at, {RFC_3339}), \
+        'not_started_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.not_started_s SECOND, {RFC_3339}), \
+        'no_progress_until', DATE_FORMAT(batch.progress_at + INTERVAL settings.no_progress_s SECOND, {RFC_3339}), \
+        'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, {RFC_3339})) END, ",
     active_batch!(),
     ", ",
     pause_and_freeze!(),

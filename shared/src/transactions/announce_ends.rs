@@ -19,7 +19,7 @@ pub struct AnnounceEnds;
 const FIND_UNANNOUNCED: &str = sql!(
     "/* announce_ends.find_unannounced */ SELECT ending.event_key, granted.partition_key, granted.operation_id, \
         JSON_OBJECT('type', 'access.ending', 'status', 'ACTIVE', 'operation_id', granted.operation_id, 'subject_id', ending.subject_id, \
-            'target_key', ending.target_key, 'expires_at', DATE_FORMAT(ending.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ')) \
+            'target_key', ending.target_key, 'expires_at', DATE_FORMAT(ending.expires_at, {RFC_3339})) \
     FROM (SELECT subject_id, target_key, expires_at, granted_by_operation_id, CONVERT(CONCAT('access.ending:', \
             SHA2(CONCAT_WS(' ', subject_id, target_key, created_at, expires_at), 256)) USING ascii) COLLATE ascii_bin AS event_key \
         FROM binding FORCE INDEX (idx_status_expires) WHERE status = {AccessStatus::Active} \

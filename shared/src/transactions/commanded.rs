@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use crate::error::StoreError;
 use crate::ids::{BatchId, OperationId};
+use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::tx::{Commits, Decision, Guarded, Tx, TxResult, refuse, rerun};
 
@@ -28,12 +29,14 @@ const READ_BATCH: &str = "/* commanded.read_batch */ \
         'status', ELT(status, 'RUNNING', 'SUCCEEDED', 'FAILED', 'BLOCKED'), \
         'code', code, 'message', message, 'fail_code', fail_code, 'step', step, 'version', version) FROM merge_batch WHERE id = ?";
 
-const READ_OPERATION: &str = "/* commanded.read_operation */ \
+const READ_OPERATION: &str = sql!(
+    "/* commanded.read_operation */ \
     SELECT JSON_OBJECT('operation_id', operation_id, 'partition', partition_key, \
         'status', ELT(status, 'WAITING', 'IN_BATCH', 'MERGED', 'REJECTED', 'FAILED', 'WITHDRAWN', 'CLOSED'), \
         'code', code, 'batch_id', CAST(batch_id AS CHAR), \
-        'withdraw_requested_at', DATE_FORMAT(withdraw_requested_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'version', version) \
-    FROM operation WHERE operation_id = ?";
+        'withdraw_requested_at', DATE_FORMAT(withdraw_requested_at, {RFC_3339}), 'version', version) \
+    FROM operation WHERE operation_id = ?"
+);
 
 impl<G: Guarded> Guarded for Commanded<G> {
     const NAME: &'static str = G::NAME;

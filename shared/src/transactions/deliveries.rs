@@ -45,6 +45,7 @@ pub struct Delivery {
     #[mysql(json)]
     pub payload: serde_json::Value,
     /// RFC 3339: when the effect was caused.
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub created_at: String,
     /// This attempt included.
     pub attempts: u32,
@@ -86,8 +87,7 @@ const LOCKED_AT_ONCE: usize = 100;
 
 const LOCK_FREE_DUE_ROWS: &str = concat!(
     "/* deliveries.lock_free_due_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, \
-           DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, attempts + 1 AS attempts \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts \
     FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (",
     twenty_keys!(),
     ", ",
@@ -104,8 +104,7 @@ const LOCK_FREE_DUE_ROWS: &str = concat!(
 
 /// After an unanswered COMMIT: the rows that this pass has leased already. Their attempt is counted.
 const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, \
-           DATE_FORMAT(created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at, attempts \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ? ORDER BY dedup_key";
 
 const LEASE_LOCKED_ROWS: &str = sql!(

@@ -55,6 +55,7 @@ pub struct Member {
     pub changes: bool,
     /// A revoke of the same access was admitted after it.
     pub is_overtaken: bool,
+    #[mysql(deserialize_with = "crate::columns::optional_sql_time")]
     pub expires_at: Option<String>,
 }
 
@@ -76,7 +77,7 @@ const READ_MEMBERS: &str = sql!(
            r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
                WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
            o.changes, o.action = {Action::Grant} AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) \
-               AND b.operation_id <> o.operation_id AS is_overtaken, DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
+               AND b.operation_id <> o.operation_id AS is_overtaken, o.expires_at \
     FROM merge_batch_request r \
     JOIN operation o ON o.operation_id = r.operation_id \
     LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \

@@ -53,7 +53,7 @@ const READ_GONE_MEMBERS: &str = sql!(
     "/* reconcile_late_merge.read_gone_members */ \
     SELECT o.operation_id, o.subject_id, o.target_key, o.action, o.status, o.version, r.id AS waiting_row, \
            b.status AS access_status, b.version AS access_version, b.operation_id <=> o.operation_id AS is_last_request, o.changes, \
-           DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
+           o.expires_at \
     FROM merge_batch_member m \
     JOIN operation o ON o.operation_id = m.operation_id \
     LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
@@ -111,6 +111,7 @@ struct GoneMember {
     is_last_request: bool,
     /// A grant that changes an access.
     changes: bool,
+    #[mysql(deserialize_with = "crate::columns::optional_sql_time")]
     expires_at: Option<String>,
 }
 

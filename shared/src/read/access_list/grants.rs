@@ -21,7 +21,7 @@ const READ_GRANTS: &str = sql!(
     "/* access_list.read_grants */ SELECT listed.operation_id, JSON_OBJECT( \
         'requested_by', merged.requested_by, 'approval_ref', merged.approval_ref, 'requester', merged.requester, 'reason', merged.reason, \
         'clearance', merged.clearance, 'proposal_id', proposal.proposal_id, 'expires_at', CAST(merged.expires_at AS CHAR), \
-        'since', DATE_FORMAT(merged.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'code', merged.code, \
+        'since', DATE_FORMAT(merged.settled_at, {RFC_3339}), 'code', merged.code, \
         'is_withdrawn', merged.withdraw_requested_at IS NOT NULL) \
     FROM (SELECT present.operation_id, present.subject_id, present.target_key, (SELECT MAX(began.operation_id) \
             FROM operation began FORCE INDEX (idx_subject_target) WHERE began.subject_id = present.subject_id \

@@ -12,8 +12,8 @@ macro_rules! shown {
             $name,
             " */ SELECT JSON_OBJECT('subject_id', a.subject_id, 'target_key', a.target_key, 'partition', a.partition_key, \
                 'status', a.status, 'requested_by', a.requested_by, 'approval_ref', a.approval_ref, \
-                'since', DATE_FORMAT(a.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), \
-                'expires_at', DATE_FORMAT(a.expires_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'operation_id', a.operation_id, \
+                'since', DATE_FORMAT(a.settled_at, {RFC_3339}), \
+                'expires_at', DATE_FORMAT(a.expires_at, {RFC_3339}), 'operation_id', a.operation_id, \
                 'changes_access', a.changes, 'requester', a.requester, 'reason', a.reason, 'clearance', a.clearance, \
                 'proposal_id', proposal.proposal_id), \
             CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \

@@ -16,7 +16,7 @@ use crate::transactions::proposals::Content;
 const READ_PROPOSALS_OF_EVENTS: &str = sql!(
     "/* events.read_proposals */ \
     SELECT proposal.proposal_id, proposal.principal, proposal.requester, proposal.rule_name, proposal.needed, proposal.content, \
-           DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, proposal.code, proposal.message, \
+           proposal.deadline, proposal.code, proposal.message, \
            denial.person AS denied_by, denial.comment AS denial_comment \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id \
@@ -33,6 +33,7 @@ pub struct ProposalNow {
     pub needed: u8,
     content: String,
     /// RFC 3339.
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     pub deadline: String,
     pub code: Option<String>,
     pub message: Option<String>,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::checks::judge;
 use super::clearing::{Clearing, clear};
 use super::marks::Position;
-use super::stored_state::{Access, StoredState, moment};
+use super::stored_state::{Access, StoredState};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
 use crate::access::Asked;
 use crate::decide::order::Mark;
@@ -88,7 +88,7 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
     let mut keys: BTreeMap<(&str, &str), (&Member, Moment)> = BTreeMap::new();
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
     for (at, member) in members.iter().enumerate() {
-        let now = moment(&state.now)?;
+        let now = state.now;
         let admission = |of: &Member, at: Moment| Admission::new(of.operation.clone(), OperationStatus::Waiting, at.to_rfc3339());
         let key = (member.principal.as_str(), member.key.as_str());
         let answer = match (state.known.get(&at), keys.get(&key)) {

@@ -16,8 +16,8 @@ pub(super) fn with_kept<'m>(mut members: Cow<'m, [Member]>, state: &StoredState)
         let in_force = state.in_force(request);
         // A spreadsheet has the present end without the fraction of its second.
         let is_kept = |end: &Moment| request.keeps_end() || request.expires_at.is_some_and(|asked| asked.unix_s() == end.unix_s());
-        let kept_end = in_force.and_then(|(access, _)| Moment::from_sql(access.expires_at.as_deref()?)).filter(is_kept);
-        let expires_at = request.duration_s.and_then(|_| request.end(Moment::from_sql(&state.now)?)).or(kept_end);
+        let kept_end = in_force.and_then(|(access, _)| access.expires_at).filter(is_kept);
+        let expires_at = request.duration_s.and_then(|_| request.end(state.now)).or(kept_end);
         let attributes = in_force.and_then(|(access, partition)| kept_attributes(request, access, partition));
         if expires_at.is_some() || attributes.as_ref().is_some_and(|kept| !kept.is_empty()) {
             members.to_mut()[at].request = request.keeping(attributes, expires_at);

@@ -42,9 +42,11 @@ pub(super) struct Keyed {
     status: ProposalStatus,
     rule_name: String,
     needed: u8,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     deadline: String,
     operation_id: Option<OperationId>,
     operation_status: Option<OperationStatus>,
+    #[mysql(deserialize_with = "crate::columns::optional_rfc3339")]
     admitted_at: Option<String>,
 }
 
@@ -284,7 +286,7 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
     let request = &one.member.request;
     let current = state.in_force(request).map(|(access, partition)| Current {
         attributes: partition.layout.attributes_of(&access.granted, request),
-        expires_at: access.expires_at.as_deref().and_then(Moment::from_sql),
+        expires_at: access.expires_at,
     });
     let mut change = one.change.clone();
     if let Change::Grant(grant) = &mut change {

@@ -42,6 +42,7 @@ struct KeyRow {
     payload_hash: Vec<u8>,
     operation_id: OperationId,
     status: OperationStatus,
+    #[mysql(deserialize_with = "crate::columns::rfc3339")]
     created_at: String,
 }
 

@@ -10,7 +10,6 @@ use super::replace::FailedGrant;
 use super::spelled::Spellings;
 use crate::decide::belongs::Neighbours;
 use crate::decide::route::{Sibling, route};
-use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::layout::Layout;
 use crate::moment::Moment;
@@ -23,8 +22,8 @@ use crate::state::{AccessStatus, Action};
 /// The rows that were read for the members of one transaction.
 #[derive(Debug, Default)]
 pub(super) struct StoredState {
-    /// Time of the database, as DATETIME text: `created_at` of the admitted requests.
-    pub now: String,
+    /// Time of the database: `created_at` of the admitted requests.
+    pub now: Moment,
     /// By the member's position: the earlier request with the same idempotency key.
     pub known: BTreeMap<usize, KnownKey>,
     /// The targets that the members name.
@@ -53,10 +52,6 @@ pub(super) struct StoredState {
     /// The rules of these partitions, if they have any.
     pub rules: BTreeMap<PartitionKey, RuleSet>,
     pub proposals: Proposals,
-}
-
-pub(super) fn moment(text: &str) -> Result<Moment, StoreError> {
-    Moment::from_sql(text).ok_or_else(|| StoreError::corrupt(format!("a stored time reads {text:?}")))
 }
 
 impl StoredState {
@@ -138,7 +133,7 @@ pub(super) struct Access {
     /// The change of the grant that gave this access, or of the grant that failed. It is read for a revoke, for an access in force, and
     /// after a failed request. After a failed revoke it has no meaning, and the access takes no request.
     pub granted: GrantChange,
-    pub expires_at: Option<String>,
+    pub expires_at: Option<Moment>,
     /// The grant that has not ended, if the access is APPLYING or CHANGING.
     pub underway: Option<Underway>,
     /// The audit found that the grant's change is missing on the target branch.
@@ -173,8 +168,8 @@ impl Access {
 
     /// Whether the end of the access has passed, and this grant cannot prolong it. The sweep must first revoke the access, or restore its
     /// earlier state. An access whose grant was never merged has no state to which it could return if the change fails.
-    pub fn needs_sweep_before(&self, grant: &Request, now: &str) -> bool {
-        let keeps_past_end = grant.was_sent_without_end() && self.expires_at.as_deref().is_some_and(|end| end <= now);
+    pub fn needs_sweep_before(&self, grant: &Request, now: Moment) -> bool {
+        let keeps_past_end = grant.was_sent_without_end() && self.expires_at.is_some_and(|end| end <= now);
         self.is_changeable() && (self.unmerged_grant.is_some() || keeps_past_end)
     }
 

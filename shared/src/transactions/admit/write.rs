@@ -88,11 +88,11 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, beside: Besid
     rows.extend(superseded.waiting_rows());
     rows.extend(replace::waiting_rows(admitted));
     rows.extend(overtake::waiting_rows(admitted));
-    rows.extend(requests(admitted, &superseded, &state.now)?);
+    rows.extend(requests(admitted, &superseded, &state.now.to_sql())?);
     rows.extend(superseded.operations());
     rows.extend(beside.operations);
     rows.extend(replace::operations(admitted));
-    rows.extend(adopt::operations(admitted, &state.now));
+    rows.extend(adopt::operations(admitted, &state.now.to_sql()));
     rows.extend(overtake::operations(admitted));
     rows.extend(first_spellings(admitted, state));
     rows.extend(bindings::rows(admitted));

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::{Review, ReviewOutcome, Seen};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
+use crate::moment::Moment;
 use crate::read::reviews::due::READ_DUE_OF_KEYS;
 use crate::read::reviews::persons::{Authority, Reviewers};
 use crate::read::reviews::{DueRow, Reviewed};
@@ -23,7 +24,7 @@ const READ_TARGETS: &str = sql!(
 );
 
 const READ_OWN_REVIEWS: &str = sql!(
-    "/* review.read_own_reviews */ SELECT review.review_id, DATE_FORMAT(review.decided_at, '%Y-%m-%dT%H:%i:%s.%fZ') \
+    "/* review.read_own_reviews */ SELECT review.review_id, review.decided_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (review_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN review FORCE INDEX (PRIMARY) ON review.review_id = asked.review_id"
 );
@@ -36,7 +37,7 @@ pub(super) struct State {
     targets: Vec<Reviewed>,
     due: Vec<DueRow>,
     /// The decisions that an earlier attempt has stored, with their times.
-    stored: BTreeMap<OperationId, String>,
+    stored: BTreeMap<OperationId, Moment>,
 }
 
 /// An access about which the reviewer may decide now.
@@ -83,7 +84,7 @@ impl State {
     /// The authority comes first, so that other persons learn nothing about the access.
     pub fn check<'s>(&'s self, review: &Review, position: usize, seen: &'s Seen) -> Result<Allowed<'s>, ReviewOutcome> {
         if let Some(decided_at) = self.stored.get(&seen.id) {
-            return Err(review.recorded(seen, decided_at));
+            return Err(review.recorded(seen, &decided_at.to_rfc3339()));
         }
         let of = self.targets.iter().find(|of| of.target == seen.target).ok_or(ReviewOutcome::NotDue)?;
         let set = self.sets.iter().find(|set| set.partition == of.partition).ok_or(ReviewOutcome::NotDue)?;

@@ -3,7 +3,6 @@
 use super::{Routed, refused};
 use crate::decide::wanted::base_on_own_files;
 use crate::ids::Principal;
-use crate::moment::Moment;
 use crate::request::{Change, Earlier, GrantChange, can_expire, is_same, replace};
 use crate::state::AccessStatus;
 use crate::transactions::admit::decide::{Admitted, holds_seat};
@@ -18,11 +17,11 @@ pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Re
         return Err(AdmitOutcome::SeatsExhausted { capacity, used });
     }
     let partition = routed.accepting_partition()?;
-    if let Some(ended) = access.filter(|access| access.needs_sweep_before(request, &state.now)) {
+    if let Some(ended) = access.filter(|access| access.needs_sweep_before(request, state.now)) {
         // The answer ACTIVE would tell the caller that the person has the access.
         return Err(AdmitOutcome::BindingHeld { status: Some(AccessStatus::Revoking), operation: Some(ended.operation.clone()) });
     }
-    if request.expires_at.is_some_and(|at| at.to_sql() <= state.now) {
+    if request.expires_at.is_some_and(|at| at <= state.now) {
         return Err(AdmitOutcome::ExpiresInThePast);
     }
     // An access that is gone gets no earlier state back.
@@ -60,7 +59,7 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
     let request = &routed.member.request;
     let as_listed = if wanted.listed.is_some() { partition.layout.as_listed(&access.granted, request) } else { None };
     let granted = as_listed.as_ref().unwrap_or(&access.granted);
-    let has_same_end = access.expires_at == request.expires_at.map(Moment::to_sql);
+    let has_same_end = access.expires_at == request.expires_at;
     if is_same(granted, &wanted) && has_same_end {
         return Err(routed.held());
     }
@@ -71,7 +70,7 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
     if !is_restore(routed.member) {
         // With rules, no state returns that the request does not ask for: no rule and no approver would have judged it.
         grant.is_temporary |= has_same_end && access.granted.is_temporary && !partition.has_rules;
-        grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at.as_deref().and_then(Moment::from_sql))));
+        grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at)));
     }
     Ok(grant)
 }

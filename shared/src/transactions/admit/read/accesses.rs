@@ -12,12 +12,13 @@ use super::statements::{READ_BINDINGS, READ_GRANTS};
 use crate::access::{Facts, State};
 use crate::error::StoreError;
 use crate::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use crate::moment::Moment;
 use crate::packet::Statement;
 use crate::request::GrantChange;
 use crate::state::{AccessStatus, Action, OperationStatus};
 use crate::transactions::admit::Member;
 use crate::transactions::admit::replace::FailedGrant;
-use crate::transactions::admit::stored_state::{Access, StoredState, Underway, moment};
+use crate::transactions::admit::stored_state::{Access, StoredState, Underway};
 use crate::tx::typed;
 
 /// A request that prolongs an expired access prevents its revoke for this time at most.
@@ -41,14 +42,14 @@ struct AccessRow {
     status: AccessStatus,
     operation_id: OperationId,
     version: u64,
-    expires_at: Option<String>,
+    expires_at: Option<Moment>,
     action: Option<Action>,
     request_status: Option<OperationStatus>,
     request_version: Option<u64>,
     partition_key: Option<PartitionKey>,
     requested_by: Option<String>,
-    requested_at: Option<String>,
-    requested_until: Option<String>,
+    requested_at: Option<Moment>,
+    requested_until: Option<Moment>,
     row_id: Option<u64>,
     is_claimed: bool,
     granted_by_operation_id: Option<OperationId>,
@@ -93,7 +94,7 @@ impl<'n> AccessesToRead<'n> {
         let grants: Vec<GrantRow> = if self.is_revoked.is_empty() { Vec::new() } else { typed(READ_GRANTS, next())? };
         let grants: BTreeMap<(&str, &str), &GrantRow> = grants.iter().map(|row| ((&*row.subject_id, &*row.target_key), row)).collect();
         for row in accesses {
-            let mut access = row.access(&state.now)?;
+            let mut access = row.access(state.now);
             if let Some(is_revoked) = self.is_revoked.get(&(&row.subject_id, &row.target_key)) {
                 let grant = grants.get(&(row.subject_id.as_str(), row.target_key.as_str()));
                 match grant.filter(|grant| grant.version == row.version) {
@@ -112,38 +113,38 @@ impl<'n> AccessesToRead<'n> {
 
 impl AccessRow {
     /// The access without the facts of its grant.
-    fn access(&self, now: &str) -> Result<Access, StoreError> {
+    fn access(&self, now: Moment) -> Access {
         // The version of the last request, if that is a grant.
         let grant = self.request_version.filter(|_| self.action == Some(Action::Grant));
         let is_open = matches!(self.request_status, Some(OperationStatus::Waiting | OperationStatus::InBatch));
         let waiting_row = self.row_id.filter(|_| !self.is_claimed);
-        let is_prolonging = self.is_prolonging(now)?;
+        let is_prolonging = self.is_prolonging(now);
         let underway = grant.filter(|_| is_open).map(|version| Underway { version, waiting_row, is_prolonging });
         let failed_grant = match (self.status, grant, self.row_id, self.partition_key.clone()) {
             (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),
             _ => None,
         };
         let state = State::from(Facts { stored: self.status, in_force: self.in_force, has_open_grant: underway.is_some() });
-        Ok(Access {
+        Access {
             status: state.recorded(),
             operation: self.operation_id.clone(),
             version: self.version,
-            expires_at: self.expires_at.clone(),
+            expires_at: self.expires_at,
             underway,
             failed_grant,
             granted: GrantChange::default(),
             is_gone: false,
             unmerged_grant: if state.must_go { self.granted_by_operation_id.clone() } else { None },
-        })
+        }
     }
 
     /// If Muster itself restores an earlier state, the time counts from that request, and otherwise from the end of the access.
-    fn is_prolonging(&self, now: &str) -> Result<bool, StoreError> {
+    fn is_prolonging(&self, now: Moment) -> bool {
         let is_restore = self.requested_by.as_deref() == Some(Principal::expiry().as_str());
-        let since = if is_restore { &self.requested_at } else { &self.expires_at };
-        let Some(since) = since else { return Ok(false) };
-        let is_recent = moment(since)?.plus_us(PROLONGING_US) > moment(now)?;
-        Ok(is_recent && self.requested_until.as_deref().is_none_or(|until| until > now))
+        let since = if is_restore { self.requested_at } else { self.expires_at };
+        let Some(since) = since else { return false };
+        let is_recent = since.plus_us(PROLONGING_US) > now;
+        is_recent && self.requested_until.is_none_or(|until| until > now)
     }
 }
 

@@ -35,8 +35,8 @@ const COUNT_OPEN_PROPOSALS: &str = sql!(
 const READ_PROPOSED_KEYS: &str = sql!(
     "/* admit.read_proposed_keys */ \
     SELECT proposal.principal, proposal.request_key, proposal.payload_hash, proposal.proposal_id, proposal.status, proposal.rule_name, \
-        proposal.needed, DATE_FORMAT(proposal.deadline, '%Y-%m-%dT%H:%i:%s.%fZ') AS deadline, request.operation_id, \
-        request.status AS operation_status, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS admitted_at \
+        proposal.needed, proposal.deadline, request.operation_id, \
+        request.status AS operation_status, request.created_at AS admitted_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.principal', request_key {ASCII_TEXT} PATH '$.key')) AS asked \
     STRAIGHT_JOIN proposal FORCE INDEX (uk_proposal_key) ON proposal.principal = asked.principal AND proposal.request_key = asked.request_key \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"

@@ -8,7 +8,7 @@ use crate::sql::sql;
 macro_rules! target_columns {
     () => {
         concat!(
-            "DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now, \
+            "CURRENT_TIMESTAMP(6) AS now, \
             target.partition_key, target.capacity, target.used, target.closed_at IS NOT NULL AS is_closed, \
             settings.partition_key AS settings_key, \
             settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
@@ -78,11 +78,9 @@ pub(super) const FIND_ACCESS_OR_KEY: &str = "/* admit.find_access_or_key */ \
 /// Accesses, each with its last request. That request has a row in the waiting set if it waits, is in a batch or has failed.
 pub(super) const READ_BINDINGS: &str = sql!(
     "/* admit.read_bindings */ \
-    SELECT binding.subject_id, binding.target_key, binding.status, binding.operation_id, binding.version, \
-        DATE_FORMAT(binding.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at, \
+    SELECT binding.subject_id, binding.target_key, binding.status, binding.operation_id, binding.version, binding.expires_at, \
         request.action, request.status AS request_status, request.version AS request_version, request.partition_key, request.requested_by, \
-        DATE_FORMAT(request.created_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_at, \
-        DATE_FORMAT(request.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS requested_until, \
+        request.created_at AS requested_at, request.expires_at AS requested_until, \
         waiting.id AS row_id, waiting.batch_id IS NOT NULL AS is_claimed, binding.granted_by_operation_id, COALESCE(",
     in_force!("binding", "granted"),
     ", FALSE) AS in_force FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
@@ -108,8 +106,7 @@ pub(super) const READ_GRANTS: &str = sql!(
 
 pub(super) const READ_KNOWN_KEYS: &str = sql!(
     "/* admit.read_known_keys */ \
-    SELECT asked.position, known.payload_hash, known.operation_id, request.status, \
-        DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS created_at \
+    SELECT asked.position, known.payload_hash, known.operation_id, request.status, request.created_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (position INT UNSIGNED PATH '$.position', principal {ASCII_TEXT} PATH '$.principal', \
         request_key {ASCII_TEXT} PATH '$.key')) AS asked \
     STRAIGHT_JOIN idempotency_record known FORCE INDEX (PRIMARY) \

@@ -5,12 +5,13 @@ use mysql_async::prelude::FromRow;
 use crate::error::StoreError;
 use crate::ids::{PartitionKey, TargetKey};
 use crate::layout::Layout;
+use crate::moment::Moment;
 use crate::transactions::admit::stored_state::{Partition, Seats, StoredState, Target};
 
 /// The columns of the target are NULL if it is unknown, and those of the partition if that is not set up.
 #[derive(FromRow)]
 pub(super) struct TargetRow {
-    now: String,
+    now: Moment,
     target_key: TargetKey,
     partition_key: Option<PartitionKey>,
     capacity: Option<u64>,

@@ -18,8 +18,8 @@ use crate::tx::{Tx, typed};
 const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     SELECT proposal.rule_name, proposal.request_key, proposal.requester, proposal.folded_requester, proposal.content, proposal.content_hash, \
         proposal.needed, proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.version, proposal.created_at, \
-        gate.version AS partition_version, DATE_FORMAT(request.created_at, '%Y-%m-%dT%H:%i:%s.%fZ') AS admitted_at, \
-        DATE_FORMAT(CURRENT_TIMESTAMP(6), '%Y-%m-%d %H:%i:%s.%f') AS now \
+        gate.version AS partition_version, request.created_at AS admitted_at, \
+        CURRENT_TIMESTAMP(6) AS now \
     FROM proposal STRAIGHT_JOIN merge_partition gate FORCE INDEX (PRIMARY) ON gate.partition_key = proposal.partition_key \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id \
     WHERE proposal.proposal_id = ?";
@@ -52,8 +52,9 @@ pub(super) struct Proposal {
     pub version: u64,
     pub created_at: Moment,
     pub partition_version: u64,
+    #[mysql(deserialize_with = "crate::columns::optional_rfc3339")]
     pub admitted_at: Option<String>,
-    now: String,
+    now: Moment,
 }
 
 #[derive(FromRow)]
@@ -118,6 +119,6 @@ pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person,
     let persons = persons_in(tx, &names).await?;
     let content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
-    let now = Moment::from_sql(&proposal.now).ok_or_else(|| StoreError::corrupt(format!("the server's time reads {:?}", proposal.now)))?;
+    let now = proposal.now;
     Ok(Some(State { heading, proposal, content, verdicts, account_names, names, persons, rules, now }))
 }
