@@ -3153,7 +3153,7 @@
 - id: R-rows-left-count
   what: "as many rows leave as were read"
   file: shared/src/transactions/members.rs
-  within: "filter_map(suspect), Some(EXPECT_CHANGED)"
+  within: "let guard = Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
   killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]

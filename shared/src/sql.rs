@@ -94,14 +94,19 @@ pub(crate) const fn replace_names(written: &str, into: &mut [u8]) -> usize {
     let mut length = 0;
     let room = into.len();
     loop {
-        let byte;
-        (byte, sql, rest) = match (sql, rest) {
-            ([byte, others @ ..], _) => (*byte, others, rest),
+        let byte = match (sql, rest) {
+            ([byte, others @ ..], _) => {
+                sql = others;
+                *byte
+            }
             ([], [b'{', b'A'..=b'Z', ..]) => {
                 (sql, rest) = name_at(rest);
                 continue;
             }
-            ([], [byte, others @ ..]) => (*byte, sql, others),
+            ([], [byte, others @ ..]) => {
+                rest = others;
+                *byte
+            }
             ([], []) => return length,
         };
         if length < room {

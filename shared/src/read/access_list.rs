@@ -215,22 +215,30 @@ pub async fn wanted_of_person(
 }
 
 impl AccessFilter {
-    /// `of`: the statement for now, and the statement for an earlier moment. `listed` is the first parameter. In the statement for an
-    /// earlier moment, the moment comes next. All other parameters follow.
+    /// Runs `of_moment` if the filter names a moment, and otherwise `of_now`. `listed` is the parameter of the statement's `$bindings`, and
+    /// `chosen` has those of its `$where`.
     async fn rows(
         &self,
         store: &Store,
         own: &[SubjectId],
-        of: (&'static str, &'static str),
+        (of_now, of_moment): (&'static str, &'static str),
         listed: Option<Sql>,
         chosen: Vec<Sql>,
         limit: u32,
     ) -> Result<Vec<Columns>, StoreError> {
-        let at = self.at.map(Moment::to_sql);
-        let moments = |times| at.iter().cycle().take(if at.is_some() { times } else { 0 }).map(Sql::from);
-        let conditions = chosen.into_iter().chain(moments(1)).chain(self.parameters(own)).chain([limit.into()]);
-        let parameters: Vec<Sql> = listed.into_iter().chain(moments(2)).chain(conditions).collect();
-        store.rows::<Columns>(if at.is_some() { of.1 } else { of.0 }, parameters).await
+        let mut parameters: Vec<Sql> = listed.into_iter().collect();
+        let sql = if let Some(at) = self.at {
+            parameters.extend([Sql::from(at), Sql::from(at)]);
+            parameters.extend(chosen);
+            parameters.push(at.into());
+            of_moment
+        } else {
+            parameters.extend(chosen);
+            of_now
+        };
+        parameters.extend(self.parameters(own));
+        parameters.push(limit.into());
+        store.rows::<Columns>(sql, parameters).await
     }
 
     /// The parameters of the filter, in the order of the conditions in the statements.

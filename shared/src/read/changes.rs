@@ -182,7 +182,10 @@ async fn keep_shared_entries(
             let is_revoked_too = || revoked_by.as_ref().is_some_and(|revoke| together.contains(&revoke));
             if *subject == row.subject_id && *target != row.target_key && *partition == row.partition_key && !is_revoked_too() {
                 let other = parsed_grant(format_args!("of an access to {target}"), content)?;
-                let found = other.by_hand().filter(|_| row.action == Action::Grant).map_or(&[][..], |found| &found.granted.writes.edits);
+                let found: &[FileEdit] = match other.by_hand() {
+                    Some(found) if row.action == Action::Grant => &found.granted.writes.edits,
+                    _ => &[],
+                };
                 let added = other.writes.edits.iter().filter(|file| adds(file) && !found.contains(file)).cloned().collect();
                 needed.extend(if other.listed.is_some() { other.undo } else { added });
             }

@@ -45,10 +45,12 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let limits = ClaimLimits { max_requests: own.max_requests as usize, max_bytes: own.max_bytes };
     let holder = store.first(PROBE_SLOT, (key,)).await?;
     let frozen = frozen(store, key.as_str()).await?;
-    let claimable = match (partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes), &frozen) {
-        (true, _) => Claimable::Revokes,
-        (false, Some(_)) => Claimable::DuringFreeze,
-        (false, None) => Claimable::All,
+    let claimable = if partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.spares_revokes) {
+        Claimable::Revokes
+    } else if frozen.is_some() {
+        Claimable::DuringFreeze
+    } else {
+        Claimable::All
     };
     let mut seen = look(&mut &*store, key, BatchId(0), limits, claimable).await?;
     let passes = claimable == Claimable::All || !seen.candidates.is_empty();
@@ -58,7 +60,8 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let mut plan = Plan { partition, holder, frozen, seen, passes };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
-        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);
+        let last_was_suspects = false;
+        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, last_was_suspects);
     }
     Ok(Some(plan))
 }

@@ -65,7 +65,8 @@ impl Party {
     pub fn of_caller(principal: &Principal, person: Option<&SubjectId>) -> Vec<Self> {
         let id = principal.as_str();
         let is_personal = id.starts_with("arn:") && (id.contains(":user/") || id.contains(":assumed-role/") && id.matches('/').count() > 1);
-        let names = [Some(id), person.map(SubjectId::as_str), id.rsplit('/').next().filter(|_| is_personal)];
+        let name_in_arn = if is_personal { id.rsplit('/').next() } else { None };
+        let names = [Some(id), person.map(SubjectId::as_str), name_in_arn];
         names.into_iter().flatten().map(Self::named).chain([Self { name: None, principal: Some(id.to_owned()) }]).collect()
     }
 }

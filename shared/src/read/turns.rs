@@ -38,17 +38,24 @@ fn turn(newest_first: &[Batch]) -> Option<(u64, bool)> {
     let lost: Vec<&Batch> =
         newest_first.iter().take_while(|one| matches!(one.code.as_deref(), Some(SIBLING_MERGED | TARGET_MOVED))).collect();
     let until_merge = lost.iter().any(|one| one.code.as_deref() == Some(SIBLING_MERGED));
-    lost.last().filter(|_| until_merge || lost.len() >= LATE_COMMITS_MAX).map(|first| (first.id, until_merge))
+    if !until_merge && lost.len() < LATE_COMMITS_MAX {
+        return None;
+    }
+    lost.last().map(|first| (first.id, until_merge))
 }
 
 /// The sibling for which this partition must wait: the one that has lost for the longest time, unless it cannot use its turn.
 pub async fn ahead_of(store: &Store, partition: &PartitionKey) -> Result<Option<PartitionKey>, StoreError> {
     let keys = siblings::keys(store, partition).await?;
+    if keys.len() <= 1 {
+        return Ok(None);
+    }
     let mut turns = Vec::new();
-    for key in keys.iter().filter(|_| keys.len() > 1) {
+    for key in &keys {
         let batches: Vec<Batch> = store.rows(READ_NEWEST_BATCHES, (key,)).await?;
         let active = batches.first().filter(|newest| newest.status.is_active());
-        if let Some((since, until_merge)) = turn(&batches[usize::from(active.is_some())..]) {
+        let ended = if active.is_some() { &batches[1..] } else { &batches[..] };
+        if let Some((since, until_merge)) = turn(ended) {
             turns.push((since, key, active.is_some_and(|batch| batch.proceeds && (until_merge || batch.mr_iid.is_none()))));
         }
     }

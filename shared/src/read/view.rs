@@ -39,7 +39,7 @@ impl<View> Listed<View> {
     pub fn cut(mut items: Vec<View>, limit: u32, id: impl Fn(&View) -> String) -> Self {
         let has_more = items.len() > limit as usize;
         items.truncate(limit as usize);
-        let next_cursor = items.last().filter(|_| has_more).map(id);
+        let next_cursor = if has_more { items.last().map(id) } else { None };
         Self { items, next_cursor }
     }
 

@@ -203,7 +203,7 @@ pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Opt
     else {
         return Ok(Prospect::UnknownPartition);
     };
-    if let Some(reason) = pause.clone().filter(|_| !spares_revokes) {
+    if !spares_revokes && let Some(reason) = pause.clone() {
         return Ok(Prospect::Paused { reason });
     }
     if let Some((batch, others_wait)) = store.first(PROBE_SLOT, (partition,)).await? {

@@ -80,12 +80,17 @@ impl Blueprint {
                 table = Some(name);
             } else if let Some(name) = line.strip_prefix("ALTER TABLE ") {
                 table = Some(name);
-            } else if line.starts_with(')') || line.starts_with("--") {
-                table = table.filter(|_| !line.starts_with(')'));
-            } else if let Some(table) = table.filter(|_| !line.starts_with("/*")) {
+            } else if line.starts_with(')') {
+                table = None;
+            } else if let Some(table) = table
+                && !line.starts_with("--")
+                && !line.starts_with("/*")
+            {
                 all.add(table, line.strip_prefix("ADD COLUMN ").or_else(|| line.strip_prefix("ADD ")).unwrap_or(line));
             }
-            table = table.filter(|_| !line.ends_with(';'));
+            if line.ends_with(';') {
+                table = None;
+            }
         }
         all
     }
@@ -95,10 +100,10 @@ impl Blueprint {
         let line = changed.unwrap_or(line);
         let mut words = line.split_whitespace();
         match (words.next(), words.next()) {
-            (Some("PRIMARY"), Some("KEY")) => self.add_key(table, "PRIMARY", line, true),
-            (Some("UNIQUE"), Some("KEY")) => self.add_key(table, words.next().unwrap_or_default(), line, true),
+            (Some("PRIMARY"), Some("KEY")) => self.add_key(table, "PRIMARY", line),
+            (Some("UNIQUE"), Some("KEY")) => self.add_key(table, words.next().unwrap_or_default(), line),
             (Some("DROP"), Some("KEY")) => self.keys.retain(|key| key.table != table || !line.contains(&format!(" {},", key.name))),
-            (Some("KEY"), Some(name)) => self.add_key(table, name, line, false),
+            (Some("KEY"), Some(name)) => self.add_key(table, name, line),
             // If a migration replaces a CHECK under the same name, the CHECK is listed only once.
             (Some("CONSTRAINT"), Some(name)) if self.checks.contains(&(table, name)) => {}
             (Some("CONSTRAINT"), Some(name)) => self.checks.push((table, name)),
@@ -113,7 +118,8 @@ impl Blueprint {
         }
     }
 
-    fn add_key(&mut self, table: &'static str, name: &'static str, line: &'static str, unique: bool) {
+    fn add_key(&mut self, table: &'static str, name: &'static str, line: &'static str) {
+        let unique = line.starts_with("PRIMARY") || line.starts_with("UNIQUE");
         let inside = line.split_once('(').and_then(|(_, rest)| rest.split_once(')')).map_or("", |(inside, _)| inside);
         self.keys.push(Key { table, name, columns: inside.split(',').map(str::trim).collect(), unique });
     }

@@ -230,7 +230,11 @@ mod tests {
         assert_eq!(failing(|facts| facts.read_only = 1), ["server.writable"]);
         assert_eq!(failing(|facts| facts.binlog_format = "STATEMENT".into()), ["server.binlog_format"]);
         assert!(failing(|facts| facts.binlog_format = "MIXED".into()).is_empty());
-        assert!(failing(|facts| (facts.binlog_format, facts.log_bin) = ("STATEMENT".into(), 0)).is_empty());
+        let without_binlog = |facts: &mut ServerFacts| {
+            facts.binlog_format = "STATEMENT".into();
+            facts.log_bin = 0;
+        };
+        assert!(failing(without_binlog).is_empty());
         assert_eq!(failing(|facts| facts.flush_log = 2), ["server.durable"]);
         assert_eq!(failing(|facts| facts.isolation = "REPEATABLE-READ".into()), ["session.isolation"]);
         assert_eq!(failing(|facts| facts.autocommit = 0), ["session.autocommit"]);
