@@ -9,7 +9,7 @@ use serde_json::json;
 use shared::answers::accesses::{Access, AccessPage};
 use shared::ids::{PartitionKey, SubjectId, TargetKey};
 use shared::moment::Moment;
-use shared::read::access_list::{self as read, AccessFilter, Place};
+use shared::read::access_list::{self as read, AccessCursor, AccessFilter};
 use shared::read::view::{Listed, Page};
 use shared::state::AccessStatus;
 
@@ -39,7 +39,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         scope: None,
     };
     let is_table = query.one_of("format", &["json", "csv"]).map_or_else(|| accepts_csv(request), |format| format == "csv");
-    let after = query.optional("cursor", Place::parse);
+    let after = query.optional("cursor", AccessCursor::parse);
     let limit = if is_table { query.number("limit", TABLE_ROWS_MAX).unwrap_or(TABLE_ROWS_MAX) } else { query.limit() };
     query.end()?;
     let sight = Sight::of(state, caller).await?;
@@ -61,7 +61,7 @@ async fn page(
     state: &AdmitState,
     sight: &Sight<'_>,
     filter: &AccessFilter,
-    after: Option<Place>,
+    after: Option<AccessCursor>,
     limit: u32,
 ) -> Result<Listed<Access>, Problem> {
     let page = Page { after, limit };
@@ -82,7 +82,7 @@ fn is_about_another_person(filter: &AccessFilter) -> bool {
 }
 
 /// As many rows as fit into one answer. If there are more, the last line says so.
-async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut after: Option<Place>, mut rows: u32) -> Answered {
+async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut after: Option<AccessCursor>, mut rows: u32) -> Answered {
     let begun = Instant::now();
     let mut table = csv::start();
     loop {
@@ -94,7 +94,7 @@ async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut
             table += &csv::unfinished(&next, "accesses");
             break;
         }
-        after = Some(Place::parse(&next).map_err(|why| problems::internal(&why))?);
+        after = Some(AccessCursor::parse(&next).map_err(|why| problems::internal(&why))?);
     }
     Ok(answer::table("accesses.csv", table))
 }

@@ -108,7 +108,7 @@ pub struct AccessFilter {
 
 /// Where a page begins: after the access of this person to this target.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct AccessCursor {
     subject: String,
     target: String,
 }
@@ -116,7 +116,7 @@ pub struct Place {
 /// Separates the two names in a cursor. No name contains this character.
 const BETWEEN: char = '\n';
 
-impl Place {
+impl AccessCursor {
     /// Reads `next_cursor` back.
     pub fn parse(text: &str) -> Result<Self, String> {
         let known = hex::decode(text).ok().and_then(|bytes| String::from_utf8(bytes).ok());
@@ -128,7 +128,7 @@ impl Place {
         Ok(Self { subject: subject.to_owned(), target: target.to_owned() })
     }
 
-    fn cursor(access: &AccessView) -> String {
+    fn text_after(access: &AccessView) -> String {
         hex::encode(format!("{}{BETWEEN}{}", access.subject_id, access.target_key))
     }
 }
@@ -145,7 +145,7 @@ pub async fn is_to_come(store: &Store, at: Moment) -> Result<bool, StoreError> {
 }
 
 /// A page of accesses.
-pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) -> Result<Listed<AccessView>, StoreError> {
+pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<AccessCursor>) -> Result<Listed<AccessView>, StoreError> {
     let after = page.after.clone().unwrap_or_default();
     let own = scope::spelled_subjects(store, filter.scope.as_ref()).await?;
     let target = match &filter.target {
@@ -173,7 +173,7 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) 
         (None, Some(target)) => read((OF_TARGET, AT_OF_TARGET), None, vec![target.into(), after.subject.into()]).await?,
         (None, None) => match few::keys(store, filter, &own).await? {
             Some(keys) => {
-                let rest = keys.range((Excluded(after), Unbounded)).map(|one| json!({ "s": one.subject, "t": one.target }));
+                let rest = keys.range((Excluded(after), Unbounded)).map(|one| json!({ "subject": one.subject, "target": one.target }));
                 let listed = Sql::from(rest.collect::<Value>().to_string());
                 read((OF_KEYS, AT_OF_KEYS), Some(listed), Vec::new()).await?
             }
@@ -182,12 +182,12 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<Place>) 
     };
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
-    Ok(Listed::cut(items, page.limit, Place::cursor))
+    Ok(Listed::cut(items, page.limit, AccessCursor::text_after))
 }
 
 /// Those of these accesses that are in force.
 pub(super) async fn of_keys(store: &Store, keys: &[(&SubjectId, &TargetKey)]) -> Result<Vec<AccessView>, StoreError> {
-    let listed: Value = keys.iter().map(|(subject, target)| json!({ "s": subject, "t": target })).collect();
+    let listed: Value = keys.iter().map(|(subject, target)| json!({ "subject": subject, "target": target })).collect();
     let rows =
         AccessFilter::default().rows(store, &[], (OF_KEYS, AT_OF_KEYS), Some(listed.to_string().into()), Vec::new(), u32::MAX).await?;
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
@@ -199,17 +199,17 @@ pub(super) async fn of_keys(store: &Store, keys: &[(&SubjectId, &TargetKey)]) ->
 pub async fn wanted_of_person(
     store: &Store,
     filter: &AccessFilter,
-    page: &Page<Place>,
+    page: &Page<AccessCursor>,
     is_wanted: impl Fn(&AccessView) -> bool,
 ) -> Result<Listed<AccessView>, StoreError> {
     let mut next = Page { after: page.after.clone(), limit: READ_AT_ONCE };
     let mut wanted = Vec::new();
     loop {
         let Listed { items, next_cursor } = accesses(store, filter, &next).await?;
-        next.after = items.last().map(|last| Place { subject: last.subject_id.to_string(), target: last.target_key.to_string() });
+        next.after = items.last().map(|last| AccessCursor { subject: last.subject_id.to_string(), target: last.target_key.to_string() });
         wanted.extend(items.into_iter().filter(&is_wanted));
         if next_cursor.is_none() || wanted.len() > page.limit as usize {
-            return Ok(Listed::cut(wanted, page.limit, Place::cursor));
+            return Ok(Listed::cut(wanted, page.limit, AccessCursor::text_after));
         }
     }
 }

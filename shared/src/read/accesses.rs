@@ -96,8 +96,8 @@ const READ_STILL_ACTIVE: &str = sql!(
 const READ_ACCESSES: &str = sql!(
     "/* accesses.read_accesses */ \
     SELECT b.subject_id, b.target_key, b.status, b.version \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t')) AS j \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', \
+        target_key {NAME} PATH '$.target')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key"
 );
 
@@ -106,7 +106,7 @@ pub type AccessStates = BTreeMap<(SubjectId, TargetKey), AccessState>;
 
 /// The states of those accesses that exist.
 pub async fn states(store: &Store, wanted: impl Iterator<Item = (&SubjectId, &TargetKey)>) -> Result<AccessStates, StoreError> {
-    let wanted: Vec<_> = wanted.map(|(subject, target)| json!({ "s": subject, "t": target })).collect();
+    let wanted: Vec<_> = wanted.map(|(subject, target)| json!({ "subject": subject, "target": target })).collect();
     let mut found = AccessStates::new();
     for chunk in wanted.chunks(RELATIONSHIPS_A_READ) {
         let rows = store.rows::<(SubjectId, TargetKey, AccessStatus, u64)>(READ_ACCESSES, (json!(chunk).to_string(),)).await?;

@@ -27,8 +27,8 @@ const SCAN_OPEN_TARGETS: &str = sql!(
 /// The names for which no target is stored, in any spelling.
 const FIND_UNSTORED: &str = sql!(
     "/* offers.find_unstored */ \
-    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$.n', \
-        folded {FOLDED_NAME} PATH '$.f')) AS j \
+    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$.name', \
+        folded {FOLDED_NAME} PATH '$.folded')) AS j \
     LEFT JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = ? AND spelling.folded = j.folded AND spelling.twin = 0 \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL"
 );
@@ -105,7 +105,7 @@ pub async fn scan<Offer>(
     candidates.retain(|one| !one.is_unused || named.binary_search_by_key(&one.target_key.folded(), TargetKey::folded).is_ok());
     named.retain(|name| name.as_str() > after && scanned_to.as_ref().is_none_or(|last| name <= last));
     named.retain(|name| name.as_str().to_lowercase().contains(&search.to_lowercase()));
-    let names: Vec<_> = named.iter().map(|name| json!({ "n": name, "f": name.folded() })).collect();
+    let names: Vec<_> = named.iter().map(|name| json!({ "name": name, "folded": name.folded() })).collect();
     let unstored = store.rows::<(TargetKey,)>(FIND_UNSTORED, (json!(names).to_string(), spellings::TARGET)).await?;
     candidates.extend(unstored.into_iter().map(|(name,)| Candidate::unstored(name)));
     candidates.sort_by(|a, b| a.target_key.cmp(&b.target_key));

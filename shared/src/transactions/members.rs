@@ -87,15 +87,16 @@ const READ_MEMBERS: &str = sql!(
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried
 /// again automatically is not urgent, because it may fail each time.
 const REQUEUE_CLAIMED_ROWS: &str = "/* members.requeue_claimed_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', revokes TINYINT PATH '$.r', counts TINYINT PATH '$.c')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', revokes TINYINT PATH '$.revokes', \
+        counts TINYINT PATH '$.counts')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
     SET r.batch_id = NULL, r.infra_attempts = r.infra_attempts + j.counts, r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
         r.rank_at = IF(j.revokes = 1 AND r.retries = 0, LEAST(r.rank_at, r.created_at - INTERVAL 1 YEAR), r.rank_at), \
         r.version = r.version + 1 WHERE r.batch_id = ?";
 
 const REQUEUE_SUSPECT_ROWS: &str = "/* members.requeue_suspect_claimed_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', peer_limit INT UNSIGNED PATH '$.l', \
-        revokes TINYINT PATH '$.r')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', peer_limit INT UNSIGNED PATH '$.peer_limit', \
+        revokes TINYINT PATH '$.revokes')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
     SET r.batch_id = NULL, r.content_attempts = r.content_attempts + 1, r.suspect_of = ?, r.peer_limit = j.peer_limit, \
         r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
@@ -108,8 +109,8 @@ const DELETE_CLAIMED_ROWS: &str = "/* members.delete_claimed_rows */ \
 
 const MOVE_BATCHED_OPERATIONS: &str = sql!(
     "/* members.move_batched_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
-        to_status TINYINT PATH '$.s', code VARCHAR(64) PATH '$.c', message VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', version BIGINT UNSIGNED PATH '$.version', \
+        to_status TINYINT PATH '$.status', code VARCHAR(64) PATH '$.code', message VARCHAR(1024) PATH '$.message')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = j.to_status, o.code = j.code, o.message = j.message, \
         o.settled_at = IF(j.to_status IN ({OperationStatus::Merged}, {OperationStatus::Rejected}, {OperationStatus::Withdrawn}, \
@@ -120,8 +121,8 @@ const MOVE_BATCHED_OPERATIONS: &str = sql!(
 const RECORD_OPEN_OUTCOMES: &str = sql!(
     "/* members.record_open_outcomes */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', \
-        outcome TINYINT PATH '$.x', evidence VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', \
+        outcome TINYINT PATH '$.outcome', evidence VARCHAR(1024) PATH '$.evidence')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
     SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL"
 );
@@ -129,7 +130,7 @@ const RECORD_OPEN_OUTCOMES: &str = sql!(
 const NOTE_IDLE_OPEN_MEMBERS: &str = sql!(
     "/* members.note_idle_open_members */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', evidence VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', evidence VARCHAR(1024) PATH '$.evidence')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
     SET m.evidence = j.evidence WHERE m.outcome IS NULL"
 );
@@ -207,10 +208,10 @@ pub async fn end(
     writes.extend(move_bindings(batch, actor, &ends));
     let outcome_row = |end: &MemberEnd| {
         let outcome = if expelled.contains(&end.member.operation) { MemberOutcome::Expelled } else { end.outcome };
-        json!({ "o": end.member.operation, "x": outcome.code(), "m": end.evidence.as_deref().map(clip) })
+        json!({ "operation": end.member.operation, "outcome": outcome.code(), "evidence": end.evidence.as_deref().map(clip) })
     };
     writes.extend(in_chunks(RECORD_OPEN_OUTCOMES, ends.iter().map(outcome_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
-    let idle_row = |one: &Idle| json!({ "o": one.operation, "m": clip(format!("idle {}", one.looked_at).trim_end()) });
+    let idle_row = |one: &Idle| json!({ "operation": one.operation, "evidence": clip(format!("idle {}", one.looked_at).trim_end()) });
     writes.extend(in_chunks(NOTE_IDLE_OPEN_MEMBERS, idle.iter().map(idle_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
     effects.extend(ends.iter().filter_map(|end| event(batch, end)));
     writes.extend(outbox::insert(&effects));
@@ -221,7 +222,7 @@ pub async fn end(
 fn operation_row(end: &MemberEnd) -> Value {
     let (to, _) = transition(&end.member, end.outcome);
     let message = end.evidence.as_deref().map(clip);
-    json!({ "o": end.member.operation, "v": end.member.version, "s": to.code(), "c": end.code, "m": message })
+    json!({ "operation": end.member.operation, "version": end.member.version, "status": to.code(), "code": end.code, "message": message })
 }
 
 /// Requeues rows in place, or deletes them: deleting and inserting them again would lock the gaps of the unique key.
@@ -236,9 +237,10 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
             Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
         ))
     };
-    let requeued = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) }));
+    let requeued = requeued.map(|end| json!({ "id": end.member.waiting_row, "revokes": revokes(end), "counts": counts(end) }));
     let dropped = ends.iter().filter(|end| end.drops_row()).map(|end| end.member.waiting_row);
-    let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));
+    let suspect =
+        |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "id": end.member.waiting_row, "peer_limit": limit, "revokes": revokes(end) }));
     let suspects = ends.iter().filter(is_requeued).filter_map(suspect);
     let guard = Some(EXPECT_CHANGED);
     let mut writes = in_chunks(REQUEUE_CLAIMED_ROWS, requeued, |rows| (rows, batch), guard);

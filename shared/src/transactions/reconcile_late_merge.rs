@@ -68,8 +68,8 @@ const DELETE_WAITING_ROWS: &str = "/* reconcile_late_merge.delete_waiting_rows *
 
 const MERGE_READ_OPERATIONS: &str = sql!(
     "/* reconcile_late_merge.merge_read_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
-        from_status TINYINT PATH '$.f')) AS j \
+        operation_id {UUID} PATH '$.operation', version BIGINT UNSIGNED PATH '$.version', \
+        from_status TINYINT PATH '$.from_status')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = {OperationStatus::Merged}, o.batch_id = ?, o.code = 'late_merge', o.message = NULL, o.superseded_by = NULL, \
         o.settled_at = CURRENT_TIMESTAMP(6), o.updated_at = CURRENT_TIMESTAMP(6), o.version = o.version + 1 \
@@ -183,8 +183,10 @@ async fn merge_operations(tx: &mut Tx<'_>, batch: BatchId, members: &[GoneMember
         }
     }
     for chunk in members.chunks(CHUNK) {
-        let rows: Vec<Value> =
-            chunk.iter().map(|member| json!({ "o": member.operation, "v": member.version, "f": member.status.code() })).collect();
+        let rows: Vec<Value> = chunk
+            .iter()
+            .map(|member| json!({ "operation": member.operation, "version": member.version, "from_status": member.status.code() }))
+            .collect();
         if tx.write(MERGE_READ_OPERATIONS, (json!(rows).to_string(), batch)).await? != chunk.len() as u64 {
             return Ok(false);
         }

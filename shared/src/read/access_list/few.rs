@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{AccessFilter, Place};
+use super::{AccessCursor, AccessFilter};
 use crate::error::StoreError;
 use crate::ids::{Principal, SubjectId};
 use crate::moment::Moment;
@@ -24,7 +24,7 @@ const FIND_IN_STATE: &str = "/* access_list.find_in_state */ \
 const FIND_ENDING: &str = "/* access_list.find_ending */ \
     SELECT subject_id, target_key FROM binding FORCE INDEX (idx_status_expires) WHERE status = ? AND expires_at < ? LIMIT ?";
 
-type Keys = BTreeSet<Place>;
+type Keys = BTreeSet<AccessCursor>;
 
 /// All accesses that may pass the filter, and some that do not. `None`: there are too many.
 ///
@@ -63,5 +63,5 @@ async fn ending(store: &Store, end: Moment, status: Option<AccessStatus>) -> Res
 
 async fn found(store: &Store, sql: &'static str, parameters: impl Into<mysql_async::Params>) -> Result<Option<Keys>, StoreError> {
     let rows = store.rows::<(String, String)>(sql, parameters).await?;
-    Ok((rows.len() <= FEW).then(|| rows.into_iter().map(|(subject, target)| Place { subject, target }).collect()))
+    Ok((rows.len() <= FEW).then(|| rows.into_iter().map(|(subject, target)| AccessCursor { subject, target }).collect()))
 }

@@ -90,8 +90,8 @@ pub const OF_ALL: &str =
     listed_now!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
 pub const OF_KEYS: &str = listed_now!(
     "access_list.of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t')) AS j \
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', \
+        target_key {NAME} PATH '$.target')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
 );
@@ -107,8 +107,8 @@ pub const AT_OF_ALL: &str =
     listed_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
 pub const AT_OF_KEYS: &str = listed_at!(
     "access_list.at_of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.s', \
-        target_key {NAME} PATH '$.t')) AS j \
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', \
+        target_key {NAME} PATH '$.target')) AS j \
      STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
     "TRUE"
 );
