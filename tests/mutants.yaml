@@ -1079,7 +1079,7 @@
 - id: S-accesses-never-granted-then
   what: "the grant of an ended access does not count for a later moment"
   statement: access_list.at_of_all
-  text: "ended.id < h.id"
+  text: "ended.id < moved.id"
   replacement: "FALSE"
   killers: [accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access]
 
@@ -3849,56 +3849,56 @@
 - id: S-accesses-merged
   what: "an access whose grant never merged is not listed"
   statement: access_list.of_all
-  text: " AND g.status = 3"
+  text: " AND granted.status = 3"
   replacement: ""
   killers: [changes::ended::an_access_whose_grant_never_merged_is_revoked_before_the_next_grant]
 
 - id: S-accesses-caller-of-target
   what: "nor where a target is named"
   statement: access_list.of_target
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-of-subject
   what: "nor where a person is named"
   statement: access_list.of_subject
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-then
   what: "nor those of an earlier moment"
   statement: access_list.at_of_keys
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-ended
   what: "an access that has ended is not listed"
   statement: access_list.of_target
-  text: " AND b.status NOT IN (4, 6)"
+  text: " AND binding.status NOT IN (4, 6)"
   replacement: ""
   killers: [accesses::an_access_is_listed_until_its_revoke_is_merged]
 
 - id: S-accesses-ended-then
   what: "nor one that had ended by then"
   statement: access_list.at_of_target
-  text: " AND h.to_status NOT IN (1, 4, 6)"
+  text: " AND moved.to_status NOT IN (1, 4, 6)"
   replacement: ""
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-failed-grant-then
   what: "nor one whose grant had failed"
   statement: access_list.at_of_target
-  text: "ended.id < h.id"
+  text: "ended.id < moved.id"
   replacement: "FALSE"
   killers: [accesses::a_failed_grant_is_not_listed_as_an_access]
 
 - id: S-accesses-moment
   what: "what came later is not looked at"
   statement: access_list.at_of_target
-  text: " AND l.at <= ?"
+  text: " AND earlier.at <= ?"
   replacement: " AND ? IS NOT NULL"
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 

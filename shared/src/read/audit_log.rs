@@ -87,24 +87,7 @@ macro_rules! person_of_record {
     };
 }
 
-/// The subject or the target: of the record's request, or else of its new state.
-macro_rules! name_in_record {
-    ($name:literal) => {
-        concat!("COALESCE(request.", $name, ", JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.", $name, "')))")
-    };
-}
-
-/// The state of `bind` calls its subject the person.
-macro_rules! subject_of_record {
-    () => {
-        concat!(
-            "COALESCE(",
-            name_in_record!("subject_id"),
-            ", CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END)"
-        )
-    };
-}
-
+/// The subject and the target are those of the record's request, or else of its new state. The state of `bind` calls its subject the person.
 macro_rules! select_records {
     ($name:literal, $index:literal, $key:literal) => {
         concat!(
@@ -114,22 +97,21 @@ macro_rules! select_records {
              'reason', record.reason, 'partition', record.partition_key, 'operation_id', record.operation_id, \
              'batch_id', CAST(record.batch_id AS CHAR), 'person', ",
             person_of_record!(),
-            ", 'subject_id', ",
-            subject_of_record!(),
-            ", 'target_key', ",
-            name_in_record!("target_key"),
-            "), before_state, after_state FROM audit_record record FORCE INDEX (",
+            ", 'subject_id', COALESCE(request.subject_id, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.subject_id')), \
+                 CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END), \
+             'target_key', COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key')))), \
+             before_state, after_state FROM audit_record record FORCE INDEX (",
             $index,
             ") LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = record.operation_id WHERE ",
             $key,
             "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR record.action = ?) \
              AND (? IS NULL OR JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.action')) = ?) \
              AND (? IS NULL OR record.partition_key = ?) AND (? IS NULL OR record.batch_id = ?) \
-             AND (? IS NULL OR FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)) AND (? IS NULL OR LOWER(?) = LOWER(",
-            subject_of_record!(),
-            ")) AND (? IS NULL OR LOWER(?) = LOWER(",
-            name_in_record!("target_key"),
-            ")) AND (? IS NULL OR CAST(? AS BINARY) = actor OR LOWER(?) = LOWER(",
+             AND (? IS NULL OR FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)) \
+             AND (? IS NULL OR LOWER(?) = LOWER(COALESCE(request.subject_id, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.subject_id')), \
+                 CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END))) \
+             AND (? IS NULL OR LOWER(?) = LOWER(COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key'))))) \
+             AND (? IS NULL OR CAST(? AS BINARY) = actor OR LOWER(?) = LOWER(",
             person_of_record!(),
             ")) ORDER BY at DESC, dedup_key DESC LIMIT ?"
         )

@@ -38,32 +38,6 @@ const READ_CONVICTED: &str = sql!(
         WHERE e.operation_id = m.operation_id AND e.batch_id < m.batch_id AND e.outcome = {MemberOutcome::Failed})"
 );
 
-/// Whether the pipeline of the request's partition has passed a batch at such a time. The parameter is `ALREADY_APPLIED`: a batch with
-/// that code had no pipeline.
-macro_rules! pipeline_passed {
-    ($when:expr) => {
-        concat!(
-            "EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
-            WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
-                AND COALESCE(passed.code, '') <> ? AND ",
-            $when,
-            ")"
-        )
-    };
-}
-
-/// The time between the request's first and last batch that failed in the pipeline.
-macro_rules! between_its_failures {
-    () => {
-        concat!(
-            "passed.created_at < last_failure.created_at AND passed.created_at > (SELECT MIN(failure.created_at) \
-            FROM merge_batch_member membership FORCE INDEX (idx_operation) \
-            STRAIGHT_JOIN merge_batch failure FORCE INDEX (PRIMARY) ON failure.id = membership.batch_id \
-            WHERE membership.operation_id = request.operation_id AND failure.code = last_failure.code)"
-        )
-    };
-}
-
 /// FAILED grants that are tried again, because the pipeline may be to blame. A change is not, because its job has reported the failure. In
 /// the order of the conditions:
 ///
@@ -71,6 +45,8 @@ macro_rules! between_its_failures {
 /// 2. Its row names the caller, which a row of release 858aef2 does not. It failed less than a day ago: later, its requester has acted.
 /// 3. The pipeline passed no batch between the request's failures.
 /// 4. The pipeline has passed a batch since. Or one hour has passed without a retry, because there may be no other request.
+///
+/// `passed.code` is compared with `ALREADY_APPLIED`: a batch with that code had no pipeline.
 const LIST_DOUBTFUL_GRANTS: &str = sql!(
     "/* convictions.list_doubtful_grants */ \
     SELECT request.operation_id, request.version FROM operation request FORCE INDEX (idx_status_operation) \
@@ -79,11 +55,18 @@ const LIST_DOUBTFUL_GRANTS: &str = sql!(
     STRAIGHT_JOIN merge_batch last_failure FORCE INDEX (PRIMARY) ON last_failure.id = request.batch_id \
     WHERE request.status = {OperationStatus::Failed} AND request.action = {Action::Grant} \
         AND request.withdraw_requested_at IS NULL AND settings.closed_at IS NULL AND last_failure.code = ? \
-        AND waiting.requested_by IS NOT NULL AND request.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AND NOT ",
-    pipeline_passed!(between_its_failures!()),
-    " AND ((waiting.retries = 0 AND request.updated_at <= CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR) OR ",
-    pipeline_passed!("passed.created_at > last_failure.created_at"),
-    ") ORDER BY request.operation_id LIMIT ? OFFSET ?"
+        AND waiting.requested_by IS NOT NULL AND request.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
+        AND NOT EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
+            WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
+                AND COALESCE(passed.code, '') <> ? AND passed.created_at < last_failure.created_at \
+                AND passed.created_at > (SELECT MIN(failure.created_at) FROM merge_batch_member membership FORCE INDEX (idx_operation) \
+                    STRAIGHT_JOIN merge_batch failure FORCE INDEX (PRIMARY) ON failure.id = membership.batch_id \
+                    WHERE membership.operation_id = request.operation_id AND failure.code = last_failure.code)) \
+        AND ((waiting.retries = 0 AND request.updated_at <= CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR) \
+            OR EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
+                WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
+                    AND COALESCE(passed.code, '') <> ? AND passed.created_at > last_failure.created_at)) \
+    ORDER BY request.operation_id LIMIT ? OFFSET ?"
 );
 
 /// Parameters: the code, this batch, and whether the earlier batch may have had other members.

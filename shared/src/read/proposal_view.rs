@@ -16,16 +16,10 @@ use crate::transactions::proposals::Content;
 /// Most bytes of contents in one page. Lambda escapes the quotes of an answer again, and allows 6 MB after that.
 const PAGE_BYTES_MAX: u64 = 1024 * 1024;
 
-macro_rules! proposal_ids {
-    () => {
-        concat!(" FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS j")
-    };
-}
-
 const READ_SIZES: &str = sql!(
-    "/* proposal_view.read_sizes */ SELECT proposal.proposal_id, LENGTH(proposal.content)",
-    proposal_ids!(),
-    " STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id ORDER BY proposal.proposal_id DESC"
+    "/* proposal_view.read_sizes */ SELECT proposal.proposal_id, LENGTH(proposal.content) \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = asked.proposal_id ORDER BY proposal.proposal_id DESC"
 );
 
 const READ_PROPOSALS: &str = sql!(
@@ -33,19 +27,19 @@ const READ_PROPOSALS: &str = sql!(
         proposal.partition_key, proposal.rule_name, proposal.principal, proposal.requester, proposal.content_hash, proposal.needed, \
         proposal.given, proposal.code, proposal.message, proposal.operation_id, proposal.content, request.clearance, \
         proposal.deadline <= CURRENT_TIMESTAMP(6) AS is_late, proposal.deadline, proposal.created_at, proposal.ended_at, \
-        CURRENT_TIMESTAMP(6) AS now",
-    proposal_ids!(),
-    " STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = j.proposal_id \
-      LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
+        CURRENT_TIMESTAMP(6) AS now \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN proposal FORCE INDEX (PRIMARY) ON proposal.proposal_id = asked.proposal_id \
+    LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
 );
 
 const READ_DECISIONS: &str = sql!(
     "/* proposal_view.read_decisions */ SELECT decision.proposal_id, decision.person, decision.verdict, decision.comment, \
         decision.decided_at, ",
     by_subjects_account!(),
-    " AS is_by_subject",
-    proposal_ids!(),
-    " STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = j.proposal_id ORDER BY decision.decided_at"
+    " AS is_by_subject \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN decision FORCE INDEX (PRIMARY) ON decision.proposal_id = asked.proposal_id ORDER BY decision.decided_at"
 );
 
 #[derive(Debug, Clone)]

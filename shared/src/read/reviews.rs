@@ -15,18 +15,13 @@ use crate::store::Store;
 pub use due::{Due, DueRow, Position, due};
 
 /// A closed partition admits no revoke, so none of its accesses is due.
-macro_rules! targets_of_open_partitions {
-    () => {
-        "SELECT target.target_key, target.partition_key FROM target FORCE INDEX (PRIMARY) \
-        STRAIGHT_JOIN merge_partition gate FORCE INDEX (PRIMARY) ON gate.partition_key = target.partition_key \
-        WHERE gate.closed_at IS NULL"
-    };
-}
+const LIST_TARGETS: &str = "/* reviews.list_targets */ SELECT target.target_key, target.partition_key FROM target FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_partition gate FORCE INDEX (PRIMARY) ON gate.partition_key = target.partition_key \
+    WHERE gate.closed_at IS NULL AND target.target_key >= ? ORDER BY target.target_key";
 
-const LIST_TARGETS: &str =
-    concat!("/* reviews.list_targets */ ", targets_of_open_partitions!(), " AND target.target_key >= ? ORDER BY target.target_key");
-
-const READ_TARGET: &str = concat!("/* reviews.read_target */ ", targets_of_open_partitions!(), " AND target.target_key = ?");
+const READ_TARGET: &str = "/* reviews.read_target */ SELECT target.target_key, target.partition_key FROM target FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_partition gate FORCE INDEX (PRIMARY) ON gate.partition_key = target.partition_key \
+    WHERE gate.closed_at IS NULL AND target.target_key = ?";
 
 /// A target whose accesses must be confirmed.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -15,8 +15,13 @@ use crate::store::Store;
 macro_rules! shares_branch {
     ($own:literal) => {
         concat!(
-            concat!("sibling.target_branch = ", $own, ".target_branch"),
-            concat!(" AND (LOWER(sibling.project) = LOWER(", $own, ".project) OR sibling.project_id = ", $own, ".project_id)")
+            "sibling.target_branch = ",
+            $own,
+            ".target_branch AND (LOWER(sibling.project) = LOWER(",
+            $own,
+            ".project) OR sibling.project_id = ",
+            $own,
+            ".project_id)"
         )
     };
 }

@@ -56,7 +56,7 @@ pub struct Landed {
 
 /// `$rows` chooses rows of `value_change changed`.
 macro_rules! select_landed {
-    ($name:literal, $rows:expr, $end:literal) => {
+    ($name:literal, $rows:literal, $end:literal) => {
         sql!(
             "/* ",
             $name,
@@ -74,15 +74,6 @@ macro_rules! select_landed {
     };
 }
 
-macro_rules! known_keys {
-    () => {
-        concat!(
-            "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition_key', \
-            target_key {NAME} PATH '$.target_key', key_name {FILE_PATH} PATH '$.key_name')) AS asked"
-        )
-    };
-}
-
 const LIST_KEYS: &str = "/* values.list_keys */ \
     SELECT DISTINCT path, partition_key, target_key, key_name FROM value_change FORCE INDEX (idx_value_key) WHERE path > ''";
 
@@ -94,26 +85,24 @@ const LIST_KEYS_OF_FILES: &str = sql!(
 
 const READ_NEWEST: &str = select_landed!(
     "values.read_newest",
-    concat!(
-        known_keys!(),
-        " STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_key) ON changed.path = asked.path \
-            AND changed.partition_key = asked.partition_key AND changed.target_key = asked.target_key AND changed.key_name = asked.key_name \
-            AND changed.batch_id = (SELECT MAX(newest.batch_id) FROM value_change newest FORCE INDEX (idx_value_key) \
-                STRAIGHT_JOIN operation merged FORCE INDEX (PRIMARY) ON merged.operation_id = newest.operation_id \
-                    AND merged.batch_id = newest.batch_id AND merged.status = {OperationStatus::Merged} \
-                WHERE newest.path = asked.path AND newest.partition_key = asked.partition_key AND newest.target_key = asked.target_key \
-                    AND newest.key_name = asked.key_name)"
-    ),
+    "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition_key', \
+        target_key {NAME} PATH '$.target_key', key_name {FILE_PATH} PATH '$.key_name')) AS asked \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_key) ON changed.path = asked.path \
+        AND changed.partition_key = asked.partition_key AND changed.target_key = asked.target_key AND changed.key_name = asked.key_name \
+        AND changed.batch_id = (SELECT MAX(newest.batch_id) FROM value_change newest FORCE INDEX (idx_value_key) \
+            STRAIGHT_JOIN operation merged FORCE INDEX (PRIMARY) ON merged.operation_id = newest.operation_id \
+                AND merged.batch_id = newest.batch_id AND merged.status = {OperationStatus::Merged} \
+            WHERE newest.path = asked.path AND newest.partition_key = asked.partition_key AND newest.target_key = asked.target_key \
+                AND newest.key_name = asked.key_name)",
     ""
 );
 
 const READ_HISTORY: &str = select_landed!(
     "values.read_history",
-    concat!(
-        known_keys!(),
-        " STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_key) ON changed.path = asked.path \
-            AND changed.partition_key = asked.partition_key AND changed.target_key = asked.target_key AND changed.key_name = asked.key_name"
-    ),
+    "JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$.path', partition_key {KEY} PATH '$.partition_key', \
+        target_key {NAME} PATH '$.target_key', key_name {FILE_PATH} PATH '$.key_name')) AS asked \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_key) ON changed.path = asked.path \
+        AND changed.partition_key = asked.partition_key AND changed.target_key = asked.target_key AND changed.key_name = asked.key_name",
     " ORDER BY changed.batch_id DESC, changed.operation_id DESC, changed.number LIMIT ?"
 );
 

@@ -76,31 +76,18 @@ const FIND_DUE_EVENTS: &str = "/* deliveries.find_due_events */ \
     WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
       AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6)) ORDER BY due_at, dedup_key LIMIT ?";
 
-macro_rules! twenty_keys {
-    () => {
-        concat!("?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?")
-    };
-}
-
 /// Rows locked by one statement. The list has a fixed length, because a join with JSON_TABLE does not allow `SKIP LOCKED`.
 const LOCKED_AT_ONCE: usize = 100;
 
-const LOCK_FREE_DUE_ROWS: &str = concat!(
-    "/* deliveries.lock_free_due_rows */ \
+const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
     SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts \
-    FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (",
-    twenty_keys!(),
-    ", ",
-    twenty_keys!(),
-    ", ",
-    twenty_keys!(),
-    ", ",
-    twenty_keys!(),
-    ", ",
-    twenty_keys!(),
-    ") AND delivered_at IS NULL AND given_up_at IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
-      AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6)) FOR UPDATE SKIP LOCKED"
-);
+    FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (\
+        ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
+        ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
+        ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
+        ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) \
+      AND delivered_at IS NULL AND given_up_at IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
+      AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6)) FOR UPDATE SKIP LOCKED";
 
 /// After an unanswered COMMIT: the rows that this pass has leased already. Their attempt is counted.
 const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \

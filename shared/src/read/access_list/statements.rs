@@ -1,115 +1,134 @@
 //! The SQL of the lists: one statement for each index by which a list can be read, for now and for an earlier moment.
+//!
+//! In both macros, `$bindings` and `$where` choose the rows of `binding`, and `listed` is one page of them. The outer joins read one row
+//! each by a unique key. A content of more than 16 KiB is not read, because it contains more than attributes.
 
 use crate::access::in_force;
 use crate::sql::sql;
 
-/// For each chosen access, the joins read one row by a unique key. A content of more than 16 KiB is not read, because it contains more than
-/// attributes.
-macro_rules! shown {
-    ($name:literal) => {
-        concat!(
-            "/* ",
-            $name,
-            " */ SELECT JSON_OBJECT('subject_id', a.subject_id, 'target_key', a.target_key, 'partition', a.partition_key, \
-                'status', a.status, 'requested_by', a.requested_by, 'approval_ref', a.approval_ref, \
-                'since', DATE_FORMAT(a.settled_at, {RFC_3339}), \
-                'expires_at', DATE_FORMAT(a.expires_at, {RFC_3339}), 'operation_id', a.operation_id, \
-                'changes_access', a.changes, 'requester', a.requester, 'reason', a.reason, 'clearance', a.clearance, \
-                'proposal_id', proposal.proposal_id), \
-            CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
-            CASE WHEN LENGTH(c.content) <= 16384 THEN c.content END, grant_role.role \
-            FROM (SELECT b.subject_id, b.target_key, g.operation_id, g.partition_key, g.requested_by, g.approval_ref, g.settled_at, \
-                g.batch_id, g.changes, g.requester, g.reason, g.clearance, "
-        )
-    };
-}
-
-macro_rules! a_page {
-    () => {
-        concat!(
-            " AND (? IS NULL OR g.partition_key = ?) AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ? \
-                OR FIND_IN_SET(g.partition_key, ?)) ORDER BY b.subject_id, b.target_key LIMIT ?) a ",
-            "LEFT JOIN merge_batch m ON m.id = a.batch_id LEFT JOIN operation_content c ON c.operation_id = a.operation_id \
-                LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = a.operation_id \
-                LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = a.operation_id \
-                ORDER BY a.subject_id, a.target_key"
-        )
-    };
-}
-
+/// The accesses in force now.
 macro_rules! listed_now {
     ($name:literal, $bindings:literal, $where:literal) => {
         sql!(
-            shown!($name),
-            "b.status, b.expires_at FROM ",
+            "/* ",
+            $name,
+            " */ SELECT JSON_OBJECT('subject_id', listed.subject_id, 'target_key', listed.target_key, 'partition', listed.partition_key, \
+                'status', listed.status, 'requested_by', listed.requested_by, 'approval_ref', listed.approval_ref, \
+                'since', DATE_FORMAT(listed.settled_at, {RFC_3339}), 'expires_at', DATE_FORMAT(listed.expires_at, {RFC_3339}), \
+                'operation_id', listed.operation_id, 'changes_access', listed.changes, 'requester', listed.requester, \
+                'reason', listed.reason, 'clearance', listed.clearance, 'proposal_id', proposal.proposal_id), \
+                CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
+                CASE WHEN LENGTH(content.content) <= 16384 THEN content.content END, grant_role.role \
+            FROM (SELECT binding.subject_id, binding.target_key, granted.operation_id, granted.partition_key, granted.requested_by, \
+                    granted.approval_ref, granted.settled_at, granted.batch_id, granted.changes, granted.requester, granted.reason, \
+                    granted.clearance, binding.status, binding.expires_at \
+                FROM ",
             $bindings,
-            " STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = b.granted_by_operation_id WHERE ",
+            " STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id WHERE ",
             $where,
             " AND ",
-            in_force!("b", "g"),
-            " AND (? IS NULL OR b.status = ?) AND (? IS NULL OR b.expires_at < ?)",
-            a_page!()
+            in_force!("binding", "granted"),
+            " AND (? IS NULL OR binding.status = ?) AND (? IS NULL OR binding.expires_at < ?) \
+                    AND (? IS NULL OR granted.partition_key = ?) \
+                    AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ? \
+                        OR FIND_IN_SET(granted.partition_key, ?)) \
+                ORDER BY binding.subject_id, binding.target_key LIMIT ?) listed \
+            LEFT JOIN merge_batch batch ON batch.id = listed.batch_id \
+            LEFT JOIN operation_content content ON content.operation_id = listed.operation_id \
+            LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = listed.operation_id \
+            LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = listed.operation_id \
+            ORDER BY listed.subject_id, listed.target_key"
         )
     };
 }
 
-/// The last history row at that moment gives the state. An access that was being changed counts as ACTIVE. The last grant that was merged
-/// by then gives all other data. It counts only if the access has neither ended nor started again since its merge.
+/// The accesses that were in force at a moment. The last history row at that moment, `moved`, gives the state. An access that was being
+/// changed counts as ACTIVE. The last grant that was merged by then gives all other data. It counts only if the access has neither ended
+/// nor started again since its merge.
 macro_rules! listed_at {
     ($name:literal, $bindings:literal, $where:literal) => {
         sql!(
-            shown!($name),
-            "IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) AS status, g.expires_at FROM ",
+            "/* ",
+            $name,
+            " */ SELECT JSON_OBJECT('subject_id', listed.subject_id, 'target_key', listed.target_key, 'partition', listed.partition_key, \
+                'status', listed.status, 'requested_by', listed.requested_by, 'approval_ref', listed.approval_ref, \
+                'since', DATE_FORMAT(listed.settled_at, {RFC_3339}), 'expires_at', DATE_FORMAT(listed.expires_at, {RFC_3339}), \
+                'operation_id', listed.operation_id, 'changes_access', listed.changes, 'requester', listed.requester, \
+                'reason', listed.reason, 'clearance', listed.clearance, 'proposal_id', proposal.proposal_id), \
+                CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
+                CASE WHEN LENGTH(content.content) <= 16384 THEN content.content END, grant_role.role \
+            FROM (SELECT binding.subject_id, binding.target_key, granted.operation_id, granted.partition_key, granted.requested_by, \
+                    granted.approval_ref, granted.settled_at, granted.batch_id, granted.changes, granted.requester, granted.reason, \
+                    granted.clearance, IF(moved.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, moved.to_status) AS status, \
+                    granted.expires_at \
+                FROM ",
             $bindings,
-            " STRAIGHT_JOIN binding_history h FORCE INDEX (PRIMARY) ON h.id = (SELECT l.id FROM binding_history l FORCE INDEX (idx_relationship) \
-                WHERE l.subject_id = b.subject_id AND l.target_key = b.target_key AND l.at <= ? ORDER BY l.id DESC LIMIT 1) \
-            STRAIGHT_JOIN operation g FORCE INDEX (PRIMARY) ON g.operation_id = (SELECT o.operation_id FROM operation o \
-                FORCE INDEX (idx_subject_target) \
-                WHERE o.subject_id = b.subject_id AND o.target_key = b.target_key AND o.action = {Action::Grant} \
-                AND o.status = {OperationStatus::Merged} AND o.settled_at <= ? ORDER BY o.operation_id DESC LIMIT 1) WHERE ",
+            " STRAIGHT_JOIN binding_history moved FORCE INDEX (PRIMARY) ON moved.id = (SELECT earlier.id \
+                    FROM binding_history earlier FORCE INDEX (idx_relationship) \
+                    WHERE earlier.subject_id = binding.subject_id AND earlier.target_key = binding.target_key AND earlier.at <= ? \
+                    ORDER BY earlier.id DESC LIMIT 1) \
+                STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = (SELECT merged.operation_id \
+                    FROM operation merged FORCE INDEX (idx_subject_target) \
+                    WHERE merged.subject_id = binding.subject_id AND merged.target_key = binding.target_key \
+                        AND merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} AND merged.settled_at <= ? \
+                    ORDER BY merged.operation_id DESC LIMIT 1) \
+                WHERE ",
             $where,
-            " AND b.created_at <= ? AND h.to_status NOT IN ({AccessStatus::Applying}, {AccessStatus::Rejected}, {AccessStatus::Closed}) \
-                AND NOT EXISTS (SELECT 1 FROM binding_history ended FORCE INDEX (idx_relationship) \
-                    WHERE ended.subject_id = b.subject_id AND ended.target_key = b.target_key AND ended.id < h.id \
-                    AND ended.at > g.settled_at AND ended.to_status IN ({AccessStatus::Applying}, {AccessStatus::Closed})) \
-              AND (? IS NULL OR IF(h.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, h.to_status) = ?) \
-              AND (? IS NULL OR g.expires_at < ?)",
-            a_page!()
+            " AND binding.created_at <= ? \
+                    AND moved.to_status NOT IN ({AccessStatus::Applying}, {AccessStatus::Rejected}, {AccessStatus::Closed}) \
+                    AND NOT EXISTS (SELECT 1 FROM binding_history ended FORCE INDEX (idx_relationship) \
+                        WHERE ended.subject_id = binding.subject_id AND ended.target_key = binding.target_key AND ended.id < moved.id \
+                        AND ended.at > granted.settled_at AND ended.to_status IN ({AccessStatus::Applying}, {AccessStatus::Closed})) \
+                    AND (? IS NULL OR IF(moved.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, moved.to_status) = ?) \
+                    AND (? IS NULL OR granted.expires_at < ?) \
+                    AND (? IS NULL OR granted.partition_key = ?) \
+                    AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ? \
+                        OR FIND_IN_SET(granted.partition_key, ?)) \
+                ORDER BY binding.subject_id, binding.target_key LIMIT ?) listed \
+            LEFT JOIN merge_batch batch ON batch.id = listed.batch_id \
+            LEFT JOIN operation_content content ON content.operation_id = listed.operation_id \
+            LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = listed.operation_id \
+            LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = listed.operation_id \
+            ORDER BY listed.subject_id, listed.target_key"
         )
     };
 }
 
 pub const OF_SUBJECT: &str = listed_now!(
     "access_list.of_subject",
-    "binding b FORCE INDEX (PRIMARY)",
-    "b.subject_id = ? AND b.target_key > ? AND (? IS NULL OR b.target_key = ?)"
+    "binding FORCE INDEX (PRIMARY)",
+    "binding.subject_id = ? AND binding.target_key > ? AND (? IS NULL OR binding.target_key = ?)"
 );
 pub const OF_TARGET: &str =
-    listed_now!("access_list.of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
-pub const OF_ALL: &str =
-    listed_now!("access_list.of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
+    listed_now!("access_list.of_target", "binding FORCE INDEX (idx_target_subject)", "binding.target_key = ? AND binding.subject_id > ?");
+pub const OF_ALL: &str = listed_now!(
+    "access_list.of_all",
+    "binding FORCE INDEX (PRIMARY)",
+    "(binding.subject_id = ? AND binding.target_key > ? OR binding.subject_id > ?)"
+);
 pub const OF_KEYS: &str = listed_now!(
     "access_list.of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', \
-        target_key {NAME} PATH '$.target')) AS j \
-     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key",
     "TRUE"
 );
 
 pub const AT_OF_SUBJECT: &str = listed_at!(
     "access_list.at_of_subject",
-    "binding b FORCE INDEX (PRIMARY)",
-    "b.subject_id = ? AND b.target_key > ? AND (? IS NULL OR b.target_key = ?)"
+    "binding FORCE INDEX (PRIMARY)",
+    "binding.subject_id = ? AND binding.target_key > ? AND (? IS NULL OR binding.target_key = ?)"
 );
 pub const AT_OF_TARGET: &str =
-    listed_at!("access_list.at_of_target", "binding b FORCE INDEX (idx_target_subject)", "b.target_key = ? AND b.subject_id > ?");
-pub const AT_OF_ALL: &str =
-    listed_at!("access_list.at_of_all", "binding b FORCE INDEX (PRIMARY)", "(b.subject_id = ? AND b.target_key > ? OR b.subject_id > ?)");
+    listed_at!("access_list.at_of_target", "binding FORCE INDEX (idx_target_subject)", "binding.target_key = ? AND binding.subject_id > ?");
+pub const AT_OF_ALL: &str = listed_at!(
+    "access_list.at_of_all",
+    "binding FORCE INDEX (PRIMARY)",
+    "(binding.subject_id = ? AND binding.target_key > ? OR binding.subject_id > ?)"
+);
 pub const AT_OF_KEYS: &str = listed_at!(
     "access_list.at_of_keys",
-    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', \
-        target_key {NAME} PATH '$.target')) AS j \
-     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key",
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key",
     "TRUE"
 );
 

@@ -20,38 +20,32 @@ macro_rules! target_columns {
     };
 }
 
-/// Joins the rules of the partition, its active batch, and the rounds that requests have asked for. Each of these rounds repeats the row.
-macro_rules! join_partition_state {
-    () => {
-        concat!(
-            " LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
-            LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
-                ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
-            LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) \
-                ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
-                AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
-        )
-    };
-}
-
 /// Targets with their partitions. The partition of an unknown target is `default`. Here and below, `$.partition` names the sibling to which
-/// the paths of a change lead.
+/// the paths of a change lead. Each round that a request has asked for repeats the row, also in [`READ_TARGET`].
 pub(super) const READ_TARGETS: &str = sql!(
     "/* admit.read_targets */ SELECT asked.target_key, ",
     target_columns!(),
     " FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
-    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(asked.sibling, target.partition_key, 'default')",
-    join_partition_state!()
+    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(asked.sibling, target.partition_key, 'default') \
+    LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
+    LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
+        ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
+    LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
+        AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round'"
 );
 
 /// One known target with its partition.
 pub(super) const READ_TARGET: &str = sql!(
     "/* admit.read_target */ SELECT target.target_key, ",
     target_columns!(),
-    " FROM target STRAIGHT_JOIN merge_partition settings ON settings.partition_key = target.partition_key",
-    join_partition_state!(),
-    " WHERE target.target_key = ?"
+    " FROM target STRAIGHT_JOIN merge_partition settings ON settings.partition_key = target.partition_key \
+    LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
+    LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
+        ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
+    LEFT JOIN outbox asked_round FORCE INDEX (idx_undelivered) ON asked_round.delivered_at IS NULL AND asked_round.given_up_at IS NULL \
+        AND asked_round.effect_of = settings.partition_key AND asked_round.kind = 'start_round' \
+    WHERE target.target_key = ?"
 );
 
 /// The rules of the targets' partitions.
@@ -119,19 +113,6 @@ pub(super) const READ_TURNS: &str = "/* admit.read_turns */ \
     SELECT MIN(turn), MAX(turn) FROM merge_batch_request FORCE INDEX (idx_caller_turn) \
     WHERE partition_key = (SELECT target.partition_key FROM target WHERE target.target_key = ?) AND batch_id IS NULL AND requested_by = ?";
 
-/// The waiting requests of a caller. `$caller` is the alias of a row with `principal` and `partition_key`.
-macro_rules! from_waiting_of {
-    ($caller:literal) => {
-        concat!(
-            " FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) WHERE waiting.partition_key = ",
-            $caller,
-            ".partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = ",
-            $caller,
-            ".principal"
-        )
-    };
-}
-
 /// Each caller's waiting requests in the partitions of these targets: the last turn, and their number. The turns give an estimate of the
 /// number. The rows are counted only if the limit applies, and the estimate is within 1,000 of the limit or above it. ORDER BY names every
 /// column of the index but `batch_id`. With fewer MySQL sorts all waiting requests of the caller, and with all of them MariaDB does.
@@ -139,14 +120,15 @@ pub(super) const READ_BACKLOGS: &str = sql!(
     "/* admit.read_backlogs */ \
     SELECT turns.principal, turns.partition_key, turns.last_turn, \
         IF(turns.is_limited = 0 OR turns.last_turn - turns.first_turn + 1001 < settings.waiting_max, \
-            turns.last_turn - turns.first_turn + 1, (SELECT COUNT(*)",
-    from_waiting_of!("turns"),
-    ")) FROM (SELECT caller.principal, caller.is_limited, caller.partition_key, (SELECT waiting.turn",
-    from_waiting_of!("caller"),
-    " ORDER BY waiting.partition_key DESC, waiting.requested_by DESC, waiting.turn DESC LIMIT 1) AS last_turn, \
-        (SELECT waiting.turn",
-    from_waiting_of!("caller"),
-    " ORDER BY waiting.partition_key, waiting.requested_by, waiting.turn LIMIT 1) AS first_turn \
+            turns.last_turn - turns.first_turn + 1, (SELECT COUNT(*) FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) \
+                WHERE waiting.partition_key = turns.partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = turns.principal)) \
+    FROM (SELECT caller.principal, caller.is_limited, caller.partition_key, \
+        (SELECT waiting.turn FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) \
+            WHERE waiting.partition_key = caller.partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = caller.principal \
+            ORDER BY waiting.partition_key DESC, waiting.requested_by DESC, waiting.turn DESC LIMIT 1) AS last_turn, \
+        (SELECT waiting.turn FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) \
+            WHERE waiting.partition_key = caller.partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = caller.principal \
+            ORDER BY waiting.partition_key, waiting.requested_by, waiting.turn LIMIT 1) AS first_turn \
         FROM (SELECT DISTINCT asked.principal, asked.is_limited, COALESCE(asked.sibling, target.partition_key, 'default') AS partition_key \
             FROM JSON_TABLE(?, '$[*]' COLUMNS (principal {ASCII_TEXT} PATH '$.principal', is_limited TINYINT PATH '$.is_limited', \
                 target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
