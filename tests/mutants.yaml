@@ -2381,7 +2381,7 @@
 - id: S-end-reads-claimed
   what: "only members still in the batch are ended"
   statement: members.read
-  text: " AND o.status = 2"
+  text: " AND request.status = 2"
   replacement: ""
   killers: [guards_one_by_one::batches::a_request_that_ended_before_its_batch_is_not_changed]
 
@@ -2682,21 +2682,21 @@
 - id: S-late-expelled
   what: "an expelled member was not in the commit"
   statement: reconcile_late_merge.read_gone_members
-  text: " AND m.outcome <> 6"
+  text: " AND membership.outcome <> 6"
   replacement: ""
   killers: [late_merge::a_late_merge_does_not_change_an_expelled_request]
 
 - id: S-late-elsewhere
   what: "a member of a later batch is left to it"
   statement: reconcile_late_merge.read_gone_members
-  text: " AND o.status NOT IN (2, 3)"
-  replacement: " AND o.status <> 3"
+  text: " AND request.status NOT IN (2, 3)"
+  replacement: " AND request.status <> 3"
   killers: [late_merge::a_late_merge_does_not_change_requests_of_a_later_batch]
 
 - id: S-late-holder
   what: "an access with a newer request is left to that request"
   statement: reconcile_late_merge.read_gone_members
-  text: "b.operation_id <=> o.operation_id"
+  text: "binding.operation_id <=> request.operation_id"
   replacement: "1"
   killers: [late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
 
@@ -3969,7 +3969,7 @@
 - id: S-forget-undelivered
   what: "nothing about the person is still to be delivered"
   statement: forget.find_undelivered
-  text: "x.delivered_at IS NULL AND x.given_up_at IS NULL"
+  text: "outbox.delivered_at IS NULL AND outbox.given_up_at IS NULL"
   replacement: "FALSE"
   killers: [ops::forgetting::forget_is_refused_while_the_name_is_in_use]
 

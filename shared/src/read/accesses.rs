@@ -55,14 +55,17 @@ const LIST_ACTIVE: &str = sql!(
 
 /// Accesses of these targets after the given one, by target and subject.
 const LIST_ACTIVE_OF_TARGETS: &str = sql!(
-    "/* accesses.list_active_of_targets */ SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS j \
-    STRAIGHT_JOIN binding b FORCE INDEX (idx_target_status) ON b.target_key = j.target_key AND b.status = {AccessStatus::Active} \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id \
+    "/* accesses.list_active_of_targets */ SELECT binding.subject_id, binding.target_key, granted.partition_key, granted.operation_id, \
+        content.content \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (idx_target_status) \
+        ON binding.target_key = asked.target_key AND binding.status = {AccessStatus::Active} \
+    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
     WHERE ",
-    in_force!("b", "o"),
-    " AND (b.target_key > ? OR (b.target_key = ? AND b.subject_id > ?)) ORDER BY b.target_key, b.subject_id LIMIT ?"
+    in_force!("binding", "granted"),
+    " AND (binding.target_key > ? OR (binding.target_key = ? AND binding.subject_id > ?)) \
+    ORDER BY binding.target_key, binding.subject_id LIMIT ?"
 );
 
 /// Accesses of one person that have not ended, each with its last request.

@@ -12,14 +12,15 @@ use crate::store::Store;
 const READ_PARTITIONS_OF: &str = sql!(
     "/* breaches.read_partitions_of */ \
     SELECT DISTINCT CAST(partition_key AS CHAR) FROM ( \
-        SELECT p.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
-            JOIN merge_partition p ON p.partition_key = j.word \
-        UNION ALL SELECT o.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
-            JOIN operation o ON o.operation_id = j.word \
-        UNION ALL SELECT t.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS j \
-            JOIN target t ON t.target_key = j.word \
-        UNION ALL SELECT b.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS j \
-            JOIN merge_batch b ON b.id = CAST(IF(j.word REGEXP '^[0-9]{1,19}$', j.word, '0') AS UNSIGNED) \
+        SELECT settings.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS asked \
+            JOIN merge_partition settings ON settings.partition_key = asked.word \
+        UNION ALL SELECT request.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS asked \
+            JOIN operation request ON request.operation_id = asked.word \
+        UNION ALL SELECT target.partition_key FROM JSON_TABLE(?, \
+            '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS asked \
+            JOIN target ON target.target_key = asked.word \
+        UNION ALL SELECT batch.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS asked \
+            JOIN merge_batch batch ON batch.id = CAST(IF(asked.word REGEXP '^[0-9]{1,19}$', asked.word, '0') AS UNSIGNED) \
     ) AS found ORDER BY 1"
 );
 

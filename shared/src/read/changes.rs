@@ -26,9 +26,9 @@ const READ_CONTENTS: &str = sql!(
     SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
         request.requested_by, request.reason, granted.operation_id AS granted_by, granted_content.content AS granted, \
         COALESCE(granted.status = {OperationStatus::Merged}, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
-    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = j.operation_id \
-    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = asked.operation_id \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     LEFT JOIN binding FORCE INDEX (PRIMARY) \
         ON request.action = {Action::Revoke} AND binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
@@ -40,8 +40,8 @@ const READ_CONTENTS: &str = sql!(
 const READ_GRANTS_IN_FORCE: &str = sql!(
     "/* changes.read_grants_in_force */ SELECT binding.subject_id, binding.target_key, \
         IF(binding.status = {AccessStatus::Revoking}, binding.operation_id, NULL) AS revoked_by, granted.partition_key, content.content \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$')) AS j \
-    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = j.subject_id \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
     WHERE binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \

@@ -30,12 +30,14 @@ struct EndedBatch {
 /// Leaves out requests that were already convicted before: they were tried twice, so they say nothing about the pipeline.
 const READ_CONVICTED: &str = sql!(
     "/* convictions.read_convicted */ \
-    SELECT o.operation_id, o.version, o.action FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-    STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = j.id AND m.outcome = {MemberOutcome::Failed} \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = m.operation_id \
-        AND (o.status = {OperationStatus::Failed} OR (o.status = {OperationStatus::Rejected} AND o.changes = 1)) \
-    WHERE NOT EXISTS (SELECT 1 FROM merge_batch_member e FORCE INDEX (idx_operation) \
-        WHERE e.operation_id = m.operation_id AND e.batch_id < m.batch_id AND e.outcome = {MemberOutcome::Failed})"
+    SELECT request.operation_id, request.version, request.action FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_member membership FORCE INDEX (PRIMARY) \
+        ON membership.batch_id = asked.id AND membership.outcome = {MemberOutcome::Failed} \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = membership.operation_id \
+        AND (request.status = {OperationStatus::Failed} OR (request.status = {OperationStatus::Rejected} AND request.changes = 1)) \
+    WHERE NOT EXISTS (SELECT 1 FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
+        WHERE earlier.operation_id = membership.operation_id AND earlier.batch_id < membership.batch_id \
+            AND earlier.outcome = {MemberOutcome::Failed})"
 );
 
 /// FAILED grants that are tried again, because the pipeline may be to blame. A change is not, because its job has reported the failure. In

@@ -35,19 +35,20 @@ const FIND_UNSTORED: &str = sql!(
 
 /// The index counts the ACTIVE rows. Only one that has expired can lack a merged grant, so only these and the other states read their grants.
 const COUNT_ACCESSES: &str = sql!(
-    "/* offers.count_accesses */ SELECT j.name, \
+    "/* offers.count_accesses */ SELECT asked.name, \
         (SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) \
-            WHERE binding.target_key = j.name AND binding.status = {AccessStatus::Active}) \
+            WHERE binding.target_key = asked.name AND binding.status = {AccessStatus::Active}) \
         + (SELECT COUNT(*) FROM binding ending FORCE INDEX (idx_target_status) \
             STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = ending.granted_by_operation_id \
-            WHERE ending.target_key = j.name AND ending.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND ",
+            WHERE ending.target_key = asked.name AND ending.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND ",
     in_force!("ending", "granted"),
     ") - (SELECT COUNT(*) FROM binding expired FORCE INDEX (idx_status_expires) \
             STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = expired.granted_by_operation_id \
-            WHERE expired.status = {AccessStatus::Active} AND expired.expires_at <= CURRENT_TIMESTAMP(6) AND expired.target_key = j.name \
+            WHERE expired.status = {AccessStatus::Active} AND expired.expires_at <= CURRENT_TIMESTAMP(6) \
+                AND expired.target_key = asked.name \
                 AND NOT (",
     in_force!("expired", "granted"),
-    ")) FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS j"
+    ")) FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS asked"
 );
 
 #[derive(Debug, Clone, FromRow)]

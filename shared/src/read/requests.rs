@@ -141,37 +141,40 @@ pub struct RequestFilter {
     pub only_break_glass: bool,
 }
 
-/// `$rows` chooses rows of `operation o`, in their order, by one index. The joins read one row each by a unique key.
+/// `$rows` chooses rows of `operation`, in their order, by one index. The joins read one row each by a unique key.
 macro_rules! select_requests {
     ($name:literal, $rows:expr) => {
         sql!(
             "/* ",
             $name,
-            " */ SELECT JSON_OBJECT('operation_id', o.operation_id, 'status', o.status, 'action', o.action, \
-                'subject_id', o.subject_id, 'target_key', o.target_key, 'partition', o.partition_key, \
-                'requested_by', o.requested_by, 'approval_ref', o.approval_ref, 'priority', o.priority, \
-                'expires_at', DATE_FORMAT(o.expires_at, {RFC_3339}), 'batch_id', CAST(o.batch_id AS CHAR), \
-                'code', o.code, 'message', o.message, 'withdraw_requested', o.withdraw_requested_at IS NOT NULL, \
-                'withdraw_requested_at', DATE_FORMAT(o.withdraw_requested_at, {RFC_3339}), \
-                'created_at', DATE_FORMAT(o.created_at, {RFC_3339}), \
-                'updated_at', DATE_FORMAT(o.updated_at, {RFC_3339}), \
-                'settled_at', DATE_FORMAT(o.settled_at, {RFC_3339}), 'changes_access', o.changes, \
-                'sequence', o.sequence, 'superseded_by', o.superseded_by, 'requester', o.requester, 'reason', o.reason, \
-                'clearance', o.clearance, 'proposal_id', proposal.proposal_id, \
-                'may_return', o.status = {OperationStatus::Closed} AND o.withdraw_requested_at IS NULL \
-                    AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) WHERE mark.operation_id = o.operation_id AND mark.may_return = 1)), \
-            CASE WHEN m.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(m.mr_iid AS CHAR), 'url', m.mr_url) END, \
-            CASE WHEN b.operation_id IS NOT NULL \
+            " */ SELECT JSON_OBJECT('operation_id', request.operation_id, 'status', request.status, 'action', request.action, \
+                'subject_id', request.subject_id, 'target_key', request.target_key, 'partition', request.partition_key, \
+                'requested_by', request.requested_by, 'approval_ref', request.approval_ref, 'priority', request.priority, \
+                'expires_at', DATE_FORMAT(request.expires_at, {RFC_3339}), 'batch_id', CAST(request.batch_id AS CHAR), \
+                'code', request.code, 'message', request.message, 'withdraw_requested', request.withdraw_requested_at IS NOT NULL, \
+                'withdraw_requested_at', DATE_FORMAT(request.withdraw_requested_at, {RFC_3339}), \
+                'created_at', DATE_FORMAT(request.created_at, {RFC_3339}), \
+                'updated_at', DATE_FORMAT(request.updated_at, {RFC_3339}), \
+                'settled_at', DATE_FORMAT(request.settled_at, {RFC_3339}), 'changes_access', request.changes, \
+                'sequence', request.sequence, 'superseded_by', request.superseded_by, 'requester', request.requester, \
+                'reason', request.reason, \
+                'clearance', request.clearance, 'proposal_id', proposal.proposal_id, \
+                'may_return', request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
+                    AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) \
+                    WHERE mark.operation_id = request.operation_id AND mark.may_return = 1)), \
+            CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
+            CASE WHEN binding.operation_id IS NOT NULL \
                 THEN JSON_OBJECT('status', ",
-            state_of!("b"),
-            ", 'operation_id', b.operation_id, \
-                'expires_at', DATE_FORMAT(b.expires_at, {RFC_3339})) END \
+            state_of!("binding"),
+            ", 'operation_id', binding.operation_id, \
+                'expires_at', DATE_FORMAT(binding.expires_at, {RFC_3339})) END \
             FROM (SELECT * FROM operation ",
             $rows,
-            ") o LEFT JOIN merge_batch m ON m.id = o.batch_id \
-            LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = o.operation_id \
-            LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
-            ORDER BY o.operation_id DESC"
+            ") request LEFT JOIN merge_batch batch ON batch.id = request.batch_id \
+            LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = request.operation_id \
+            LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
+                AND binding.target_key = request.target_key \
+            ORDER BY request.operation_id DESC"
         )
     };
 }
@@ -215,7 +218,7 @@ const LIST_OF_BREAK_GLASS: &str = select_requests!(
 const LIST_OF_ALL: &str = select_requests!("requests.list_of_all", concat!("FORCE INDEX (PRIMARY) WHERE TRUE", a_page_of_requests!()));
 const LIST_OF_IDS: &str = select_requests!(
     "requests.list_of_ids",
-    "FORCE INDEX (PRIMARY) JOIN JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j USING (operation_id)"
+    "FORCE INDEX (PRIMARY) JOIN JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked USING (operation_id)"
 );
 
 /// Most break-glass requests that a list has, as its statement says.

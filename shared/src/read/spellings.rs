@@ -49,17 +49,20 @@ pub(crate) type SpellingRow = (u8, String, u32, String);
 /// Pairs of accesses in force that differ only by the subject's spelling: both subjects, and the target. Then pairs of targets that differ
 /// only by spelling: NULL, and both targets.
 const READ_TWINS: &str = sql!(
-    "/* spellings.read_twins */ SELECT f.subject_id, b.subject_id, b.target_key FROM spelling z FORCE INDEX (idx_twin) \
-        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = {Spelling::Subject} AND y.folded = z.folded AND y.twin < z.twin \
-        STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = z.spelled \
-            AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
-        STRAIGHT_JOIN binding f FORCE INDEX (PRIMARY) \
-            ON f.subject_id = y.spelled AND f.target_key = b.target_key \
-            AND f.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
-        WHERE z.twin > 0 AND z.kind = {Spelling::Subject} \
-    UNION ALL SELECT NULL, y.spelled, z.spelled FROM spelling z FORCE INDEX (idx_twin) \
-        STRAIGHT_JOIN spelling y FORCE INDEX (PRIMARY) ON y.kind = {Spelling::Target} AND y.folded = z.folded AND y.twin < z.twin \
-        WHERE z.twin > 0 AND z.kind = {Spelling::Target} \
+    "/* spellings.read_twins */ \
+    SELECT earlier_access.subject_id, later_access.subject_id, later_access.target_key FROM spelling later_name FORCE INDEX (idx_twin) \
+        STRAIGHT_JOIN spelling earlier_name FORCE INDEX (PRIMARY) ON earlier_name.kind = {Spelling::Subject} \
+            AND earlier_name.folded = later_name.folded AND earlier_name.twin < later_name.twin \
+        STRAIGHT_JOIN binding later_access FORCE INDEX (PRIMARY) ON later_access.subject_id = later_name.spelled \
+            AND later_access.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+        STRAIGHT_JOIN binding earlier_access FORCE INDEX (PRIMARY) \
+            ON earlier_access.subject_id = earlier_name.spelled AND earlier_access.target_key = later_access.target_key \
+            AND earlier_access.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+        WHERE later_name.twin > 0 AND later_name.kind = {Spelling::Subject} \
+    UNION ALL SELECT NULL, earlier_name.spelled, later_name.spelled FROM spelling later_name FORCE INDEX (idx_twin) \
+        STRAIGHT_JOIN spelling earlier_name FORCE INDEX (PRIMARY) \
+            ON earlier_name.kind = {Spelling::Target} AND earlier_name.folded = later_name.folded AND earlier_name.twin < later_name.twin \
+        WHERE later_name.twin > 0 AND later_name.kind = {Spelling::Target} \
     LIMIT ?"
 );
 

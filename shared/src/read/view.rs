@@ -1,4 +1,4 @@
-//! Rows read as JSON objects: the database formats their times and names their members.
+//! Rows read as JSON objects: the database names their members, and formats their times by `{RFC_3339}`.
 
 use mysql_async::prelude::FromValue;
 use serde::de::{DeserializeOwned, Error};

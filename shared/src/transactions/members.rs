@@ -72,16 +72,22 @@ pub struct MemberEnd {
 }
 
 const READ_MEMBERS: &str = sql!(
-    "/* members.read */ SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
-           o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, COALESCE(b.expiry_rejections, 0) AS expiry_rejections, r.content_attempts, \
-           r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
-               WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
-           o.changes, o.action = {Action::Grant} AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) \
-               AND b.operation_id <> o.operation_id AS is_overtaken, o.expires_at \
-    FROM merge_batch_request r \
-    JOIN operation o ON o.operation_id = r.operation_id \
-    LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    WHERE r.batch_id = ? AND o.status = {OperationStatus::InBatch} AND (o.action = {Action::Change} OR b.status IS NOT NULL) ORDER BY r.id"
+    "/* members.read */ \
+    SELECT claimed.id, claimed.operation_id, request.subject_id, request.target_key, request.action, request.requested_by, \
+        request.withdraw_requested_at IS NOT NULL AS withdraw_requested, request.version, \
+        COALESCE(binding.expiry_rejections, 0) AS expiry_rejections, claimed.content_attempts, \
+        claimed.suspect_of IS NOT NULL AS is_suspect, \
+        (SELECT SUBSTRING(membership.evidence, 6) FROM merge_batch_member membership \
+            WHERE membership.batch_id = claimed.batch_id AND membership.operation_id = claimed.operation_id \
+                AND membership.outcome IS NULL AND membership.evidence LIKE 'idle%') AS idle, \
+        request.changes, request.action = {Action::Grant} AND (request.changes = 1 OR request.withdraw_requested_at IS NOT NULL) \
+            AND binding.operation_id <> request.operation_id AS is_overtaken, request.expires_at \
+    FROM merge_batch_request claimed \
+    JOIN operation request ON request.operation_id = claimed.operation_id \
+    LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
+        AND binding.target_key = request.target_key \
+    WHERE claimed.batch_id = ? AND request.status = {OperationStatus::InBatch} \
+        AND (request.action = {Action::Change} OR binding.status IS NOT NULL) ORDER BY claimed.id"
 );
 
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried

@@ -51,15 +51,16 @@ const MARK_FAILED_BATCH_MERGED: &str = sql!(
 /// Members that were not expelled, with their present states and those of their accesses.
 const READ_GONE_MEMBERS: &str = sql!(
     "/* reconcile_late_merge.read_gone_members */ \
-    SELECT o.operation_id, o.subject_id, o.target_key, o.action, o.status, o.version, r.id AS waiting_row, \
-           b.status AS access_status, b.version AS access_version, b.operation_id <=> o.operation_id AS is_last_request, o.changes, \
-           o.expires_at \
-    FROM merge_batch_member m \
-    JOIN operation o ON o.operation_id = m.operation_id \
-    LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    LEFT JOIN merge_batch_request r ON r.operation_id = o.operation_id AND r.batch_id IS NULL \
-    WHERE m.batch_id = ? AND m.outcome <> {MemberOutcome::Expelled} \
-        AND o.status NOT IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) ORDER BY o.operation_id"
+    SELECT request.operation_id, request.subject_id, request.target_key, request.action, request.status, request.version, \
+        waiting.id AS waiting_row, binding.status AS access_status, binding.version AS access_version, \
+        binding.operation_id <=> request.operation_id AS is_last_request, request.changes, request.expires_at \
+    FROM merge_batch_member membership \
+    JOIN operation request ON request.operation_id = membership.operation_id \
+    LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
+        AND binding.target_key = request.target_key \
+    LEFT JOIN merge_batch_request waiting ON waiting.operation_id = request.operation_id AND waiting.batch_id IS NULL \
+    WHERE membership.batch_id = ? AND membership.outcome <> {MemberOutcome::Expelled} \
+        AND request.status NOT IN ({OperationStatus::InBatch}, {OperationStatus::Merged}) ORDER BY request.operation_id"
 );
 
 const DELETE_WAITING_ROWS: &str = "/* reconcile_late_merge.delete_waiting_rows */ \

@@ -27,8 +27,8 @@ const READ_GRANTS: &str = sql!(
             FROM operation began FORCE INDEX (idx_subject_target) WHERE began.subject_id = present.subject_id \
             AND began.target_key = present.target_key AND began.operation_id <= present.operation_id AND began.changes = 0 \
             AND began.action = {Action::Grant}) AS first_id \
-        FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
-        STRAIGHT_JOIN operation present FORCE INDEX (PRIMARY) ON present.operation_id = j.operation_id) AS listed \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+        STRAIGHT_JOIN operation present FORCE INDEX (PRIMARY) ON present.operation_id = asked.operation_id) AS listed \
     STRAIGHT_JOIN operation merged FORCE INDEX (idx_subject_target) ON merged.subject_id = listed.subject_id \
         AND merged.target_key = listed.target_key AND merged.operation_id BETWEEN listed.first_id AND listed.operation_id \
     LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = merged.operation_id \

@@ -159,15 +159,17 @@ const FIND_UNAPPLIED_REVOKES: &str = sql!(
         AND state.status IN ({ApplyStatus::Pending}, {ApplyStatus::Failed}, {ApplyStatus::NotConfirmed}) LIMIT ?"
 );
 
-/// To perform the effects of a batch, the relay may ask the forge about the files of its members.
+/// To perform the effects of a batch, the relay may ask the forge about the files of its members. The time has no fraction, so that
+/// equal effects of one second are named once.
 const FIND_UNDELIVERED: &str = sql!(
     "/* forget.find_undelivered */ \
-    SELECT DISTINCT CONCAT_WS(' ', x.kind, 'of batch', x.batch_id), DATE_FORMAT(x.due_at, '%Y-%m-%dT%H:%i:%sZ') FROM outbox x FORCE INDEX \
-    (idx_undelivered) \
-    LEFT JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = x.batch_id AND x.kind <> 'publish' \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = COALESCE(m.operation_id, x.operation_id) \
-    STRAIGHT_JOIN spelling z FORCE INDEX (PRIMARY) ON z.kind = {Spelling::Subject} AND z.folded = ? AND z.spelled = o.subject_id \
-    WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL LIMIT ?"
+    SELECT DISTINCT CONCAT_WS(' ', outbox.kind, 'of batch', outbox.batch_id), DATE_FORMAT(outbox.due_at, '%Y-%m-%dT%H:%i:%sZ') \
+    FROM outbox FORCE INDEX (idx_undelivered) \
+    LEFT JOIN merge_batch_member membership FORCE INDEX (PRIMARY) ON membership.batch_id = outbox.batch_id AND outbox.kind <> 'publish' \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = COALESCE(membership.operation_id, outbox.operation_id) \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
+        AND spelling.spelled = request.subject_id \
+    WHERE outbox.delivered_at IS NULL AND outbox.given_up_at IS NULL LIMIT ?"
 );
 
 const DELETE_NAME: &str = sql!("/* forget.delete_name */ DELETE FROM spelling WHERE kind = {Spelling::Subject} AND folded = ?");

@@ -27,7 +27,8 @@ pub(super) const READ_TARGETS: &str = sql!(
     target_columns!(),
     " FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', sibling {KEY} PATH '$.partition')) AS asked \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
-    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = COALESCE(asked.sibling, target.partition_key, 'default') \
+    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) \
+        ON settings.partition_key = COALESCE(asked.sibling, target.partition_key, 'default') \
     LEFT JOIN rule_set FORCE INDEX (PRIMARY) ON rule_set.partition_key = settings.partition_key \
     LEFT JOIN merge_batch active_batch FORCE INDEX (uk_active_slot) \
         ON active_batch.partition_key = settings.partition_key AND active_batch.active_slot = 1 \
@@ -121,7 +122,8 @@ pub(super) const READ_BACKLOGS: &str = sql!(
     SELECT turns.principal, turns.partition_key, turns.last_turn, \
         IF(turns.is_limited = 0 OR turns.last_turn - turns.first_turn + 1001 < settings.waiting_max, \
             turns.last_turn - turns.first_turn + 1, (SELECT COUNT(*) FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) \
-                WHERE waiting.partition_key = turns.partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = turns.principal)) \
+                WHERE waiting.partition_key = turns.partition_key AND waiting.batch_id IS NULL \
+                    AND waiting.requested_by = turns.principal)) \
     FROM (SELECT caller.principal, caller.is_limited, caller.partition_key, \
         (SELECT waiting.turn FROM merge_batch_request waiting FORCE INDEX (idx_caller_turn) \
             WHERE waiting.partition_key = caller.partition_key AND waiting.batch_id IS NULL AND waiting.requested_by = caller.principal \
