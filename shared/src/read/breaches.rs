@@ -16,8 +16,8 @@ const READ_PARTITIONS_OF: &str = sql!(
             JOIN merge_partition settings ON settings.partition_key = asked.word \
         UNION ALL SELECT request.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS asked \
             JOIN operation request ON request.operation_id = asked.word \
-        UNION ALL SELECT target.partition_key FROM JSON_TABLE(?, \
-            '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS asked \
+        UNION ALL SELECT target.partition_key \
+            FROM JSON_TABLE(?, '$[*]' COLUMNS (word VARCHAR(255) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$')) AS asked \
             JOIN target ON target.target_key = asked.word \
         UNION ALL SELECT batch.partition_key FROM JSON_TABLE(?, '$[*]' COLUMNS (word {ASCII_TEXT} PATH '$')) AS asked \
             JOIN merge_batch batch ON batch.id = CAST(IF(asked.word REGEXP '^[0-9]{1,19}$', asked.word, '0') AS UNSIGNED) \

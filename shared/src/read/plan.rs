@@ -60,8 +60,7 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
     let mut plan = Plan { partition, holder, frozen, seen, passes };
     if plan.is_held_back() {
         // As in the claim: a bisection does not wait for fresh requests that are held back.
-        let last_was_suspects = false;
-        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, last_was_suspects);
+        plan.seen.chosen = choose(&plan.seen.candidates, &plan.seen.touched, limits, false);
     }
     Ok(Some(plan))
 }

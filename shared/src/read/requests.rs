@@ -157,8 +157,7 @@ macro_rules! select_requests {
                 'updated_at', DATE_FORMAT(request.updated_at, {RFC_3339}), \
                 'settled_at', DATE_FORMAT(request.settled_at, {RFC_3339}), 'changes_access', request.changes, \
                 'sequence', request.sequence, 'superseded_by', request.superseded_by, 'requester', request.requester, \
-                'reason', request.reason, \
-                'clearance', request.clearance, 'proposal_id', proposal.proposal_id, \
+                'reason', request.reason, 'clearance', request.clearance, 'proposal_id', proposal.proposal_id, \
                 'may_return', request.status = {OperationStatus::Closed} AND request.withdraw_requested_at IS NULL \
                     AND EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (PRIMARY) \
                     WHERE mark.operation_id = request.operation_id AND mark.may_return = 1)), \
