@@ -1079,7 +1079,7 @@
 - id: S-accesses-never-granted-then
   what: "the grant of an ended access does not count for a later moment"
   statement: access_list.at_of_all
-  text: "ended.id < h.id"
+  text: "ended.id < moved.id"
   replacement: "FALSE"
   killers: [accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access]
 
@@ -2080,7 +2080,7 @@
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
   file: shared/src/transactions/admit/checks/grant.rs
-  text: "at.to_sql() <= state.now"
+  text: "at <= state.now"
   replacement: "false"
   killers: [admit_refusals::an_expiry_in_the_past_is_refused]
 
@@ -2381,7 +2381,7 @@
 - id: S-end-reads-claimed
   what: "only members still in the batch are ended"
   statement: members.read
-  text: " AND o.status = 2"
+  text: " AND request.status = 2"
   replacement: ""
   killers: [guards_one_by_one::batches::a_request_that_ended_before_its_batch_is_not_changed]
 
@@ -2682,21 +2682,21 @@
 - id: S-late-expelled
   what: "an expelled member was not in the commit"
   statement: reconcile_late_merge.read_gone_members
-  text: " AND m.outcome <> 6"
+  text: " AND membership.outcome <> 6"
   replacement: ""
   killers: [late_merge::a_late_merge_does_not_change_an_expelled_request]
 
 - id: S-late-elsewhere
   what: "a member of a later batch is left to it"
   statement: reconcile_late_merge.read_gone_members
-  text: " AND o.status NOT IN (2, 3)"
-  replacement: " AND o.status <> 3"
+  text: " AND request.status NOT IN (2, 3)"
+  replacement: " AND request.status <> 3"
   killers: [late_merge::a_late_merge_does_not_change_requests_of_a_later_batch]
 
 - id: S-late-holder
   what: "an access with a newer request is left to that request"
   statement: reconcile_late_merge.read_gone_members
-  text: "b.operation_id <=> o.operation_id"
+  text: "binding.operation_id <=> request.operation_id"
   replacement: "1"
   killers: [late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
 
@@ -3153,7 +3153,7 @@
 - id: R-rows-left-count
   what: "as many rows leave as were read"
   file: shared/src/transactions/members.rs
-  within: "filter_map(suspect), Some(EXPECT_CHANGED)"
+  within: "let guard = Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
   killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
@@ -3849,56 +3849,56 @@
 - id: S-accesses-merged
   what: "an access whose grant never merged is not listed"
   statement: access_list.of_all
-  text: " AND g.status = 3"
+  text: " AND granted.status = 3"
   replacement: ""
   killers: [changes::ended::an_access_whose_grant_never_merged_is_revoked_before_the_next_grant]
 
 - id: S-accesses-caller-of-target
   what: "nor where a target is named"
   statement: access_list.of_target
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-of-subject
   what: "nor where a person is named"
   statement: access_list.of_subject
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-then
   what: "nor those of an earlier moment"
   statement: access_list.at_of_keys
-  text: " OR JSON_CONTAINS(?, JSON_QUOTE(b.subject_id)) OR g.requested_by = ?"
+  text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-ended
   what: "an access that has ended is not listed"
   statement: access_list.of_target
-  text: " AND b.status NOT IN (4, 6)"
+  text: " AND binding.status NOT IN (4, 6)"
   replacement: ""
   killers: [accesses::an_access_is_listed_until_its_revoke_is_merged]
 
 - id: S-accesses-ended-then
   what: "nor one that had ended by then"
   statement: access_list.at_of_target
-  text: " AND h.to_status NOT IN (1, 4, 6)"
+  text: " AND moved.to_status NOT IN (1, 4, 6)"
   replacement: ""
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-failed-grant-then
   what: "nor one whose grant had failed"
   statement: access_list.at_of_target
-  text: "ended.id < h.id"
+  text: "ended.id < moved.id"
   replacement: "FALSE"
   killers: [accesses::a_failed_grant_is_not_listed_as_an_access]
 
 - id: S-accesses-moment
   what: "what came later is not looked at"
   statement: access_list.at_of_target
-  text: " AND l.at <= ?"
+  text: " AND earlier.at <= ?"
   replacement: " AND ? IS NOT NULL"
   killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
 
@@ -3969,7 +3969,7 @@
 - id: S-forget-undelivered
   what: "nothing about the person is still to be delivered"
   statement: forget.find_undelivered
-  text: "x.delivered_at IS NULL AND x.given_up_at IS NULL"
+  text: "outbox.delivered_at IS NULL AND outbox.given_up_at IS NULL"
   replacement: "FALSE"
   killers: [ops::forgetting::forget_is_refused_while_the_name_is_in_use]
 

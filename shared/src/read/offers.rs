@@ -27,27 +27,28 @@ const SCAN_OPEN_TARGETS: &str = sql!(
 /// The names for which no target is stored, in any spelling.
 const FIND_UNSTORED: &str = sql!(
     "/* offers.find_unstored */ \
-    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$.n', \
-        folded {FOLDED_NAME} PATH '$.f')) AS j \
+    SELECT j.name FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$.name', \
+        folded {FOLDED_NAME} PATH '$.folded')) AS j \
     LEFT JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = ? AND spelling.folded = j.folded AND spelling.twin = 0 \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = COALESCE(spelling.spelled, j.name) WHERE target.target_key IS NULL"
 );
 
 /// The index counts the ACTIVE rows. Only one that has expired can lack a merged grant, so only these and the other states read their grants.
 const COUNT_ACCESSES: &str = sql!(
-    "/* offers.count_accesses */ SELECT j.name, \
+    "/* offers.count_accesses */ SELECT asked.name, \
         (SELECT COUNT(*) FROM binding FORCE INDEX (idx_target_status) \
-            WHERE binding.target_key = j.name AND binding.status = {AccessStatus::Active}) \
+            WHERE binding.target_key = asked.name AND binding.status = {AccessStatus::Active}) \
         + (SELECT COUNT(*) FROM binding ending FORCE INDEX (idx_target_status) \
             STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = ending.granted_by_operation_id \
-            WHERE ending.target_key = j.name AND ending.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND ",
+            WHERE ending.target_key = asked.name AND ending.status IN ({AccessStatus::Revoking}, {AccessStatus::Failed}) AND ",
     in_force!("ending", "granted"),
     ") - (SELECT COUNT(*) FROM binding expired FORCE INDEX (idx_status_expires) \
             STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = expired.granted_by_operation_id \
-            WHERE expired.status = {AccessStatus::Active} AND expired.expires_at <= CURRENT_TIMESTAMP(6) AND expired.target_key = j.name \
+            WHERE expired.status = {AccessStatus::Active} AND expired.expires_at <= CURRENT_TIMESTAMP(6) \
+                AND expired.target_key = asked.name \
                 AND NOT (",
     in_force!("expired", "granted"),
-    ")) FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS j"
+    ")) FROM JSON_TABLE(?, '$[*]' COLUMNS (name {NAME} PATH '$')) AS asked"
 );
 
 #[derive(Debug, Clone, FromRow)]
@@ -105,7 +106,7 @@ pub async fn scan<Offer>(
     candidates.retain(|one| !one.is_unused || named.binary_search_by_key(&one.target_key.folded(), TargetKey::folded).is_ok());
     named.retain(|name| name.as_str() > after && scanned_to.as_ref().is_none_or(|last| name <= last));
     named.retain(|name| name.as_str().to_lowercase().contains(&search.to_lowercase()));
-    let names: Vec<_> = named.iter().map(|name| json!({ "n": name, "f": name.folded() })).collect();
+    let names: Vec<_> = named.iter().map(|name| json!({ "name": name, "folded": name.folded() })).collect();
     let unstored = store.rows::<(TargetKey,)>(FIND_UNSTORED, (json!(names).to_string(), spellings::TARGET)).await?;
     candidates.extend(unstored.into_iter().map(|(name,)| Candidate::unstored(name)));
     candidates.sort_by(|a, b| a.target_key.cmp(&b.target_key));

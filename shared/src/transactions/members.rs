@@ -55,6 +55,7 @@ pub struct Member {
     pub changes: bool,
     /// A revoke of the same access was admitted after it.
     pub is_overtaken: bool,
+    #[mysql(deserialize_with = "crate::columns::optional_sql_time")]
     pub expires_at: Option<String>,
 }
 
@@ -71,30 +72,37 @@ pub struct MemberEnd {
 }
 
 const READ_MEMBERS: &str = sql!(
-    "/* members.read */ SELECT r.id, r.operation_id, o.subject_id, o.target_key, o.action, o.requested_by, \
-           o.withdraw_requested_at IS NOT NULL AS withdraw_requested, o.version, COALESCE(b.expiry_rejections, 0) AS expiry_rejections, r.content_attempts, \
-           r.suspect_of IS NOT NULL AS is_suspect, (SELECT SUBSTRING(m.evidence, 6) FROM merge_batch_member m \
-               WHERE m.batch_id = r.batch_id AND m.operation_id = r.operation_id AND m.outcome IS NULL AND m.evidence LIKE 'idle%') AS idle, \
-           o.changes, o.action = {Action::Grant} AND (o.changes = 1 OR o.withdraw_requested_at IS NOT NULL) \
-               AND b.operation_id <> o.operation_id AS is_overtaken, DATE_FORMAT(o.expires_at, '%Y-%m-%d %H:%i:%s.%f') AS expires_at \
-    FROM merge_batch_request r \
-    JOIN operation o ON o.operation_id = r.operation_id \
-    LEFT JOIN binding b ON o.action <> {Action::Change} AND b.subject_id = o.subject_id AND b.target_key = o.target_key \
-    WHERE r.batch_id = ? AND o.status = {OperationStatus::InBatch} AND (o.action = {Action::Change} OR b.status IS NOT NULL) ORDER BY r.id"
+    "/* members.read */ \
+    SELECT claimed.id, claimed.operation_id, request.subject_id, request.target_key, request.action, request.requested_by, \
+        request.withdraw_requested_at IS NOT NULL AS withdraw_requested, request.version, \
+        COALESCE(binding.expiry_rejections, 0) AS expiry_rejections, claimed.content_attempts, \
+        claimed.suspect_of IS NOT NULL AS is_suspect, \
+        (SELECT SUBSTRING(membership.evidence, 6) FROM merge_batch_member membership \
+            WHERE membership.batch_id = claimed.batch_id AND membership.operation_id = claimed.operation_id \
+                AND membership.outcome IS NULL AND membership.evidence LIKE 'idle%') AS idle, \
+        request.changes, request.action = {Action::Grant} AND (request.changes = 1 OR request.withdraw_requested_at IS NOT NULL) \
+            AND binding.operation_id <> request.operation_id AS is_overtaken, request.expires_at \
+    FROM merge_batch_request claimed \
+    JOIN operation request ON request.operation_id = claimed.operation_id \
+    LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
+        AND binding.target_key = request.target_key \
+    WHERE claimed.batch_id = ? AND request.status = {OperationStatus::InBatch} \
+        AND (request.action = {Action::Change} OR binding.status IS NOT NULL) ORDER BY claimed.id"
 );
 
 /// A revoke is urgent after its first failed batch, and is claimed before all requests that have not been tried. A revoke that was tried
 /// again automatically is not urgent, because it may fail each time.
 const REQUEUE_CLAIMED_ROWS: &str = "/* members.requeue_claimed_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', revokes TINYINT PATH '$.r', counts TINYINT PATH '$.c')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', revokes TINYINT PATH '$.revokes', \
+        counts TINYINT PATH '$.counts')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
     SET r.batch_id = NULL, r.infra_attempts = r.infra_attempts + j.counts, r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
         r.rank_at = IF(j.revokes = 1 AND r.retries = 0, LEAST(r.rank_at, r.created_at - INTERVAL 1 YEAR), r.rank_at), \
         r.version = r.version + 1 WHERE r.batch_id = ?";
 
 const REQUEUE_SUSPECT_ROWS: &str = "/* members.requeue_suspect_claimed_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.i', peer_limit INT UNSIGNED PATH '$.l', \
-        revokes TINYINT PATH '$.r')) AS j \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', peer_limit INT UNSIGNED PATH '$.peer_limit', \
+        revokes TINYINT PATH '$.revokes')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
     SET r.batch_id = NULL, r.content_attempts = r.content_attempts + 1, r.suspect_of = ?, r.peer_limit = j.peer_limit, \
         r.is_urgent = (j.revokes = 1 AND r.retries = 0), \
@@ -107,8 +115,8 @@ const DELETE_CLAIMED_ROWS: &str = "/* members.delete_claimed_rows */ \
 
 const MOVE_BATCHED_OPERATIONS: &str = sql!(
     "/* members.move_batched_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', version BIGINT UNSIGNED PATH '$.v', \
-        to_status TINYINT PATH '$.s', code VARCHAR(64) PATH '$.c', message VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', version BIGINT UNSIGNED PATH '$.version', \
+        to_status TINYINT PATH '$.status', code VARCHAR(64) PATH '$.code', message VARCHAR(1024) PATH '$.message')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id \
     SET o.status = j.to_status, o.code = j.code, o.message = j.message, \
         o.settled_at = IF(j.to_status IN ({OperationStatus::Merged}, {OperationStatus::Rejected}, {OperationStatus::Withdrawn}, \
@@ -119,8 +127,8 @@ const MOVE_BATCHED_OPERATIONS: &str = sql!(
 const RECORD_OPEN_OUTCOMES: &str = sql!(
     "/* members.record_open_outcomes */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', \
-        outcome TINYINT PATH '$.x', evidence VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', \
+        outcome TINYINT PATH '$.outcome', evidence VARCHAR(1024) PATH '$.evidence')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
     SET m.outcome = j.outcome, m.evidence = j.evidence WHERE m.outcome IS NULL"
 );
@@ -128,7 +136,7 @@ const RECORD_OPEN_OUTCOMES: &str = sql!(
 const NOTE_IDLE_OPEN_MEMBERS: &str = sql!(
     "/* members.note_idle_open_members */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', evidence VARCHAR(1024) PATH '$.m')) AS j \
+        operation_id {UUID} PATH '$.operation', evidence VARCHAR(1024) PATH '$.evidence')) AS j \
     STRAIGHT_JOIN merge_batch_member m FORCE INDEX (PRIMARY) ON m.batch_id = ? AND m.operation_id = j.operation_id \
     SET m.evidence = j.evidence WHERE m.outcome IS NULL"
 );
@@ -206,10 +214,10 @@ pub async fn end(
     writes.extend(move_bindings(batch, actor, &ends));
     let outcome_row = |end: &MemberEnd| {
         let outcome = if expelled.contains(&end.member.operation) { MemberOutcome::Expelled } else { end.outcome };
-        json!({ "o": end.member.operation, "x": outcome.code(), "m": end.evidence.as_deref().map(clip) })
+        json!({ "operation": end.member.operation, "outcome": outcome.code(), "evidence": end.evidence.as_deref().map(clip) })
     };
     writes.extend(in_chunks(RECORD_OPEN_OUTCOMES, ends.iter().map(outcome_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
-    let idle_row = |one: &Idle| json!({ "o": one.operation, "m": clip(format!("idle {}", one.looked_at).trim_end()) });
+    let idle_row = |one: &Idle| json!({ "operation": one.operation, "evidence": clip(format!("idle {}", one.looked_at).trim_end()) });
     writes.extend(in_chunks(NOTE_IDLE_OPEN_MEMBERS, idle.iter().map(idle_row), |rows| (rows, batch.id), Some(EXPECT_KEPT)));
     effects.extend(ends.iter().filter_map(|end| event(batch, end)));
     writes.extend(outbox::insert(&effects));
@@ -220,7 +228,7 @@ pub async fn end(
 fn operation_row(end: &MemberEnd) -> Value {
     let (to, _) = transition(&end.member, end.outcome);
     let message = end.evidence.as_deref().map(clip);
-    json!({ "o": end.member.operation, "v": end.member.version, "s": to.code(), "c": end.code, "m": message })
+    json!({ "operation": end.member.operation, "version": end.member.version, "status": to.code(), "code": end.code, "message": message })
 }
 
 /// Requeues rows in place, or deletes them: deleting and inserting them again would lock the gaps of the unique key.
@@ -235,9 +243,10 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
             Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
         ))
     };
-    let requeued = requeued.map(|end| json!({ "i": end.member.waiting_row, "r": revokes(end), "c": counts(end) }));
+    let requeued = requeued.map(|end| json!({ "id": end.member.waiting_row, "revokes": revokes(end), "counts": counts(end) }));
     let dropped = ends.iter().filter(|end| end.drops_row()).map(|end| end.member.waiting_row);
-    let suspect = |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "i": end.member.waiting_row, "l": limit, "r": revokes(end) }));
+    let suspect =
+        |end: &MemberEnd| end.peer_limit.map(|limit| json!({ "id": end.member.waiting_row, "peer_limit": limit, "revokes": revokes(end) }));
     let suspects = ends.iter().filter(is_requeued).filter_map(suspect);
     let guard = Some(EXPECT_CHANGED);
     let mut writes = in_chunks(REQUEUE_CLAIMED_ROWS, requeued, |rows| (rows, batch), guard);
@@ -260,7 +269,7 @@ fn event(batch: &CausingBatch, end: &MemberEnd) -> Option<Effect> {
     };
     // The row of a merged request only says by which batch. Here it also says that there was nothing to change.
     let found_nothing = status == OperationStatus::Merged && end.code.is_some();
-    let reason = end.evidence.as_deref().map(clip).filter(|_| found_nothing);
+    let reason = if found_nothing { end.evidence.as_deref().map(clip) } else { None };
     Some(Effect::publish_status(&request)?.because(reason.as_deref()))
 }
 

@@ -21,14 +21,14 @@ const READ_GRANTS: &str = sql!(
     "/* access_list.read_grants */ SELECT listed.operation_id, JSON_OBJECT( \
         'requested_by', merged.requested_by, 'approval_ref', merged.approval_ref, 'requester', merged.requester, 'reason', merged.reason, \
         'clearance', merged.clearance, 'proposal_id', proposal.proposal_id, 'expires_at', CAST(merged.expires_at AS CHAR), \
-        'since', DATE_FORMAT(merged.settled_at, '%Y-%m-%dT%H:%i:%s.%fZ'), 'code', merged.code, \
+        'since', DATE_FORMAT(merged.settled_at, {RFC_3339}), 'code', merged.code, \
         'is_withdrawn', merged.withdraw_requested_at IS NOT NULL) \
     FROM (SELECT present.operation_id, present.subject_id, present.target_key, (SELECT MAX(began.operation_id) \
             FROM operation began FORCE INDEX (idx_subject_target) WHERE began.subject_id = present.subject_id \
             AND began.target_key = present.target_key AND began.operation_id <= present.operation_id AND began.changes = 0 \
             AND began.action = {Action::Grant}) AS first_id \
-        FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
-        STRAIGHT_JOIN operation present FORCE INDEX (PRIMARY) ON present.operation_id = j.operation_id) AS listed \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+        STRAIGHT_JOIN operation present FORCE INDEX (PRIMARY) ON present.operation_id = asked.operation_id) AS listed \
     STRAIGHT_JOIN operation merged FORCE INDEX (idx_subject_target) ON merged.subject_id = listed.subject_id \
         AND merged.target_key = listed.target_key AND merged.operation_id BETWEEN listed.first_id AND listed.operation_id \
     LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = merged.operation_id \
