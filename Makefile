@@ -42,7 +42,7 @@ test-e2e: ## Run the end-to-end tests: commands, server and functions as process
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile e2e --no-tests=fail $(ARGS)
 
-test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves out; .config/nextest.toml lists them
+test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves out
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges)' --no-tests=fail $(ARGS)
 
@@ -65,12 +65,9 @@ test-mariadb: ## Run the tests of the database against a real MariaDB 10.11 (MAR
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mariadb -- cargo nextest run --workspace --profile mariadb --no-tests=fail $(ARGS)
 
-# The omitted modules are about files, faults, states and interleavings. They are slow, and other tests run their SQL.
-SLOW_ON_MARIADB := architecture|bisect_properties|changes|explanations|fault_sweep|guards_one_by_one|interleavings|journeys|killed|mutants|neighbours
-SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|never_blocked|obstructions|ops::auditing|ops::batches|ops::contradicted|ops::rewritten|outages|places|red_target
-SLOW_ON_MARIADB := $(SLOW_ON_MARIADB)|rewrites|rounds|shared_files|side_by_side|sight|stale_writes|stalls|sweeping|template|verdicts
-test-mariadb-short: ## The same without the slowest modules, in a quarter of the time
-	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/^($(SLOW_ON_MARIADB))::|::two_hundred_races_|::a_group_gives_the_same_|::the_view_answers_within_/)'"
+# Other tests run the SQL of the omitted modules. The tests of the migrations stay, because they depend on the server.
+test-mariadb-short: ## The same without the modules `slow`, `e2e` and `scenarios`, in a quarter of the time
+	@$(MAKE) --no-print-directory test-mariadb ARGS="-E 'not test(/(^|::)(slow|e2e|scenarios)::/) + test(/^e2e::migrations::/)'"
 
 # ARGS='--ignore-default-filter ops::' chooses other tests.
 test-oldest-mysql: ## Run the journeys and the main tests of the database against MySQL 8.0.19 from conda-forge
@@ -122,11 +119,11 @@ storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 
 SWEEPS ?= fault_sweep|killed|interleavings
 sweeps: ## Inject a fault, a crash and each other command at every statement of every command; an hour or more
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^($(SWEEPS))::at_every_point$$/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^scenarios::($(SWEEPS))::at_every_point$$/)'
 
 crowd: ## Test thousands of requests for one file, also while people edit it by hand, and a round behind 10,000 of them
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^(shared_files|neighbours)::crowd/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/::(shared_files|neighbours)::slow::crowd::/)'
 
 soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@$(MUSTER) tools nextest
@@ -205,7 +202,7 @@ check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, che
 # It uses a `promtool` on PATH, or fetches Debian's.
 check-alerts: ## Check the alert rules for Prometheus, their test cases and a server's metrics with promtool
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^metrics::promtool_/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^quick::metrics::promtool_/)'
 
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python
@@ -253,7 +250,7 @@ api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its ans
 page-test: ## Test the page in headless Chromium with mouse, keyboard and a telephone's screen; a minute
 	@$(MUSTER) tools nextest browser sql
 	@.muster/venv/bin/python local/python/chromium.py
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^page::a_person_/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^quick::page::a_person_/)'
 
 # The guide's commands create a database and a user, so the servers are always new. MUSTER_SCREENSHOTS=FOLDER keeps a picture of each view.
 test-sign-in: ## Install Muster as the guide says, with Gitea as sign-in and forge; then ask and approve in Chromium; a minute or two

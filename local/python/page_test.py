@@ -1,6 +1,6 @@
 """Tests the operators' views of the page in headless Chromium, with a user's clicks and keys.
 
-usage: page_test.py BUSY SAMPLES EMPTY    The addresses of three servers, which muster/tests/commands/page.rs prepares:
+usage: page_test.py BUSY SAMPLES EMPTY    The addresses of three servers, which muster/tests/commands/quick/page.rs prepares:
 
 BUSY       The partition `default` has the running batch 1 with a request for ann@example.com, and 10,000 waiting requests.
 SAMPLES    `muster serve --demo --samples`

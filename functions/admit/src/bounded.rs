@@ -50,43 +50,49 @@ mod tests {
         assert_eq!(bounded(results.clone()), results);
     }
 
-    #[test]
-    fn results_over_the_size_limit_keep_their_first_error() {
-        let held = json!({ "http_status": 409, "problem": { "type": "/problems/binding-held", "detail": "it is ACTIVE" } });
-        let admitted = json!({ "http_status": 201, "request": { "operation_id": "o" } });
-        let mut results = vec![refused(50, 1_000); 998];
-        results.extend([held.clone(), admitted.clone()]);
-        let shown = bounded(results);
-        assert_eq!((shown.len(), &shown[998], &shown[999]), (1_000, &held, &admitted));
-        assert_eq!(shown[0]["problem"]["errors"], json!(["é".repeat(300)]));
-        assert_eq!((&shown[0]["http_status"], &shown[0]["problem"]["type"]), (&json!(400), &json!("/problems/invalid-request")));
-        // The function returns its answer as a text within JSON.
-        let answer = Value::from(json!({ "results": shown }).to_string()).to_string();
-        assert!(answer.len() < 6 * 1_000 * 1_000, "{} bytes", answer.len());
-    }
+    mod slow {
+        use super::*;
 
-    #[tokio::test]
-    async fn the_response_to_the_largest_body_is_within_the_size_limit() {
-        // Every item is refused before it reaches the database, so the test needs no database.
-        let variables = [("STAGE", "local"), ("DATABASE_URL", "mysql://root@127.0.0.1:9/muster"), ("DEV_PRINCIPAL", "dev")];
-        let value = |name: &str| variables.iter().find(|one| one.0 == name).map(|one| one.1.to_owned());
-        let state = AdmitState::new(AdmitConfig::from(&value).unwrap()).unwrap();
-        let files: Vec<Value> = (0..50).map(|number| json!({ "path": format!("/{number}/{}", "x".repeat(49)), "content": "" })).collect();
-        let item = json!({ "idempotency_key": "k", "subject_id": "s", "target_key": "t", "action": "grant", "change": { "files": files } });
-        let event = json!({
-            "version": "2.0", "routeKey": "$default", "rawPath": "/requests/batch", "rawQueryString": "", "headers": {},
-            "requestContext": {
-                "stage": "$default",
-                "http": { "method": "POST", "path": "/requests/batch", "protocol": "HTTP/1.1", "sourceIp": "192.0.2.7", "userAgent": "test" },
-            },
-            "body": json!({ "requests": vec![item; 1_000] }).to_string(), "isBase64Encoded": false,
-        });
-        let answer = handle(&state, lambda_http::request::from_str(&event.to_string()).unwrap()).await.unwrap();
-        let body = std::str::from_utf8(answer.body().as_ref()).unwrap();
-        assert!(Value::from(body).to_string().len() < 6 * 1_000 * 1_000, "{} bytes", body.len());
-        let answer: Value = serde_json::from_str(body).unwrap();
-        let results = answer["results"].as_array().unwrap();
-        assert_eq!(results.len(), 1_000);
-        assert!(results.iter().all(|one| one["http_status"] == 400 && one["problem"]["errors"].as_array().unwrap().len() == 1));
+        #[test]
+        fn results_over_the_size_limit_keep_their_first_error() {
+            let held = json!({ "http_status": 409, "problem": { "type": "/problems/binding-held", "detail": "it is ACTIVE" } });
+            let admitted = json!({ "http_status": 201, "request": { "operation_id": "o" } });
+            let mut results = vec![refused(50, 1_000); 998];
+            results.extend([held.clone(), admitted.clone()]);
+            let shown = bounded(results);
+            assert_eq!((shown.len(), &shown[998], &shown[999]), (1_000, &held, &admitted));
+            assert_eq!(shown[0]["problem"]["errors"], json!(["é".repeat(300)]));
+            assert_eq!((&shown[0]["http_status"], &shown[0]["problem"]["type"]), (&json!(400), &json!("/problems/invalid-request")));
+            // The function returns its answer as a text within JSON.
+            let answer = Value::from(json!({ "results": shown }).to_string()).to_string();
+            assert!(answer.len() < 6 * 1_000 * 1_000, "{} bytes", answer.len());
+        }
+
+        #[tokio::test]
+        async fn the_response_to_the_largest_body_is_within_the_size_limit() {
+            // Every item is refused before it reaches the database, so the test needs no database.
+            let variables = [("STAGE", "local"), ("DATABASE_URL", "mysql://root@127.0.0.1:9/muster"), ("DEV_PRINCIPAL", "dev")];
+            let value = |name: &str| variables.iter().find(|one| one.0 == name).map(|one| one.1.to_owned());
+            let state = AdmitState::new(AdmitConfig::from(&value).unwrap()).unwrap();
+            let files: Vec<Value> =
+                (0..50).map(|number| json!({ "path": format!("/{number}/{}", "x".repeat(49)), "content": "" })).collect();
+            let item =
+                json!({ "idempotency_key": "k", "subject_id": "s", "target_key": "t", "action": "grant", "change": { "files": files } });
+            let event = json!({
+                "version": "2.0", "routeKey": "$default", "rawPath": "/requests/batch", "rawQueryString": "", "headers": {},
+                "requestContext": {
+                    "stage": "$default",
+                    "http": { "method": "POST", "path": "/requests/batch", "protocol": "HTTP/1.1", "sourceIp": "192.0.2.7", "userAgent": "test" },
+                },
+                "body": json!({ "requests": vec![item; 1_000] }).to_string(), "isBase64Encoded": false,
+            });
+            let answer = handle(&state, lambda_http::request::from_str(&event.to_string()).unwrap()).await.unwrap();
+            let body = std::str::from_utf8(answer.body().as_ref()).unwrap();
+            assert!(Value::from(body).to_string().len() < 6 * 1_000 * 1_000, "{} bytes", body.len());
+            let answer: Value = serde_json::from_str(body).unwrap();
+            let results = answer["results"].as_array().unwrap();
+            assert_eq!(results.len(), 1_000);
+            assert!(results.iter().all(|one| one["http_status"] == 400 && one["problem"]["errors"].as_array().unwrap().len() == 1));
+        }
     }
 }

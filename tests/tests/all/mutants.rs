@@ -1,5 +1,7 @@
 //! Checks the list of mutants against the code and the tests. `make mutants` tries all of them.
 
+mod slow;
+
 use std::collections::BTreeMap;
 use std::process::Command;
 
@@ -141,19 +143,4 @@ fn passes(test: &str, mutant: Option<&str>) -> bool {
     let output = String::from_utf8_lossy(&ended.stdout);
     assert!(output.contains("running 1 test"), "{test} is no test: {output}");
     ended.status.success()
-}
-
-#[test]
-fn some_sql_mutants_are_killed_by_their_tests() {
-    let all = mutants::all().expect("the list is of its form");
-    std::thread::scope(|scope| {
-        for id in TRIED_HERE {
-            let mutant = all.iter().find(|one| one.id == id).unwrap_or_else(|| panic!("there is no mutant {id}"));
-            scope.spawn(move || {
-                let killer = &mutant.killers[0];
-                assert!(passes(killer, None), "{killer} fails by itself");
-                assert!(!passes(killer, Some(&mutant.id)), "{killer} does not see {}: {}", mutant.id, mutant.what);
-            });
-        }
-    });
 }

@@ -1,10 +1,7 @@
 //! The actions of operators, through the real handler.
 
 mod adopting;
-mod auditing;
-mod batches;
 mod closing;
-mod contradicted;
 mod described;
 mod doctoring;
 mod explaining;
@@ -16,10 +13,16 @@ mod partitions;
 mod recovering;
 mod requests;
 mod retention;
-mod rewritten;
 pub(crate) mod rules;
 mod said;
 mod targets;
+
+mod scenarios {
+    mod auditing;
+    pub mod batches;
+    mod contradicted;
+    mod rewritten;
+}
 
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{OPERATOR, World};

@@ -1,14 +1,20 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
-mod cases;
-mod chains;
-mod histories;
-mod moments;
 mod offboarding;
 mod reading;
-mod returning;
-mod revoking;
 mod searching;
+
+mod e2e {
+    mod chains;
+    mod revoking;
+}
+
+mod slow {
+    mod cases;
+    mod histories;
+    mod moments;
+    mod returning;
+}
 
 use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};

@@ -1,5 +1,7 @@
 //! Plans of the statements and locks of the transactions, with an empty history and with years of history.
 
+mod slow;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
@@ -127,14 +129,6 @@ async fn locks_no_more_behind(history: u32, commands: &[Command]) {
     }
     assert!(compared >= 2 * commands.len() as u64, "{compared} locks of {} commands were compared", commands.len());
     println!("locks: {compared} record locks of {} commands, the same behind {history} requests", commands.len());
-}
-
-#[tokio::test]
-async fn a_history_does_not_increase_the_number_of_locked_rows() {
-    // One command of each transaction, except those that process the history: their work grows with it, up to the limit of a transaction.
-    let mut transactions = BTreeSet::from(["purge", "purge_dated", "purge_contents"]);
-    let commands: Vec<Command> = Command::ALL.iter().copied().filter(|command| transactions.insert(command.transaction_name())).collect();
-    locks_no_more_behind(HISTORY, &commands).await;
 }
 
 #[tokio::test]

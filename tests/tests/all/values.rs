@@ -1,7 +1,6 @@
 //! Requests with the action `change`: the newest value of a place wins.
 
 mod admitting;
-mod histories;
 mod holding;
 pub mod incidents;
 mod landing;
@@ -13,6 +12,10 @@ mod releasing;
 mod returning;
 mod texts;
 mod urgent;
+
+mod slow {
+    mod histories;
+}
 
 use muster_tests::*;
 use shared::ids::{BatchId, ClaimToken, OperationId};

@@ -11,7 +11,7 @@ use shared::ids::BatchId;
 use shared::request::Request;
 use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
 
-use crate::failed_jobs::{run_batch, subjects};
+use super::failed_jobs::{run_batch, subjects};
 
 /// The target branch is red, and each batch fails.
 async fn turn_red(journey: &Journey) {

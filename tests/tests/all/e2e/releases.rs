@@ -17,10 +17,10 @@ use shared::transactions::proposals::DecideOutcome;
 
 use crate::http::Api;
 
-const V3: &str = include_str!("../../releases/v3.sql");
-const V14: &str = include_str!("../../releases/v14.sql");
-const V19: &str = include_str!("../../releases/v19.sql");
-const V29: &str = include_str!("../../releases/v29.sql");
+const V3: &str = include_str!("../../../releases/v3.sql");
+const V14: &str = include_str!("../../../releases/v14.sql");
+const V19: &str = include_str!("../../../releases/v19.sql");
+const V29: &str = include_str!("../../../releases/v29.sql");
 /// The branch `deploy` of `V29`. Its commits keep their ids, which the database names.
 const DEPLOY_BRANCH: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/releases/v29.fast-export");
 
@@ -41,7 +41,13 @@ macro_rules! for_each_release {
     )+};
 }
 
-for_each_release!(v3: V3, v14: V14, v19: V19, v29: V29);
+for_each_release!(v3: V3, v14: V14, v19: V19);
+
+mod quick {
+    use super::*;
+
+    for_each_release!(v29: V29);
+}
 
 /// The files of a request as that version stored them.
 fn files(content: &str) -> Vec<(String, Option<String>)> {

@@ -1,10 +1,13 @@
 //! Many requests for one file that a team wrote, through the real handlers.
 
 mod accepting;
-mod crowd;
 mod others;
 mod refused;
 mod undoing;
+
+mod slow {
+    mod crowd;
+}
 
 use local::gitlab::{PipelinePlan, PipelineStatus};
 use muster_tests::journey::Journey;

@@ -1,5 +1,7 @@
 //! A lock-out meets the requests, approvals and orders that are under way.
 
+mod slow;
+
 use std::time::Duration;
 
 use muster_tests::probes::{At, Pause};
@@ -141,9 +143,4 @@ async fn race(count: u64) {
 #[tokio::test]
 async fn five_races_of_offboard_leave_no_access() {
     race(5).await;
-}
-
-#[tokio::test]
-async fn two_hundred_races_of_offboard_leave_no_access() {
-    race(200).await;
 }

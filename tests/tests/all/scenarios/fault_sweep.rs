@@ -4,6 +4,8 @@
 //! causes the faults, so the server's side is real: after 1213 the transaction is gone and the session in autocommit,
 //! after 1205 the transaction is open, after a cut it is unknown what was carried out.
 
+mod slow;
+
 use std::collections::BTreeSet;
 
 use muster_tests::catalog::{Command, on_each};
@@ -161,21 +163,6 @@ async fn at_every_point() {
 }
 
 commands!(test_each, sweep);
-
-#[tokio::test]
-async fn commands_work_on_a_server_that_counts_matched_rows() {
-    // ProxySQL sets this flag by itself. Each guarded write raises `version`, so it changes every row that it matches.
-    for &command in Command::ALL {
-        let prepared = Prepared::new(command).await;
-        prepared.restore().await;
-        let (store, proxy) = prepared.state.world.store_harmed(Moment::Handshake, Harm::FoundRows, 1, |_| {}).await;
-        for turn in ["done", "given twice"] {
-            command.run(store.clone(), &prepared.state, RUNNER).await.unwrap_or_else(|error| panic!("{command:?} {turn}: {error}"));
-            prepared.assert_done_once(&format!("{command:?} {turn} where matched rows are counted")).await;
-        }
-        assert_eq!(proxy.left(), 0, "{command:?}: the flag was not set");
-    }
-}
 
 /// `max_prepared_stmt_count` applies to the whole server, and may be reached at any statement of a transaction.
 #[tokio::test]

@@ -1,10 +1,13 @@
 //! The requests of one caller change neither the files, the verdicts nor the turns of other callers.
 
-mod crowd;
 mod foreign;
-mod memory;
 mod redaction;
 mod turns;
+
+mod slow {
+    mod crowd;
+    mod memory;
+}
 
 use muster_tests::journey::Journey;
 use muster_tests::{admit, grant, request, revoke};

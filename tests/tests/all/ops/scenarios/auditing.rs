@@ -1,5 +1,7 @@
 //! audit: names broken invariants, and pauses the rounds of their partitions.
 
+mod slow;
+
 use local::gitlab::{Fault, PipelinePlan};
 use muster_tests::journey::Journey;
 use muster_tests::{World, begin_fail, fail, grant, succeed};
@@ -9,8 +11,8 @@ use shared::audit::INVARIANTS;
 use shared::ids::BatchId;
 use shared::state::FailCause;
 
-use super::said::Said;
-use super::{already, order, rehearsed_then_done};
+use crate::ops::said::Said;
+use crate::ops::{already, order, rehearsed_then_done};
 
 /// Two partitions with merged, failed, waiting and claimed requests; the target of the first is counted.
 async fn eventful() -> Journey {
@@ -155,30 +157,6 @@ const CORRUPTIONS: &[Corruption] = &[
 
 fn breach<'a>(answer: &'a Value, invariant: &str) -> Option<&'a Value> {
     answer["breaches"].as_array().expect("breaches").iter().find(|one| one["invariant"] == invariant)
-}
-
-#[tokio::test]
-async fn every_corruption_is_reported_and_pauses_its_partition() {
-    let journey = eventful().await;
-    let saved = journey.world.save().await;
-    let mut said = Said::default();
-    for (sql, invariant, id, stopped) in CORRUPTIONS {
-        journey.world.restore(&saved).await;
-        journey.world.sql(sql, ()).await;
-        let id: String = journey.world.scalar(id, ()).await;
-        let answer = order(&journey, "audit", json!({})).await;
-        assert_eq!(answer["outcome"], "done", "{sql}: {answer}");
-        let found = breach(&answer, invariant).unwrap_or_else(|| panic!("{sql}: {invariant} is not named: {answer}"));
-        assert!(found["ids"].as_array().expect("ids").contains(&json!(id)), "{sql}: {id} is not named: {answer}");
-        assert_eq!((found["sentence"].is_string(), &answer["paused"]), (true, &json!(stopped)), "{sql}");
-        said.add(sql, invariant, found["sentence"].as_str().expect("a sentence"));
-        let paused: Vec<(String,)> = journey
-            .world
-            .rows("SELECT partition_key FROM merge_partition WHERE pause_reason LIKE 'the audit found broken: %' ORDER BY 1", ())
-            .await;
-        assert_eq!(json!(paused.iter().map(|(key,)| key).collect::<Vec<_>>()), json!(stopped), "{sql}");
-    }
-    said.assert_is_written("Corruptions");
 }
 
 #[tokio::test]

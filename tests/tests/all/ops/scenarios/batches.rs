@@ -12,7 +12,7 @@ use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::ids::BatchId;
 
-use super::{already, order, order_by, refused, rehearsed_then_done};
+use crate::ops::{already, order, order_by, refused, rehearsed_then_done};
 
 /// A batch of this many grants, whose pipeline never ends.
 async fn hanging(journey: &Journey, subjects: &[&str]) -> BatchId {
@@ -28,7 +28,7 @@ async fn statuses(journey: &Journey) -> Vec<i64> {
 }
 
 /// A relay whose forge does not answer.
-pub(super) fn silent(journey: &Journey) -> Relay {
+pub fn silent(journey: &Journey) -> Relay {
     let limit = Duration::from_millis(500);
     let options = GitLabOptions {
         base_url: "http://127.0.0.1:1".into(),

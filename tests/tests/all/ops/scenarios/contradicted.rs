@@ -12,7 +12,7 @@ use shared::ids::BatchId;
 use shared::state::FailCause;
 
 use super::batches::silent;
-use super::{already, order, order_by, refused, rehearsed_then_done};
+use crate::ops::{already, order, order_by, refused, rehearsed_then_done};
 
 /// A failing batch. Its merge request has merged, but a person removed the commit from the target branch.
 async fn merged_and_taken_off(journey: &Journey) -> BatchId {

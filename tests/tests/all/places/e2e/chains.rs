@@ -6,7 +6,7 @@ use pipeline::settlement::implied;
 use serde_json::json;
 use shared::read::batch;
 
-use super::{CORE, adopt, assert_agree, end_of, ended, file, finish, order, push, with_places};
+use crate::places::{CORE, adopt, assert_agree, end_of, ended, file, finish, order, push, with_places};
 
 const WITH_BEN: [(&str, &str); 2] = [("org.yaml", "members: [ann, ben]\n"), (CORE, "members: [ann, ben]\nmentors: [ann, ben]\n")];
 const WITHOUT_BEN: [(&str, &str); 2] = [("org.yaml", "members: [ann]\n"), (CORE, "members: [ann]\nmentors: [ann]\n")];

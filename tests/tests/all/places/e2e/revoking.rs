@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use shared::request::Request;
 use shared::transactions::admit::{AdmitOutcome, Terms};
 
-use super::{
+use crate::places::{
     CORE, adopt, assert_agree, end_of, ended, expire, file, finish, grant_with, order, organization, push, set_places, teams, with_places,
 };
 

@@ -6,9 +6,9 @@ use muster_tests::journey::Journey;
 use muster_tests::revoke;
 use serde_json::{Value, json};
 
-use super::{adopt, assert_agree, ended, file, finish, grant_with, order, with_places};
+use crate::places::{adopt, assert_agree, ended, file, finish, grant_with, order, with_places};
 
-const CASES: &str = include_str!("../../../../crates/places/tests/cases.json");
+const CASES: &str = include_str!("../../../../../crates/places/tests/cases.json");
 
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()

@@ -11,7 +11,7 @@ use serde_json::json;
 use shared::request::Request;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{file, finish, grant_with, order, push, teams, with_places};
+use crate::places::{file, finish, grant_with, order, push, teams, with_places};
 
 const PERSONS: [&str; 2] = ["ann", "ben"];
 const TEAMS: [&str; 2] = ["core", "web"];

@@ -11,8 +11,8 @@ use shared::ids::OperationId;
 use shared::request::Request;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::{CORE, adopt, file, finish, grant_with, order, push, teams, with_places};
 use crate::http::{Api, OLGA};
+use crate::places::{CORE, adopt, file, finish, grant_with, order, push, teams, with_places};
 
 const PERSONS: [&str; 2] = ["ann", "ben"];
 const ROLES: [&str; 2] = ["admin", "reader"];

@@ -8,7 +8,7 @@ use muster_tests::{with_role, withdraw};
 use serde_json::{Value, json};
 use shared::request::Request;
 
-use super::{CORE, assert_agree, ended, expire, file, finish, grant_with, push, teams, with_places};
+use crate::places::{CORE, assert_agree, ended, expire, file, finish, grant_with, push, teams, with_places};
 
 const NOBODY: &str = "admin: []\nreader: []\n";
 const READER: &str = "admin: []\nreader: [ann]\n";
@@ -104,7 +104,7 @@ async fn a_temporary_grant_that_finds_its_own_entry_still_ends() {
     journey.forge.set_pipeline(PipelinePlan::Hang);
     journey.world.admitted(admin(true)).await;
     let batch = journey.claimed().await;
-    super::order(&journey, "requeue", json!({ "batch_id": batch })).await;
+    crate::places::order(&journey, "requeue", json!({ "batch_id": batch })).await;
     push(&journey, &[(CORE, "admin: [ann]\nreader: []\n")]).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     finish(&journey).await;
@@ -185,7 +185,7 @@ async fn what_muster_wrote_is_no_entry_by_hand() {
     journey.forge.set_pipeline(PipelinePlan::Hang);
     journey.world.admitted(own_temporary("a", 2098, json!([adding(SHARED, "all"), adding(SHARED, "a")]))).await;
     let batch = journey.claimed().await;
-    super::order(&journey, "requeue", json!({ "batch_id": batch })).await;
+    crate::places::order(&journey, "requeue", json!({ "batch_id": batch })).await;
     push(&journey, &[(SHARED, "all: [ann]\na: [ann]\nb: []\n")]).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     finish(&journey).await;

@@ -11,7 +11,7 @@ use shared::request::Request;
 use shared::state::FailCause;
 use shared::transactions::recover::RecoverTo;
 
-use super::{end_by, recovery, round, state};
+use crate::values::{end_by, recovery, round, state};
 
 const PLACES: [&[&str]; 5] = [&["a"], &["b"], &["c"], &["a", "b"], &["b", "c"]];
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muster_tests::deadline::until;
 
-use super::*;
+use crate::e2e::shared_files::*;
 
 /// A random generator that gives the same numbers in each run of the test.
 struct Draw(u64);

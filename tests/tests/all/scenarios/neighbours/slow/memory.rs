@@ -64,7 +64,7 @@ async fn the_largest_bodies_fit_into_the_memory_of_the_function() {
     let child = Command::new("sh")
         .args(["-c", "ulimit -d \"$1\"; shift; exec \"$@\"", "sh", &MEMORY_KB.to_string()])
         .arg(own)
-        .args(["--exact", "neighbours::memory::child", "--ignored", "--nocapture"])
+        .args(["--exact", "scenarios::neighbours::slow::memory::child", "--ignored", "--nocapture"])
         .env("MUSTER_TEST_PART", world.url())
         .output()
         .await

@@ -1,0 +1,11 @@
+//! Tests that land many batches or migrate many databases. `make test-e2e` runs them.
+
+mod changes;
+mod failed_jobs;
+mod migrations;
+mod outages;
+mod red_target;
+mod releases;
+mod shared_files;
+mod sweeping;
+mod verdicts;

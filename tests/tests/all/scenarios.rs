@@ -1,0 +1,18 @@
+//! Tests of files, faults and whole rounds. `make test-mariadb-short` leaves them out, because other tests run their SQL.
+
+mod bisect_properties;
+mod explanations;
+mod fault_sweep;
+mod guards_one_by_one;
+mod interleavings;
+mod journeys;
+mod killed;
+mod neighbours;
+mod never_blocked;
+pub mod obstructions;
+mod rewrites;
+mod rounds;
+mod side_by_side;
+mod sight;
+mod stale_writes;
+mod stalls;
