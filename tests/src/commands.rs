@@ -235,8 +235,9 @@ pub fn fail(batch: BatchId, by: &str) -> Fail {
 /// `abort` or `requeue` by an operator's confirmation, for the version that the operator saw.
 pub fn fail_as_ordered(batch: BatchId, version: u64, cause: FailCause) -> FailAsOrdered {
     let code = if cause == FailCause::Rejected { "aborted" } else { "requeued" };
-    let (by, code, message) = (format!("{code}:operator"), code.to_owned(), format!("{code} by {OPERATOR}"));
-    FailAsOrdered { batch, version, by, cause, code, message }
+    let by = format!("{code}:operator");
+    let message = format!("{code} by {OPERATOR}");
+    FailAsOrdered { batch, version, by, cause, code: code.to_owned(), message }
 }
 
 pub fn block(batch: BatchId) -> Block {

@@ -153,10 +153,10 @@ fn value_at(before: &str, after: &str, sample: &Sample<'_>) -> String {
     let compared = compared.strip_suffix(" LIKE").unwrap_or(compared);
     let word = compared.rsplit(|c: char| !c.is_ascii_alphanumeric() && c != '_').next().unwrap_or_default();
     let is_compared = compared.len() < before.len() || matches!(word, "LIMIT" | "OFFSET" | "INTERVAL");
-    match literal(word, before, sample).filter(|_| is_compared) {
-        Some(literal) => literal,
+    match literal(word, before, sample) {
+        Some(literal) if is_compared => literal,
         // A value that is stored or passed to a function does not affect the plan.
-        None => "'1'".to_owned(),
+        _ => "'1'".to_owned(),
     }
 }
 

@@ -95,7 +95,8 @@ async fn a_superseded_request_is_followed_to_the_merge_commit() {
     // The other key of the file has its own build numbers.
     for (value, sequence) in [("shop=v2", "20"), ("shop=v3", "21"), ("cart=v2", "1")] {
         let sent = run_in(outside.path(), &["--url", &server.url, "--json", "set", SHOP, value, "--sequence", sequence]).await;
-        ids.push(sent.json()["operation_id"].as_str().filter(|_| sent.code == Some(0)).unwrap_or_else(|| panic!("{sent:?}")).to_owned());
+        assert_eq!(sent.code, Some(0), "{sent:?}");
+        ids.push(sent.json()["operation_id"].as_str().unwrap_or_else(|| panic!("{sent:?}")).to_owned());
     }
     let shown = server.run(&["show", &ids[0]]).await.out;
     assert!(shown.contains(&format!("superseded by\t{}\n", ids[1])) && shown.contains("sequence\t20\n"), "{shown}");

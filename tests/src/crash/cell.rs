@@ -148,7 +148,9 @@ impl Recovery<'_> {
                 self.invoke_again(&relay).await;
             }
             // A message that reached the queue is delivered, even if its sender has died.
-            if let Some(event) = hints::event(self.spool).filter(|_| look == 0) {
+            if look == 0
+                && let Some(event) = hints::event(self.spool)
+            {
                 let _ = settle::handle(&relay, event, stop_at()).await.expect("an SQS event is answered");
             }
             let _ = sweep::handle(&relay, json!({}), stop_at()).await.expect("a sweep always answers");

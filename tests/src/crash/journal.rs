@@ -53,7 +53,9 @@ impl Journal {
     /// # Panics
     /// When the file cannot be written.
     pub fn keep(&mut self, mut row: Row) -> Row {
-        if let Some(earlier) = self.earlier.get(&row.cell).filter(|_| row.verdict.is_clean()) {
+        if row.verdict.is_clean()
+            && let Some(earlier) = self.earlier.get(&row.cell)
+        {
             row.verdict = earlier.verdict.clone();
         }
         let line = serde_json::to_string(&row).expect("a row is JSON") + "\n";

@@ -34,7 +34,7 @@ pub struct Row {
 impl Row {
     /// The boundary in words; `None`: the process was not killed as planned.
     pub fn killed_at(&self) -> Option<&String> {
-        self.boundaries.last().filter(|_| self.cell.boundary.is_some() && self.unmet.is_none())
+        if self.cell.boundary.is_some() && self.unmet.is_none() { self.boundaries.last() } else { None }
     }
 
     pub fn has_passed(&self) -> bool {

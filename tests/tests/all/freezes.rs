@@ -58,10 +58,9 @@ async fn a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_windo
         assert_eq!(seen, Prospect::Paused { reason });
     }
     let leaver = world.admitted(revoke("leaver", "db")).await;
-    for (moment, seconds, expected) in [(END, -1, leaver), (END, 0, ann)] {
+    for (moment, seconds, token, expected) in [(END, -1, "revoke", leaver), (END, 0, "grant", ann)] {
         let seen = prospect(&at(&journey, moment, seconds).store, &claim("").partition, None).await.expect("a database");
-        let ClaimOutcome::Claimed { batch, members } = claimed(moment, seconds, ["revoke", "grant"][usize::from(seconds == 0)]).await
-        else {
+        let ClaimOutcome::Claimed { batch, members } = claimed(moment, seconds, token).await else {
             panic!("not claimed at {moment} {seconds}")
         };
         assert_eq!((&members, seen), (&vec![expected.clone()], Prospect::Claimable { members: vec![expected] }));

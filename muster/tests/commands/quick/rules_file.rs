@@ -15,7 +15,8 @@ async fn command(folder: &Path, line: &str) -> Done {
 #[tokio::test]
 async fn the_first_rules_grant_only_with_approval_and_replace_no_file() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (folder, file) = (folder.path(), folder.path().join("muster-rules.yaml"));
+    let folder = folder.path();
+    let file = folder.join("muster-rules.yaml");
     let shown = command(folder, "init").await;
     assert!(shown.out.contains("name: give-up") && !file.exists(), "{shown:?}");
     assert!(command(folder, "init --yes").await.out.contains("muster rules on"));
@@ -40,7 +41,8 @@ async fn the_first_rules_grant_only_with_approval_and_replace_no_file() {
 #[tokio::test]
 async fn check_names_all_problems_and_explains_each_rule() {
     let folder = tempfile::tempdir().expect("a folder");
-    let (folder, file) = (folder.path(), folder.path().join("muster-rules.yaml"));
+    let folder = folder.path();
+    let file = folder.join("muster-rules.yaml");
     assert_eq!(command(folder, "rules check").await.code, Some(2), "there is no file");
     std::fs::write(&file, "rules:\n  - {name: a, actions: give, targets: db, callers: all}\n").expect("it can be written");
     let wrong = command(folder, "rules check --json").await;

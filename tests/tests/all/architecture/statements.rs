@@ -28,7 +28,7 @@ pub fn machine(statement: &Statement) -> Option<&'static str> {
     // The last SET: a column of a JSON_TABLE has a CHARACTER SET.
     let set = words[..condition].iter().rposition(|word| *word == "SET").expect("an UPDATE sets something");
     let assigns = words[set..condition].windows(2).any(|pair| pair[0].rsplit('.').next() == Some("status") && pair[1] == "=");
-    words[..set].iter().find_map(of).filter(|_| assigns)
+    if assigns { words[..set].iter().find_map(of) } else { None }
 }
 
 /// Every SQL text of a guarded transaction.

@@ -23,7 +23,10 @@ async fn failed_once(journey: &Journey) -> BatchId {
 async fn a_failed_job_of_a_child_pipeline_runs_again_once() {
     for (flaky_pipelines, end, status) in [(1, Progress::Succeeded, "MERGED"), (0, Progress::Failed, "FAILED")] {
         let journey = Journey::new().await;
-        journey.forge.set_knobs(|knobs| (knobs.child_pipelines, knobs.flaky_pipelines) = (true, flaky_pipelines));
+        journey.forge.set_knobs(|knobs| {
+            knobs.child_pipelines = true;
+            knobs.flaky_pipelines = flaky_pipelines;
+        });
         let batch = failed_once(&journey).await;
         journey.settle_until(batch, end).await;
         let request = journey.world.scalar("SELECT operation_id FROM operation", ()).await;

@@ -96,7 +96,10 @@ pub async fn the_end_of_the_log_of_the_failed_job_is_read(kind: ForgeKind) {
     let workflow = Workflow { log, ..Workflow::new(kind, "").await };
     let tested = &workflow.tested;
     let proposal = if kind == ForgeKind::GitLab {
-        tested.gitlab().set_knobs(|knobs| (knobs.job_log, knobs.child_pipelines) = (workflow.log.clone(), true));
+        tested.gitlab().set_knobs(|knobs| {
+            knobs.job_log = workflow.log.clone();
+            knobs.child_pipelines = true;
+        });
         let proposal = tested.propose(1).await;
         tested.end_pipeline(&proposal.head, false).await;
         proposal

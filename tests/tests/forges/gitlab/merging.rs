@@ -257,7 +257,10 @@ async fn a_project_with_merge_trains_merges_through_the_train() {
 #[tokio::test]
 async fn a_merge_train_is_not_used_before_a_pipeline_exists() {
     let world = World::with(PipelinePlan::None).await;
-    world.standin.set_knobs(|knobs| (knobs.project.merge_trains, knobs.project.pipelines_must_succeed) = (true, false));
+    world.standin.set_knobs(|knobs| {
+        knobs.project.merge_trains = true;
+        knobs.project.pipelines_must_succeed = false;
+    });
     let (head, iid) = world.proposed().await;
     world.facts_until(iid, |facts| facts.mergeability == Mergeability::Ready).await;
     let answer = world.arm(iid, &head).await.unwrap();

@@ -88,7 +88,10 @@ async fn retried_jobs_are_counted_and_can_pass() {
 #[tokio::test]
 async fn a_merge_request_removed_from_a_merge_train_is_recognized() {
     let world = World::with(PipelinePlan::Hang).await;
-    world.standin.set_knobs(|knobs| (knobs.project.merge_trains, knobs.train_drops) = (true, 1));
+    world.standin.set_knobs(|knobs| {
+        knobs.project.merge_trains = true;
+        knobs.train_drops = 1;
+    });
     let (_, iid) = world.armed().await;
     let pipeline = world.facts_until(iid, |facts| facts.pipeline_id.is_some()).await.pipeline_id.unwrap();
     world.standin.end_pipeline(pipeline, PipelineStatus::Success);

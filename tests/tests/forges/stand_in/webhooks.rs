@@ -124,7 +124,10 @@ async fn webhooks_can_be_reordered_delayed_or_sent_again() {
     seen.sort();
     assert_eq!(seen, ["close", "reopen"]);
 
-    forge.standin.set_knobs(|knobs| (knobs.webhooks_delayed, knobs.webhooks_delay_ms) = (1, 1_000));
+    forge.standin.set_knobs(|knobs| {
+        knobs.webhooks_delayed = 1;
+        knobs.webhooks_delay_ms = 1_000;
+    });
     forge.close(iid).await;
     reopen().await;
     let all = wait_for(&received, 4).await;

@@ -201,7 +201,9 @@ async fn a_revoke_wins_over_a_grant_of_the_same_batch_that_requires_its_access()
         let journey = with_places(organization(), &[("org.yaml", "members: [ben, kim]\n"), (CORE, "members: [ben]\n")]).await;
         adopt(&journey).await;
         let mut requests = [grant("kim", "core"), revoke("kim", "org")];
-        requests.rotate_left(usize::from(is_revoke_first));
+        if is_revoke_first {
+            requests.reverse();
+        }
         for request in requests {
             journey.world.admitted(request).await;
         }

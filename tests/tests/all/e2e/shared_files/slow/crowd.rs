@@ -117,7 +117,9 @@ async fn join_and_leave(form: Form, rounds: usize, requests: u64) {
             let kind = draw.below(3);
             let mut text = file();
             // Sometimes a colleague removes a member; the access stays ACTIVE until it is revoked.
-            if let Some(line) = text.lines().find(|line| requester(line).is_some() && !line.ends_with('"')).filter(|_| draw.below(2) == 0) {
+            if let Some(line) = text.lines().find(|line| requester(line).is_some() && !line.ends_with('"'))
+                && draw.below(2) == 0
+            {
                 entries.remove(requester(line).expect("an entry"));
                 text = text.replace(&format!("{line}\n"), "");
             }

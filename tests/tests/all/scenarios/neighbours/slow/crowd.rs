@@ -107,7 +107,10 @@ async fn outcome(seed: Option<u64>) -> BTreeMap<usize, (String, Option<String>, 
     let mut merged = BTreeMap::new();
     for round in 1.. {
         let claimed = journey.round().await;
-        let Some(batch) = claimed["batch_id"].as_str().filter(|_| claimed["outcome"] == "claimed") else { break };
+        if claimed["outcome"] != "claimed" {
+            break;
+        }
+        let Some(batch) = claimed["batch_id"].as_str() else { break };
         let batch = shared::ids::BatchId(batch.parse().expect("a number"));
         muster_tests::deadline::until("the end of the batch", async || {
             let progress = journey.settle(batch).await;
