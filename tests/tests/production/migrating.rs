@@ -15,14 +15,14 @@ use crate::secrets::Secrets;
 const FUNCTIONS: [&str; 5] = ["admit", "claim-round", "settle", "sweep", "ops"];
 
 /// A database next to the leased one, the users of its functions, and the secrets that name them.
-struct Place {
+struct Deployment {
     world: World,
     database: String,
     secrets: Secrets,
     migrator: Migrator,
 }
 
-impl Place {
+impl Deployment {
     async fn new() -> Self {
         let world = World::new().await;
         let database = world.scalar::<String>("SELECT DATABASE()", ()).await.replace("muster_test", "muster_new");
@@ -35,11 +35,11 @@ impl Place {
         };
         let config = MigrateConfig::from(&table).expect("a right environment");
         let migrator = Migrator::with_aws(config, secrets.aws().await);
-        let place = Self { world, database, secrets, migrator };
-        place.secrets.hold("muster/migrate", &place.url(None));
+        let deployment = Self { world, database, secrets, migrator };
+        deployment.secrets.hold("muster/migrate", &deployment.url(None));
         for function in FUNCTIONS {
-            place.world.sql(&format!("DROP USER IF EXISTS '{}'@'%'", place.user(function)), ()).await;
-            place.give(function, "it's 1 \\ first");
+            deployment.world.sql(&format!("DROP USER IF EXISTS '{}'@'%'", deployment.user(function)), ()).await;
+            deployment.give(function, "it's 1 \\ first");
         }
         place
     }
@@ -88,41 +88,41 @@ impl Place {
 
 #[tokio::test]
 async fn a_migration_creates_schema_and_users_once() {
-    let place = Place::new().await;
-    let first = place.migrate().await.expect("all secrets are there");
+    let deployment = Deployment::new().await;
+    let first = deployment.migrate().await.expect("all secrets are there");
     assert_eq!(first["applied"].as_array().map(Vec::len), Some(migrations::versions().len()), "{first}");
     assert_eq!(first["users"].as_array().map(Vec::len), Some(FUNCTIONS.len()), "{first}");
-    let store: Store = place.world.store_with(|options| {
-        options.url = place.url(Some((&place.user("admit"), "it's 1 \\ first")));
+    let store: Store = deployment.world.store_with(|options| {
+        options.url = deployment.url(Some((&deployment.user("admit"), "it's 1 \\ first")));
         options.tls = shared::Tls::Always { authorities: Vec::new() };
     });
     let answer = store.run(&admit(grant("ana", "db"))).await.expect("the user of admit may do its work");
     assert!(matches!(answer, AdmitOutcome::PartitionNotConfigured), "{answer:?}");
 
-    place.give("ops", "second-2");
-    let again = place.migrate().await.expect("it may be repeated");
+    deployment.give("ops", "second-2");
+    let again = deployment.migrate().await.expect("it may be repeated");
     assert_eq!((&again["outcome"], &again["applied"]), (&json!("done"), &json!([])));
-    assert!(place.signs_in("ops", "second-2").await && !place.signs_in("ops", "it's 1 \\ first").await);
+    assert!(deployment.signs_in("ops", "second-2").await && !deployment.signs_in("ops", "it's 1 \\ first").await);
     for fence in [json!(true), json!("all"), json!(false)] {
-        let answer = migrate::handle(&place.migrator, json!({ "fence": fence })).await.expect("an administrator may change the fence");
+        let answer = migrate::handle(&deployment.migrator, json!({ "fence": fence })).await.expect("an administrator may change the fence");
         assert_eq!((&answer["fence"], is_fenced(&store).await.expect("the database answers")), (&fence, fence != false));
     }
-    place.world.sql(&format!("DROP DATABASE {}", place.database), ()).await;
+    deployment.world.sql(&format!("DROP DATABASE {}", deployment.database), ()).await;
 }
 
 #[tokio::test]
 async fn wrong_secrets_are_reported_before_any_change() {
-    let place = Place::new().await;
-    let event = migrate::handle(&place.migrator, json!({"version": 3})).await.expect_err("it takes no orders").to_string();
+    let deployment = Deployment::new().await;
+    let event = migrate::handle(&deployment.migrator, json!({"version": 3})).await.expect_err("it takes no orders").to_string();
     assert!(event.contains("accepts only the event {}"), "{event}");
-    place.secrets.hold("muster/ops", &place.url(None).replace("muster_new", "elsewhere"));
-    let why = place.migrate().await.expect_err("another database");
+    deployment.secrets.hold("muster/ops", &deployment.url(None).replace("muster_new", "elsewhere"));
+    let why = deployment.migrate().await.expect_err("another database");
     assert!(why.contains("muster/ops") && why.contains("different databases"), "{why}");
-    place.give("ops", "first-1");
-    place.secrets.hold("muster/sweep", "hunter2");
-    let why = place.migrate().await.expect_err("no URL");
+    deployment.give("ops", "first-1");
+    deployment.secrets.hold("muster/sweep", "hunter2");
+    let why = deployment.migrate().await.expect_err("no URL");
     assert!(why.contains("muster/sweep") && !why.contains("hunter2"), "{why}");
     let databases: u64 =
-        place.world.scalar("SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name = ?", (&place.database,)).await;
+        deployment.world.scalar("SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name = ?", (&deployment.database,)).await;
     assert_eq!(databases, 0, "nothing was made");
 }

@@ -8,7 +8,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::pairs::{KINDS, Kind};
 use super::seen::{Run, Seen};
-use super::steps::{Author, Change, FILES, Place, Step};
+use super::steps::{Author, Change, FILES, FileIndex, Step};
 
 /// The seeds below this number are steered: together they put each kind of step directly before each other kind.
 pub const STEERED_SEEDS: u64 = KINDS.len() as u64;
@@ -19,7 +19,7 @@ const PLANNED_STEPS: usize = 20;
 /// A planned step is left out if this many steps have not given it an object.
 const PREPARATIONS_MAX: u32 = 8;
 /// Most steps concern this place, so that they meet.
-const BUSY_PLACE: Place = 0;
+const BUSY_PLACE: FileIndex = 0;
 
 fn weight(kind: Kind) -> u32 {
     match kind {
@@ -51,7 +51,7 @@ enum Choice {
 
 pub struct Generator {
     random: StdRng,
-    plan: VecDeque<(Kind, Place)>,
+    plan: VecDeque<(Kind, FileIndex)>,
     preparations: u32,
     numbers: BTreeSet<u64>,
     values: u32,
@@ -95,7 +95,7 @@ impl Generator {
     }
 
     /// What happens between the planned steps.
-    fn progress(&mut self, seen: &Seen, place: Place) -> Option<Step> {
+    fn progress(&mut self, seen: &Seen, place: FileIndex) -> Option<Step> {
         let is_testing = !seen.tested.is_empty();
         let is_waiting = seen.runs.iter().any(|run| run.waits() && !run.needs_approval() && !seen.is_tested(&run.change));
         match self.random.random_range(0..100) {
@@ -111,7 +111,7 @@ impl Generator {
         }
     }
 
-    fn choose(&mut self, seen: &Seen, kind: Kind, place: Place) -> Choice {
+    fn choose(&mut self, seen: &Seen, kind: Kind, place: FileIndex) -> Choice {
         let step = match kind {
             Kind::Job => self.job(vec![place]),
             Kind::LateJob if !seen.accepted(place).any(|run| run.change.number.is_some()) && self.preparations == 0 => {
@@ -168,7 +168,7 @@ impl Generator {
     }
 
     /// The next step on the way to a running pipeline that tests this place.
-    fn towards_pipeline(&mut self, seen: &Seen, place: Place) -> Step {
+    fn towards_pipeline(&mut self, seen: &Seen, place: FileIndex) -> Step {
         if seen.is_paused(place) {
             Step::Resume(place)
         } else if seen.is_frozen(place) {
@@ -185,7 +185,7 @@ impl Generator {
     }
 
     /// A change that Muster has no reason to refuse.
-    fn accepted_change(&mut self, seen: &Seen, place: Place) -> Step {
+    fn accepted_change(&mut self, seen: &Seen, place: FileIndex) -> Step {
         if is_held(seen, place) { self.hold(place) } else { self.job(vec![place]) }
     }
 
@@ -195,22 +195,22 @@ impl Generator {
         runs[runs.len().saturating_sub(3)..].choose(&mut self.random).map(|run| run.change.clone())
     }
 
-    fn job(&mut self, places: Vec<Place>) -> Step {
+    fn job(&mut self, places: Vec<FileIndex>) -> Step {
         let number = self.next_number();
         Step::Send(self.change(Author::Job, places, Some(number)))
     }
 
-    fn hold(&mut self, place: Place) -> Step {
+    fn hold(&mut self, place: FileIndex) -> Step {
         Step::Send(self.change(Author::OnCall, vec![place], None))
     }
 
-    fn proposal(&mut self, seen: &Seen, place: Place) -> Step {
+    fn proposal(&mut self, seen: &Seen, place: FileIndex) -> Step {
         let places = self.any_places(seen, place);
         let number = if self.random.random_bool(0.8) { Some(self.any_number(seen, place)) } else { None };
         Step::Send(self.change(Author::Proposer, places, number))
     }
 
-    fn change(&mut self, author: Author, places: Vec<Place>, number: Option<u64>) -> Change {
+    fn change(&mut self, author: Author, places: Vec<FileIndex>, number: Option<u64>) -> Change {
         self.values += 1;
         let value = match (number, author) {
             (Some(number), _) => format!("v{number}"),
@@ -221,19 +221,19 @@ impl Generator {
         Change { value, places, number, author, rollback: None }
     }
 
-    fn any_places(&mut self, seen: &Seen, place: Place) -> Vec<Place> {
+    fn any_places(&mut self, seen: &Seen, place: FileIndex) -> Vec<FileIndex> {
         if seen.neighbours(place).len() > 1 && self.random.random_bool(0.2) { self.several_places(seen, place) } else { vec![place] }
     }
 
     /// Two places, in one partition if that is possible.
-    fn several_places(&mut self, seen: &Seen, place: Place) -> Vec<Place> {
+    fn several_places(&mut self, seen: &Seen, place: FileIndex) -> Vec<FileIndex> {
         let mut others = seen.neighbours(place);
         others.retain(|other| *other != place);
         let other = others.choose(&mut self.random).copied().unwrap_or((place + 1) % FILES.len());
         vec![place.min(other), place.max(other)]
     }
 
-    fn any_number(&mut self, seen: &Seen, place: Place) -> u64 {
+    fn any_number(&mut self, seen: &Seen, place: FileIndex) -> u64 {
         if self.random.random_bool(0.3) { self.late_number(seen, place) } else { self.next_number() }
     }
 
@@ -245,7 +245,7 @@ impl Generator {
     }
 
     /// An unused number below the highest one of the place.
-    fn late_number(&mut self, seen: &Seen, place: Place) -> u64 {
+    fn late_number(&mut self, seen: &Seen, place: FileIndex) -> u64 {
         let of_place = seen.runs.iter().filter(|run| run.change.places.contains(&place));
         let Some(highest) = of_place.filter_map(|run| run.change.number).max() else { return self.next_number() };
         let mut number = highest - self.random.random_range(1..15);
@@ -256,6 +256,6 @@ impl Generator {
     }
 }
 
-fn is_held(seen: &Seen, place: Place) -> bool {
+fn is_held(seen: &Seen, place: FileIndex) -> bool {
     seen.unreleased_holds(place).any(|hold| hold.exit.is_none_or(|exit| exit.code == 0))
 }

@@ -21,7 +21,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
 use super::seen::Tested;
-use super::steps::{Author, FILES, Place};
+use super::steps::{Author, FILES, FileIndex};
 use crate::running::{Done, muster, run};
 
 pub const FIRST_VALUE: &str = "first";
@@ -79,7 +79,7 @@ pub struct Installation {
     /// The command needs no root certificate here. To read those of the machine would take most of its time.
     certificate: NamedTempFile,
     /// The values that the commit of each merge request writes.
-    written: BTreeMap<u64, Vec<(Place, String)>>,
+    written: BTreeMap<u64, Vec<(FileIndex, String)>>,
 }
 
 impl Installation {
@@ -173,7 +173,7 @@ impl Installation {
         self.journey.forge.end_pipeline(pipeline, PipelineStatus::Failed);
     }
 
-    pub async fn push(&self, place: Place, value: &str) {
+    pub async fn push(&self, place: FileIndex, value: &str) {
         let text = format!("tag: {value}\n");
         self.journey.forge.push_as("ann", "main", &[(FILES[place], Some(&text))], "Repair by hand").await.expect("a push");
     }
@@ -212,7 +212,7 @@ fn any_certificate() -> NamedTempFile {
     file
 }
 
-fn written_by(diff: &str) -> Vec<(Place, String)> {
+fn written_by(diff: &str) -> Vec<(FileIndex, String)> {
     let files = diff.lines().filter_map(|line| line.strip_prefix("+++ b/"));
     let places = files.map(|path| FILES.iter().position(|file| *file == path).expect("a known file"));
     places.zip(diff.lines().filter_map(|line| line.strip_prefix("+tag: ")).map(str::to_owned)).collect()

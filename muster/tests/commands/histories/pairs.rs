@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use super::steps::{FILES, Place};
+use super::steps::{FILES, FileIndex};
 
 /// Two steps meet on a place if at most this many other counted steps concern the place between them.
 const BETWEEN_MAX: usize = 2;
@@ -53,7 +53,7 @@ pub const KINDS: [Kind; 17] = [
 /// The steps of one history that concerned each place, in their order.
 pub type KindsByPlace = [Vec<Kind>; FILES.len()];
 
-pub fn note(kinds: &mut KindsByPlace, kind: Kind, places: &[Place]) {
+pub fn note(kinds: &mut KindsByPlace, kind: Kind, places: &[FileIndex]) {
     for place in places {
         kinds[*place].push(kind);
     }

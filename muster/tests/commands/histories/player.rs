@@ -8,7 +8,7 @@ use super::installation::{Installation, OWNER, name_of};
 use super::pairs::{Kind, KindsByPlace, note};
 use super::promises::{self, Verdict};
 use super::seen::{Run, Seen};
-use super::steps::{Author, Change, FILES, Place, Rollback, Step};
+use super::steps::{Author, Change, FILES, FileIndex, Rollback, Step};
 
 /// Far more rounds than the waiting changes of a history need.
 const LAST_ROUNDS: usize = 30;
@@ -197,7 +197,7 @@ impl Player {
     }
 
     /// If Muster answers that there is no hold, that must stay true as well.
-    async fn release(&mut self, place: Place) {
+    async fn release(&mut self, place: FileIndex) {
         note(&mut self.kinds, Kind::Release, &[place]);
         self.succeeds(name_of(Author::OnCall), &format!("release {} tag --reason repaired", FILES[place])).await;
         let now = self.seen.tick();
@@ -234,7 +234,7 @@ impl Player {
         }
     }
 
-    async fn fail(&mut self, place: Place) {
+    async fn fail(&mut self, place: FileIndex) {
         let Some(pipeline) = self.seen.tested.iter().find(|one| one.place == place).map(|one| one.pipeline) else { return };
         for tested in self.seen.tested.clone().into_iter().filter(|one| one.pipeline == pipeline) {
             note(&mut self.kinds, Kind::Fail, &[tested.place]);
@@ -245,11 +245,11 @@ impl Player {
     }
 
     /// Moves the folder of the place out of `default`. Out of another partition, it moves only the file.
-    async fn split(&mut self, place: Place) {
+    async fn split(&mut self, place: FileIndex) {
         let from = self.seen.partitions[place].clone();
         let name = format!("part-{}", self.steps);
         let path = if from == "default" { FILES[place].rsplit_once('/').expect("a folder").0 } else { FILES[place] };
-        let moved: Vec<Place> = (0..FILES.len()).filter(|other| FILES[*other].starts_with(path)).collect();
+        let moved: Vec<FileIndex> = (0..FILES.len()).filter(|other| FILES[*other].starts_with(path)).collect();
         note(&mut self.kinds, Kind::Split, &moved);
         let answer = self.muster.order("split_partition", &name, json!({ "from": from, "folders": [path] })).await;
         if answer["outcome"] != "done" {

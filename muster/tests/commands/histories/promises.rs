@@ -12,7 +12,7 @@
 
 use super::installation::FIRST_VALUE;
 use super::seen::{Run, Seen, Time};
-use super::steps::{Author, Change, FILES, Place};
+use super::steps::{Author, Change, FILES, FileIndex};
 
 const DONE: i32 = 0;
 const FAILED: i32 = 1;
@@ -47,17 +47,17 @@ fn is_later(seen: &Seen, one: &Change, other: &Change) -> bool {
 }
 
 /// Whether the place has had the value of this change, or a later one.
-fn has_arrived(seen: &Seen, change: &Change, place: Place) -> bool {
+fn has_arrived(seen: &Seen, change: &Change, place: FileIndex) -> bool {
     seen.landed[place].iter().any(|value| value == change || is_later(seen, value, change))
 }
 
 /// A value that is later than a higher number may count as later, even if that number has never landed.
-fn may_be_late(seen: &Seen, change: &Change, place: Place) -> bool {
+fn may_be_late(seen: &Seen, change: &Change, place: FileIndex) -> bool {
     seen.accepted(place).any(|run| has_higher_number(&run.change, change) && has_arrived(seen, &run.change, place))
 }
 
 /// Muster has merged the value of this change into this place.
-pub fn judge_landing(seen: &Seen, change: &Change, place: Place) -> Verdict {
+pub fn judge_landing(seen: &Seen, change: &Change, place: FileIndex) -> Verdict {
     let value = &change.value;
     let file = FILES[place];
     let before = &seen.landed[place];
@@ -84,7 +84,7 @@ pub fn judge_landing(seen: &Seen, change: &Change, place: Place) -> Verdict {
 }
 
 /// `muster rollback` has shown this value.
-pub fn judge_rollback(seen: &Seen, place: Place, to: &str) -> Verdict {
+pub fn judge_rollback(seen: &Seen, place: FileIndex, to: &str) -> Verdict {
     let landed = &seen.landed[place];
     if to != FIRST_VALUE && landed.iter().all(|change| change.value != to) {
         return broken(4, "a rollback went to a value that never landed", format!("{} has never had {to}", FILES[place]));
@@ -98,7 +98,8 @@ pub fn judge_rollback(seen: &Seen, place: Place, to: &str) -> Verdict {
 /// The command of this run has ended.
 pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     let change = &run.change;
-    let is_served = |place: Place| has_arrived(seen, change, place) || (matches!(code, DONE | LATE) && may_be_late(seen, change, place));
+    let is_served =
+        |place: FileIndex| has_arrived(seen, change, place) || (matches!(code, DONE | LATE) && may_be_late(seen, change, place));
     let missing = change.places.iter().find(|place| !is_served(**place));
     let details = format!("the run of {} exited {code}", change.value);
     // One request cannot write to two partitions.

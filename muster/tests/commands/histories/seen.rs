@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::installation::FIRST_VALUE;
-use super::steps::{Author, Change, FILES, Place};
+use super::steps::{Author, Change, FILES, FileIndex};
 
 /// Counts the events of a history.
 pub type Time = u32;
@@ -43,7 +43,7 @@ impl Run {
 /// A value in an open merge request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tested {
-    pub place: Place,
+    pub place: FileIndex,
     pub value: String,
     pub pipeline: u64,
 }
@@ -58,7 +58,7 @@ pub struct Seen {
     pub tested: Vec<Tested>,
     /// When a value was in a pipeline that failed, was withdrawn, or was denied.
     pub setbacks: Vec<(Time, String)>,
-    pub releases: Vec<(Time, Place)>,
+    pub releases: Vec<(Time, FileIndex)>,
     pub partitions: [String; FILES.len()],
     pub paused: BTreeSet<String>,
     pub frozen: BTreeSet<String>,
@@ -97,19 +97,19 @@ impl Seen {
     }
 
     /// The runs that Muster has accepted for this place, the oldest first.
-    pub fn accepted(&self, place: Place) -> impl Iterator<Item = &Run> {
+    pub fn accepted(&self, place: FileIndex) -> impl Iterator<Item = &Run> {
         self.runs.iter().filter(move |run| run.id.is_some() && run.change.places.contains(&place))
     }
 
     /// The name of the change that writes this value now.
-    pub fn writer_of(&self, place: Place, value: &str) -> String {
+    pub fn writer_of(&self, place: FileIndex, value: &str) -> String {
         let rollbacks = self.accepted(place).filter(|run| run.waits() && run.change.rollback.is_some() && run.change.written() == value);
         let is_tested = |run: &&Run| self.is_tested(&run.change);
         let rollbacks: Vec<&Run> = rollbacks.collect();
         rollbacks.iter().copied().find(is_tested).or(rollbacks.last().copied()).map_or(value, |run| &run.change.value).to_owned()
     }
 
-    pub fn present(&self, place: Place) -> &str {
+    pub fn present(&self, place: FileIndex) -> &str {
         self.landed[place].last().map_or(FIRST_VALUE, Change::written)
     }
 
@@ -117,16 +117,16 @@ impl Seen {
         self.tested.iter().any(|tested| tested.value == change.value)
     }
 
-    pub fn is_paused(&self, place: Place) -> bool {
+    pub fn is_paused(&self, place: FileIndex) -> bool {
         self.paused.contains(&self.partitions[place])
     }
 
-    pub fn is_frozen(&self, place: Place) -> bool {
+    pub fn is_frozen(&self, place: FileIndex) -> bool {
         self.frozen.contains(&self.partitions[place])
     }
 
     /// The places that share a partition with this one, and the place itself.
-    pub fn neighbours(&self, place: Place) -> Vec<Place> {
+    pub fn neighbours(&self, place: FileIndex) -> Vec<FileIndex> {
         (0..FILES.len()).filter(|other| self.partitions[*other] == self.partitions[place]).collect()
     }
 
@@ -140,7 +140,7 @@ impl Seen {
     }
 
     /// The accepted holds of this place that nobody has released. They may have failed.
-    pub fn unreleased_holds(&self, place: Place) -> impl Iterator<Item = &Run> {
+    pub fn unreleased_holds(&self, place: FileIndex) -> impl Iterator<Item = &Run> {
         self.accepted(place).filter(|run| run.change.is_hold() && self.release_of(run).is_none())
     }
 }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// The index of a file in [`FILES`]. Each file has one key, `tag`.
-pub type Place = usize;
+pub type FileIndex = usize;
 
 pub const FILES: [&str; 3] = ["apps/eu/shop.yaml", "apps/eu/cart.yaml", "apps/us/shop.yaml"];
 
@@ -24,7 +24,7 @@ pub enum Author {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Change {
     pub value: String,
-    pub places: Vec<Place>,
+    pub places: Vec<FileIndex>,
     pub number: Option<u64>,
     pub author: Author,
     /// Only of a rollback, whose `value` is just a name.
@@ -70,19 +70,19 @@ pub enum Step {
     /// `muster rollback --wait`. Muster chooses the value of this hold.
     RollBack(Change),
     Push(Change),
-    Release(Place),
+    Release(FileIndex),
     // These three concern the newest run of the change that has an id.
     Approve(Change),
     Deny(Change),
     Withdraw(Change),
     /// The running pipeline that tests this place fails.
-    Fail(Place),
+    Fail(FileIndex),
     // These five concern the partition of the place.
-    Freeze(Place),
-    Unfreeze(Place),
-    Pause(Place),
-    Resume(Place),
-    Split(Place),
+    Freeze(FileIndex),
+    Unfreeze(FileIndex),
+    Pause(FileIndex),
+    Resume(FileIndex),
+    Split(FileIndex),
     Restart,
     /// All running pipelines pass.
     Pass,
