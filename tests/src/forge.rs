@@ -25,6 +25,12 @@ pub const TOKEN: &str = "glpat-never-shown-anywhere";
 pub const PROJECT: &str = "acme/access";
 pub const PROJECT_ID: u64 = 7;
 
+#[derive(Debug, Clone, Copy)]
+pub enum PipelineEnd {
+    Passed,
+    Failed,
+}
+
 /// The stand-in for GitLab, with the folder of its repository.
 pub struct GitLabServer {
     stand_in: StandIn,
@@ -232,14 +238,24 @@ impl TestForge {
         }
     }
 
+    pub async fn let_pipeline_pass(&self, commit: &str) {
+        self.end_pipeline(commit, PipelineEnd::Passed).await;
+    }
+
+    pub async fn let_pipeline_fail(&self, commit: &str) {
+        self.end_pipeline(commit, PipelineEnd::Failed).await;
+    }
+
     /// Ends the pipeline of the target's head, or of the head of a merge request.
-    pub async fn end_pipeline(&self, commit: &str, passes: bool) {
-        let (on_gitlab, on_gitea) =
-            if passes { (PipelineStatus::Success, Status::Success) } else { (PipelineStatus::Failed, Status::Failure) };
+    pub async fn end_pipeline(&self, commit: &str, end: PipelineEnd) {
+        let (on_gitlab, on_gitea, on_github) = match end {
+            PipelineEnd::Passed => (PipelineStatus::Success, Status::Success, "SUCCESS"),
+            PipelineEnd::Failed => (PipelineStatus::Failed, Status::Failure, "FAILURE"),
+        };
         match &self.server {
             Server::Gitea(repository) => repository.post_status(commit, on_gitea).await.expect("a status"),
             Server::GitHub(_) => {
-                self.github().await.report(commit, Some(if passes { "SUCCESS" } else { "FAILURE" }));
+                self.github().await.report(commit, Some(on_github));
             }
             Server::GitLab(stand_in) if self.head().await == commit => {
                 stand_in.add_branch_pipeline("main", on_gitlab).await.expect("a pipeline");
@@ -297,7 +313,7 @@ impl TestForge {
     }
 
     pub async fn land(&self, proposal: &Proposal) -> MrFacts {
-        self.end_pipeline(&proposal.head, true).await;
+        self.let_pipeline_pass(&proposal.head).await;
         let answer = self.order_merge(proposal).await;
         assert!(matches!(answer, ArmAnswer::Merged | ArmAnswer::Armed), "{answer:?}");
         self.facts_when(proposal, "the merge", |facts| facts.state == MrState::Merged).await

@@ -52,7 +52,7 @@ impl Server {
 pub async fn lease() -> Lease {
     let server = Server::given();
     // This session uses none of the leased databases, so every connection to one is left from an earlier test.
-    let mut session = connect(&server.url_of("mysql"), true).await;
+    let mut session = connect_without_database(&server.url_of("mysql")).await;
     let database = until("a free test database", async || take_free(&mut session).await).await;
     let url = server.url_of(&database);
     end_leftovers(&mut session, &database).await;
@@ -86,7 +86,7 @@ pub async fn spare_with(purpose: &str, statements: &[&str]) -> Lease {
     session.query_drop(format!("DROP DATABASE IF EXISTS {name}")).await.expect("a test database can be dropped");
     session.query_drop(format!("CREATE DATABASE {name} CHARACTER SET utf8mb4")).await.expect("and created");
     let url = server.url_of(&name);
-    let mut loading = connect(&url, false).await;
+    let mut loading = connect(&url).await;
     for statement in statements {
         loading.query_drop(*statement).await.unwrap_or_else(|why| panic!("{why}: {statement}"));
     }
@@ -96,17 +96,26 @@ pub async fn spare_with(purpose: &str, statements: &[&str]) -> Lease {
 
 /// A database on a server that belongs to this test alone.
 pub async fn own(url: &str) -> Lease {
-    Lease { _session: connect(url, true).await, url: url.to_owned() }
+    Lease { _session: connect_without_database(url).await, url: url.to_owned() }
 }
 
 /// A session with the same clock and isolation level as Muster's own.
-pub async fn connect(url: &str, without_database: bool) -> Conn {
+pub async fn connect(url: &str) -> Conn {
+    open(options(url)).await
+}
+
+/// Like [`connect`], but the database of the URL need not exist.
+pub async fn connect_without_database(url: &str) -> Conn {
+    open(options(url).db_name(None::<String>)).await
+}
+
+fn options(url: &str) -> OptsBuilder {
     let opts = Opts::from_url(url).expect("DATABASE_URL is of the form mysql://user:password@host:port/database");
-    let mut builder = OptsBuilder::from_opts(opts).prefer_socket(false);
-    if without_database {
-        builder = builder.db_name(None::<String>);
-    }
-    let mut conn = Conn::new(builder).await.expect("the server of DATABASE_URL can be reached");
+    OptsBuilder::from_opts(opts).prefer_socket(false)
+}
+
+async fn open(options: OptsBuilder) -> Conn {
+    let mut conn = Conn::new(options).await.expect("the server of DATABASE_URL can be reached");
     let session = concat!("SET SESSION ", shared::isolation_variable!(), " = 'READ-COMMITTED', time_zone = '+00:00'");
     conn.query_drop(session).await.expect("a session can be set up");
     conn

@@ -56,7 +56,7 @@ impl World {
     }
 
     async fn on(lease: Lease) -> Self {
-        let sql = Mutex::new(connect(&lease.url, false).await);
+        let sql = Mutex::new(connect(&lease.url).await);
         let store = store_of(StoreOptions { connections: CONNECTIONS, ..patient(&lease.url) });
         Self { store, sql, lease, waiting: Vec::new() }
     }
@@ -225,7 +225,7 @@ impl World {
 
     /// A session without any of the store's rules.
     pub async fn session(&self) -> Conn {
-        connect(&self.lease.url, false).await
+        connect(&self.lease.url).await
     }
 
     pub async fn sql(&self, sql: &str, params: impl Into<Params> + Send) {

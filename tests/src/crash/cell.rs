@@ -64,9 +64,10 @@ impl Cell {
         let recovery = Recovery { journey: &journey, invocation: &invocation, spool: &plan.spool };
         // Half of the killed functions are invoked again. For the other half, the sweep does the work.
         let again = self.story.is_always_repeated() || self.boundary.is_some_and(|at| at % 2 == 0);
-        let mut at = recovery.run(again, invocation.ahead_s).await;
+        let first_step = if again { FirstStep::InvokeAgain } else { FirstStep::Sweep };
+        let mut at = recovery.run(first_step, invocation.ahead_s).await;
         if journey.forge.release_held_calls().await {
-            at = recovery.run(false, at).await;
+            at = recovery.run(FirstStep::Sweep, at).await;
         }
         let verdict = verdict::of(&journey, self.story, &plan.spool, at - invocation.ahead_s).await;
         Outcome { end, boundaries: parent::boundaries(&plan.log), verdict }
@@ -136,15 +137,21 @@ struct Recovery<'j> {
     spool: &'j Path,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum FirstStep {
+    InvokeAgain,
+    Sweep,
+}
+
 impl Recovery<'_> {
     /// Sweeps and runs rounds until nothing is left to do; returns the seconds by which the clock is then ahead.
-    async fn run(&self, again: bool, from_s: i64) -> i64 {
+    async fn run(&self, first_step: FirstStep, from_s: i64) -> i64 {
         let mut at = from_s;
         for look in 0..LOOKS {
             at += STEP_S;
             step(self.journey).await;
             let relay = self.runner(at).await;
-            if again && look == 0 {
+            if first_step == FirstStep::InvokeAgain && look == 0 {
                 self.invoke_again(&relay).await;
             }
             // A message that reached the queue is delivered, even if its sender has died.

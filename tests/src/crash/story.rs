@@ -154,10 +154,10 @@ impl Story {
             Self::Held => {
                 journey.forge.push_as("dora", "main", &[(SHOP, Some("tag: v40\n"))], "Our shop").await.expect("a push");
                 done(journey, "split_partition", json!({ "partition": "apps", "folders": ["access/apps/"] })).await;
-                journey.world.admitted(tag("v41", false)).await;
+                journey.world.admitted(tag("v41", Hold::Without)).await;
                 let round = claim_round::handle(&journey.relay, json!({ "partition": "apps" }), stop_at()).await;
                 assert_eq!(journey.forge.merge_requests().len(), 1, "{round:?}");
-                journey.world.admitted(tag(HOTFIX, true)).await;
+                journey.world.admitted(tag(HOTFIX, Hold::With)).await;
                 wait_for(journey, &["alice"]).await;
                 invoke(Function::Settle, hint(journey))
             }
@@ -236,9 +236,15 @@ fn joins(subject: &str) -> Request {
     request(&json!({ "subject_id": subject, "target_key": "db", "action": "grant", "change": change }))
 }
 
-fn tag(value: &str, hold: bool) -> Request {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Hold {
+    Without,
+    With,
+}
+
+fn tag(value: &str, hold: Hold) -> Request {
     let change = json!({ "edits": [{ "path": SHOP, "at": ["tag"], "set": value }] });
-    request(&json!({ "subject_id": value, "action": "change", "change": change, "hold": hold }))
+    request(&json!({ "subject_id": value, "action": "change", "change": change, "hold": hold == Hold::With }))
 }
 
 async fn done(journey: &Journey, action: &str, fields: Value) {

@@ -52,7 +52,7 @@ fn variants(valid: &str) -> Vec<String> {
 
 /// The variants that each column accepts.
 async fn accepted(url: &str) -> BTreeSet<(&'static str, &'static str, String)> {
-    let mut session = connect(url, false).await;
+    let mut session = connect(url).await;
     session.query_drop("SET autocommit = 0, NAMES utf8mb4").await.expect("set");
     let mut accepted = BTreeSet::new();
     for (table, column, valid) in COLUMNS {
@@ -69,8 +69,8 @@ async fn accepted(url: &str) -> BTreeSet<(&'static str, &'static str, String)> {
 
 /// The tables that refuse a valid row, after a session with NO_BACKSLASH_ESCAPES has opened them first.
 async fn refusing(url: &str) -> Vec<&'static str> {
-    let mut other = connect(url, false).await;
-    let mut ours = connect(url, false).await;
+    let mut other = connect(url).await;
+    let mut ours = connect(url).await;
     other.query_drop("SET sql_mode = 'NO_BACKSLASH_ESCAPES'").await.expect("set");
     ours.query_drop("SET autocommit = 0").await.expect("set");
     let mut refusing = Vec::new();

@@ -25,14 +25,20 @@ async fn reads(world: &World, sql: &str, params: impl Into<Params> + Send) -> u6
     read_so_far(&mut session).await - second - (second - first)
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum MergedBy {
+    BatchesOf20,
+    OneBatch,
+}
+
 /// This many requests that were just merged, by batches of 20 or by one batch.
-async fn settled(requests: u32, by_one_batch: bool) -> World {
+async fn settled(requests: u32, merged_by: MergedBy) -> World {
     let world = World::new().await;
     world.add_history(requests).await;
     world.sql("UPDATE merge_batch SET settled_at = CURRENT_TIMESTAMP(6)", ()).await;
     // Each request's events name the batch.
     world.sql("UPDATE outbox e JOIN operation o ON o.operation_id = e.operation_id SET e.batch_id = o.batch_id", ()).await;
-    if by_one_batch {
+    if merged_by == MergedBy::OneBatch {
         let batch: u64 = world.scalar("SELECT MIN(id) FROM merge_batch", ()).await;
         world.sql("UPDATE outbox SET batch_id = ?", (batch,)).await;
         world.sql("UPDATE operation SET batch_id = ?", (batch,)).await;
@@ -51,7 +57,7 @@ async fn the_audit_reads_each_event_of_a_batch_once() {
     let invariant = INVARIANTS.iter().find(|one| one.id == "I9.batch").expect("an invariant");
     let mut counts = [0; 2];
     for (count, requests) in counts.iter_mut().zip([1_000, 2_000]) {
-        *count = reads(&settled(requests, false).await, invariant.sql, ()).await;
+        *count = reads(&settled(requests, MergedBy::BatchesOf20).await, invariant.sql, ()).await;
     }
     assert_linear("I9.batch", counts);
 }
@@ -106,7 +112,7 @@ async fn purge_reads_the_outbox_once_for_all_contents() {
     let statement = statements::all().into_iter().find(|one| one.name == "purge.find_ended_contents").expect("a statement of ours");
     let mut counts = [0; 2];
     for (count, requests) in counts.iter_mut().zip([500, 1_000]) {
-        *count = reads(&settled(requests, true).await, &statement.sql, ("", 2_000, 200)).await;
+        *count = reads(&settled(requests, MergedBy::OneBatch).await, &statement.sql, ("", 2_000, 200)).await;
     }
     assert_linear("purge.find_ended_contents", counts);
 }

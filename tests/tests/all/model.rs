@@ -21,6 +21,12 @@ const LONGEST: usize = 40;
 /// Seconds for which `make soak` runs without SOAK_S.
 const SOAK_S: u64 = 300;
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Asked {
+    Grant,
+    Revoke,
+}
+
 /// A command on a subject, or on the n-th request or batch.
 #[derive(Debug, Clone)]
 pub enum Step {

@@ -105,11 +105,17 @@ async fn only_audit_statements_scan_tables_with_a_long_history() {
     println!("plans: {} statements behind {LONG_HISTORY} requests, no scan, otherwise than reviewed: {otherwise:?}", long.len());
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Statistics {
+    Old,
+    Analyzed,
+}
+
 /// Record locks by table at the point with the most locks.
-async fn locks(command: Command, history: u32, analyzed: bool) -> BTreeMap<String, u64> {
+async fn locks(command: Command, history: u32, statistics: Statistics) -> BTreeMap<String, u64> {
     let state = command.prepare().await;
     state.world.add_history(history).await;
-    if analyzed {
+    if statistics == Statistics::Analyzed {
         state.world.analyze().await;
     }
     let footprint = Footprint::new(state.world.session().await);
@@ -121,9 +127,13 @@ async fn locks(command: Command, history: u32, analyzed: bool) -> BTreeMap<Strin
 async fn locks_no_more_behind(history: u32, commands: &[Command]) {
     let mut compared = 0;
     for &command in commands {
-        let bare = locks(command, 0, false).await;
-        for analyzed in [false, true] {
-            assert_eq!(locks(command, history, analyzed).await, bare, "{command:?} behind {history} requests, analyzed: {analyzed}");
+        let bare = locks(command, 0, Statistics::Old).await;
+        for statistics in [Statistics::Old, Statistics::Analyzed] {
+            assert_eq!(
+                locks(command, history, statistics).await,
+                bare,
+                "{command:?} behind {history} requests, statistics: {statistics:?}"
+            );
         }
         compared += bare.values().sum::<u64>();
     }

@@ -50,12 +50,18 @@ async fn pauses(journey: &Journey) -> u64 {
     journey.world.count("audit_record WHERE action = 'pause'").await
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum BackupOf {
+    ThisRelease,
+    LastRelease,
+}
+
 /// The copy knows build 41. It has lost build 60 and a grant.
-async fn restored(is_of_last_release: bool) -> Journey {
+async fn restored(backup_of: BackupOf) -> Journey {
     let journey = shop().await;
     deploy(&journey, 41).await;
     let copy = backup(&journey.world).await;
-    if is_of_last_release {
+    if backup_of == BackupOf::LastRelease {
         copy.sql("UPDATE merge_partition SET checked_head = NULL", ()).await;
     }
     deploy(&journey, 60).await;
@@ -67,7 +73,7 @@ async fn restored(is_of_last_release: bool) -> Journey {
 
 #[tokio::test]
 async fn no_older_build_lands_after_a_restore_until_an_operator_resumes() {
-    let journey = restored(false).await;
+    let journey = restored(BackupOf::ThisRelease).await;
     let older = journey.world.admitted(job(50, &[("tag", "v50")])).await;
     let batch = journey.round().await["batch_id"].clone();
     journey.sweep().await;
@@ -87,7 +93,7 @@ async fn no_older_build_lands_after_a_restore_until_an_operator_resumes() {
 
 #[tokio::test]
 async fn the_audit_finds_lost_batches_in_a_copy_without_a_checked_head() {
-    let journey = restored(true).await;
+    let journey = restored(BackupOf::LastRelease).await;
     order(&journey, "audit", json!({ "dry_run": true })).await;
     assert_eq!(pauses(&journey).await, 0);
     order(&journey, "audit", json!({})).await;

@@ -14,8 +14,8 @@ const END: &str = "<!-- table: end -->";
 const FURTHER_BEGIN: &str = "<!-- further: begin -->\n";
 const FURTHER_END: &str = "<!-- further: end -->";
 
-fn opened(foreign_head: bool, pipeline: Pipeline, stuck: Option<Stuck>) -> MergeRequestState {
-    MergeRequestState::Opened { foreign_head, pipeline, stuck }
+fn opened(pipeline: Pipeline, stuck: Option<Stuck>) -> MergeRequestState {
+    MergeRequestState::Opened { foreign_head: false, pipeline, stuck }
 }
 
 fn batch_states() -> Vec<(&'static str, BatchStatus, bool)> {
@@ -32,18 +32,18 @@ fn batch_states() -> Vec<(&'static str, BatchStatus, bool)> {
 fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
     vec![
         ("none", MergeRequestState::None),
-        ("opened, pipeline not ended or passed", opened(false, Pipeline::Open, None)),
-        ("opened, pipeline failed", opened(false, Pipeline::Failed, None)),
-        ("opened, pipeline failed on a merge train", opened(false, Pipeline::FailedOnTrain, None)),
-        ("opened, pipeline cancelled", opened(false, Pipeline::Canceled, None)),
-        ("opened, pipeline skipped, which is no success there", opened(false, Pipeline::Skipped, None)),
-        ("opened, conflict", opened(false, Pipeline::Open, Some(Stuck::Conflict))),
-        ("opened, needs rebase", opened(false, Pipeline::Open, Some(Stuck::NeedsRebase))),
-        ("opened, needs rebase, has or needs an approval", opened(false, Pipeline::Open, Some(Stuck::ReviewedNeedsRebase))),
-        ("opened, waits for people", opened(false, Pipeline::Open, Some(Stuck::Person))),
-        ("opened, blocked without a reason", opened(false, Pipeline::Open, Some(Stuck::Unexplained))),
-        ("opened, with another target branch", opened(false, Pipeline::Open, Some(Stuck::OtherTarget))),
-        ("opened, foreign head", opened(true, Pipeline::Open, None)),
+        ("opened, pipeline not ended or passed", opened(Pipeline::Open, None)),
+        ("opened, pipeline failed", opened(Pipeline::Failed, None)),
+        ("opened, pipeline failed on a merge train", opened(Pipeline::FailedOnTrain, None)),
+        ("opened, pipeline cancelled", opened(Pipeline::Canceled, None)),
+        ("opened, pipeline skipped, which is no success there", opened(Pipeline::Skipped, None)),
+        ("opened, conflict", opened(Pipeline::Open, Some(Stuck::Conflict))),
+        ("opened, needs rebase", opened(Pipeline::Open, Some(Stuck::NeedsRebase))),
+        ("opened, needs rebase, has or needs an approval", opened(Pipeline::Open, Some(Stuck::ReviewedNeedsRebase))),
+        ("opened, waits for people", opened(Pipeline::Open, Some(Stuck::Person))),
+        ("opened, blocked without a reason", opened(Pipeline::Open, Some(Stuck::Unexplained))),
+        ("opened, with another target branch", opened(Pipeline::Open, Some(Stuck::OtherTarget))),
+        ("opened, foreign head", MergeRequestState::Opened { foreign_head: true, pipeline: Pipeline::Open, stuck: None }),
         ("locked", MergeRequestState::Locked),
         ("merged", MergeRequestState::Merged),
         ("closed by us", MergeRequestState::ClosedByUs),

@@ -242,7 +242,7 @@ async fn a_commit_merges_after_its_pipeline_has_passed_and_git_finds_it(kind: Fo
 async fn a_failed_pipeline_merges_nothing_and_blames_the_content(kind: ForgeKind) {
     let tested = TestForge::new(kind).await;
     let proposal = tested.propose(1).await;
-    tested.end_pipeline(&proposal.head, false).await;
+    tested.let_pipeline_fail(&proposal.head).await;
     let facts = tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
     assert!(matches!(tested.order_merge(&proposal).await, ArmAnswer::Never { .. } | ArmAnswer::Waits));
     assert_eq!(tested.head().await, proposal.plan.start_sha);
@@ -258,7 +258,7 @@ async fn a_foreign_head_is_not_merged(kind: ForgeKind) {
     let proposal = tested.propose(1).await;
     tested.order_merge(&proposal).await;
     let head_sha = tested.push(&proposal.plan.branch, &[("roles/more.txt", Some("admin\n"))]).await;
-    tested.end_pipeline(&head_sha, true).await;
+    tested.let_pipeline_pass(&head_sha).await;
     tested.facts_when(&proposal, "a green foreign head", |facts| facts.pipeline == PipelineState::Passed).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::ForeignHead { head_sha });
     assert_eq!(tested.head().await, proposal.plan.start_sha);
@@ -309,10 +309,10 @@ async fn the_targets_own_pipelines_give_its_health(kind: ForgeKind) {
     let start = tested.head().await;
     let health = async || tested.forge.target_health(&tested.project, &start).await.expect("an answer");
     assert_eq!(health().await, TargetHealth::Green);
-    tested.end_pipeline(&start, false).await;
+    tested.let_pipeline_fail(&start).await;
     let repair = tested.push("main", &[("repair.txt", Some("x"))]).await;
     assert_eq!(health().await, TargetHealth::Red);
-    tested.end_pipeline(&repair, true).await;
+    tested.let_pipeline_pass(&repair).await;
     assert_eq!(health().await, TargetHealth::Recovered);
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use muster_tests::lease::{connect, lease};
+use muster_tests::lease::{connect, connect_without_database, lease};
 use muster_tests::{admit, begin_fail, claim, fail, grant, record_merge_request, record_render, succeed, withdraw};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
@@ -47,7 +47,7 @@ impl Beside {
         let lease = lease().await;
         let url = lease.url.replacen("/muster_test_", "/muster_beside_", 1);
         let name = url.rsplit('/').next().and_then(|rest| rest.split('?').next()).expect("a database").to_owned();
-        let mut session = connect(&lease.url, true).await;
+        let mut session = connect_without_database(&lease.url).await;
         session.query_drop(format!("DROP DATABASE IF EXISTS {name}")).await.expect("dropped");
         session.query_drop(format!("CREATE DATABASE {name} CHARACTER SET utf8mb4")).await.expect("created");
         Self { url, name, session, _lease: lease }
@@ -154,7 +154,7 @@ async fn requests_land_without_the_last_migration() {
     let versions = local::migrations::versions();
     local::migrations::apply_up_to(&beside.url, versions[versions.len() - 2].max(NEEDED)).await.expect("applied");
     let store = Store::new(StoreOptions::new(&beside.url)).expect("an address");
-    let mut session = connect(&beside.url, false).await;
+    let mut session = connect(&beside.url).await;
     let partition = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
                      VALUES ('default', 'acme/access', 'main', 'access/{target_key}/{subject_id}.json', '[\"access/\"]')";
     session.query_drop(partition).await.expect("a partition");

@@ -2,7 +2,7 @@
 
 use shared::state::{AccessStatus, BatchStatus, FailCause, OperationStatus};
 
-use super::Step;
+use super::{Asked, Step};
 
 pub const SUBJECTS: usize = 4;
 /// Seats of the one target.
@@ -200,7 +200,7 @@ impl Reference {
             }
             _ => return,
         };
-        self.admit(subject, false, ends_s);
+        self.admit(subject, Asked::Grant, ends_s);
         self.requests[request].changes = changes;
     }
 
@@ -226,7 +226,7 @@ impl Reference {
                 _ => change.is_wished_back = true,
             }
         }
-        self.admit(subject, true, None);
+        self.admit(subject, Asked::Revoke, None);
         self.requests[request].behind = behind;
     }
 
@@ -248,7 +248,8 @@ impl Reference {
         }
     }
 
-    fn admit(&mut self, subject: usize, revokes: bool, expires_s: Option<u32>) {
+    fn admit(&mut self, subject: usize, asked: Asked, expires_s: Option<u32>) {
+        let revokes = asked == Asked::Revoke;
         let status = OperationStatus::Waiting;
         let created_s = self.now_s;
         self.requests.push(Request {

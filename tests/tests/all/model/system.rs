@@ -25,7 +25,7 @@ use tokio::sync::Notify;
 
 use super::branch::{Branch, joins};
 use super::reference::{LASTS_S, Reference, SEATS, SUBJECTS};
-use super::{Attempt, DeliveryOutcome, Step};
+use super::{Asked, Attempt, DeliveryOutcome, Step};
 
 /// Steps so far, by name and outcome, of all histories of this process.
 pub static STEPS: Mutex<BTreeMap<String, u64>> = Mutex::new(BTreeMap::new());
@@ -132,7 +132,8 @@ impl System {
         self.world().until_only(&others).await;
     }
 
-    async fn admit(&mut self, subject: usize, revokes: bool, outcome: DeliveryOutcome) {
+    async fn admit(&mut self, subject: usize, asked: Asked, outcome: DeliveryOutcome) {
+        let revokes = asked == Asked::Revoke;
         let expires: Option<String> = if subject.is_multiple_of(2) && !revokes {
             let sql = "SELECT DATE_FORMAT(FROM_UNIXTIME(?), '%Y-%m-%dT%H:%i:%sZ')";
             Some(self.world().scalar(sql, (self.began_s + i64::from(self.now_s + LASTS_S),)).await)
@@ -187,8 +188,8 @@ impl System {
         let outcome = attempt.outcome;
         let by = format!("giver-{}", self.commands);
         match attempt.step {
-            Step::Grant(subject) => self.admit(subject, false, outcome).await,
-            Step::Revoke(subject) => self.admit(subject, true, outcome).await,
+            Step::Grant(subject) => self.admit(subject, Asked::Grant, outcome).await,
+            Step::Revoke(subject) => self.admit(subject, Asked::Revoke, outcome).await,
             Step::Claim => self.claim(outcome).await,
             Step::Withdraw(n) => self.give(&withdraw(&self.requests[n]), outcome).await,
             Step::Expire(n) => self.give(&expire(&self.requests[n]), outcome).await,

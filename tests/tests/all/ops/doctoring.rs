@@ -15,7 +15,7 @@ use local::gitlab::{HookStatus, Knobs, MergeMethod, SquashOption, Webhook};
 use local::migrations;
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
-use muster_tests::lease::connect;
+use muster_tests::lease::connect_without_database;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 use pipeline::relay::Relay;
@@ -166,7 +166,7 @@ impl Patient {
         let given = local::environment::variable("DATABASE_URL").expect("make test sets DATABASE_URL");
         let (address, _) = given.rsplit_once('/').expect("an address with a database");
         let name = format!("muster_doctor_{what}_{}", std::process::id());
-        let mut session = connect(&given, true).await;
+        let mut session = connect_without_database(&given).await;
         session.query_drop(format!("CREATE DATABASE {name} CHARACTER SET utf8mb4")).await.expect("a database can be created");
         let url = format!("{address}/{name}");
         migrations::apply(&url).await.expect("the migrations apply");

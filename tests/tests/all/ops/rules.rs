@@ -54,10 +54,16 @@ async fn listed(journey: &Journey) -> Value {
     ask(journey, json!({ "action": "list_rules" })).await["rule_sets"][0].clone()
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum SignIn {
+    With,
+    Without,
+}
+
 /// The result of one check of the doctor, in a deployment with sign-in or without.
-async fn check(journey: &Journey, name: &str, has_sign_in: bool) -> Value {
+async fn check(journey: &Journey, name: &str, sign_in: SignIn) -> Value {
     let mut event = json!({ "action": "doctor" });
-    if has_sign_in {
+    if sign_in == SignIn::With {
         ops::note_sign_in(&mut event, &adapters::config::Provider::default());
     }
     let answer = ask(journey, event).await;
@@ -70,9 +76,9 @@ async fn check(journey: &Journey, name: &str, has_sign_in: bool) -> Value {
 async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches() {
     let journey = Journey::new().await;
     let world = &journey.world;
-    let warning = check(&journey, "rules.default", true).await;
+    let warning = check(&journey, "rules.default", SignIn::With).await;
     assert!(warning["ok"] == true && warning["todo"].to_string().contains("muster rules on"), "{warning}");
-    assert_eq!(check(&journey, "rules.default", false).await, Value::Null);
+    assert_eq!(check(&journey, "rules.default", SignIn::Without).await, Value::Null);
 
     refused(&journey, "set_rules", json!({ "partition": "unknown", "on": true }), "no partition unknown").await;
     let answer = refused(&journey, "set_rules", switch(true), "muster migrate --fence").await;
@@ -97,11 +103,11 @@ async fn rules_go_on_only_with_the_fence_and_a_valid_file_that_no_place_matches(
     assert_eq!(order(&journey, "set_rules", switch(true)).await["outcome"], "already");
     assert_eq!((owners(world).await, stored(world).await.partition_version), (vec!["bea".to_owned(), "bob".to_owned()], version + 1));
     assert_eq!(listed(&journey).await["rules"][0]["name"], "all");
-    assert_eq!(check(&journey, "rules.default", true).await["problem"], Value::Null);
+    assert_eq!(check(&journey, "rules.default", SignIn::With).await["problem"], Value::Null);
     refused(&journey, "set_partition", at_the_root, "path_template matches muster-rules.yaml").await;
-    assert_eq!(check(&journey, "schema.fence", false).await["ok"], true);
+    assert_eq!(check(&journey, "schema.fence", SignIn::Without).await["ok"], true);
     set_fence(world, Fence::Off).await;
-    assert_eq!(check(&journey, "schema.fence", false).await["ok"], false);
+    assert_eq!(check(&journey, "schema.fence", SignIn::Without).await["ok"], false);
 
     rehearsed_then_done(&journey, "set_rules", switch(false)).await;
     already(&journey, "set_rules", switch(false)).await;
@@ -127,7 +133,7 @@ async fn the_sweep_follows_the_file_and_keeps_the_last_valid_rules() {
         let kept = listed(&journey).await;
         assert!(kept["problem"].is_string() && kept["stale"] == true, "{kept}");
         assert_eq!((owners(world).await, stored(world).await.partition_version), (vec!["bob".to_owned()], first.partition_version));
-        assert_eq!(check(&journey, "rules.default", false).await["ok"], false);
+        assert_eq!(check(&journey, "rules.default", SignIn::Without).await["ok"], false);
     }
     assert_eq!(lines.alarms("rules_file_not_used").len(), 2);
     assert!(!lines.text().contains("carol"), "the log quotes the file");

@@ -209,9 +209,15 @@ async fn limits_of_suspects(world: &World) -> BTreeMap<u64, u64> {
     world.rows::<(u64, u64)>(sql, ()).await.into_iter().collect()
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Errors {
+    NameNobody,
+    /// The errors of each batch name one of its good members.
+    Mislead,
+}
+
 /// Lands these requests in the database, where the transactions call the two functions with stored data.
-/// If `misleads`, the errors of each batch name one of its good members.
-async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>, misleads: bool) {
+async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>, errors: Errors) {
     let world = World::with_waiting(requests).await;
     world.sql("UPDATE merge_partition SET max_requests = 16, content_attempts = 5", ()).await;
     let is_bad: BTreeSet<&OperationId> = bad.iter().map(|&row| &world.waiting[row as usize - 1]).collect();
@@ -226,7 +232,7 @@ async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>, misleads: b
         let limit = suspect_of.map_or(16, |of| limits[&of]);
         assert!(members.len() as u64 <= limit, "{} members where {limit} are allowed, of the suspects of {suspect_of:?}", members.len());
         if members.iter().any(|member| is_bad.contains(member)) {
-            let named = members.iter().filter(|member| misleads && !is_bad.contains(member)).take(1).cloned().collect();
+            let named = members.iter().filter(|member| errors == Errors::Mislead && !is_bad.contains(member)).take(1).cloned().collect();
             let failure = BeginFail { findings: Findings { named, job: None }, ..begin_fail(batch, FailCause::Content) };
             assert_eq!(world.run(&failure).await, SettleOutcome::Settled);
             assert_eq!(world.run(&fail(batch, "settler")).await, SettleOutcome::Settled);
@@ -243,14 +249,14 @@ async fn lands_in_the_database(requests: usize, bad: &BTreeSet<u64>, misleads: b
 
 #[tokio::test]
 async fn sets_of_bad_requests_are_convicted_in_the_database() {
-    lands_in_the_database(9, &(1..=9).collect(), false).await;
-    lands_in_the_database(12, &BTreeSet::from([12]), true).await;
+    lands_in_the_database(9, &(1..=9).collect(), Errors::NameNobody).await;
+    lands_in_the_database(12, &BTreeSet::from([12]), Errors::Mislead).await;
     let sets = (2_u64..=16).prop_flat_map(|requests| (Just(requests), prop::collection::btree_set(1..=requests, 1..=4)));
     // Each run tries other sets, and prints them, so that a failure can be repeated.
     let mut runner = TestRunner::default();
     for _ in 0..4 {
         let (requests, bad) = sets.new_tree(&mut runner).expect("a set").current();
         println!("{requests} requests, bad: {bad:?}");
-        lands_in_the_database(requests as usize, &bad, false).await;
+        lands_in_the_database(requests as usize, &bad, Errors::NameNobody).await;
     }
 }

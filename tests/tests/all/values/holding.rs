@@ -53,7 +53,11 @@ async fn a_request_that_does_not_land_gives_its_number_and_its_hold_back() {
             Some(cause) => drop(failed(&world, lost, cause).await),
             None => drop(world.run(&withdraw(&world.admitted(lost).await)).await),
         }
-        assert_eq!(world.run(&admit(build(39))).await, late(40, &landed, true), "{cause:?}");
+        assert_eq!(
+            world.run(&admit(build(39))).await,
+            AdmitOutcome::StaleSequence { sequence: 40, operation: landed.clone(), is_merged: true },
+            "{cause:?}"
+        );
         world.admitted(build(41)).await;
     }
 }

@@ -55,7 +55,7 @@ pub async fn a_batch_gets_its_labels_and_reviewers_and_unknown_ones_stop_nothing
     // Gitea creates no label, and GitLab has no teams as reviewers.
     assert_eq!(labels, if kind == ForgeKind::Gitea { vec!["team access"] } else { vec!["new", "team access"] });
     assert_eq!(reviewers, if kind == ForgeKind::GitLab { vec!["alice"] } else { vec!["paula", "writers"] });
-    tested.end_pipeline(batch.head_sha.as_deref().expect("a commit"), true).await;
+    tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a commit")).await;
     until("the merge", async || {
         handlers.sweep().await;
         (handlers.status_of(&request).await == "MERGED").then_some(())

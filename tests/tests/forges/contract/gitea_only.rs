@@ -11,7 +11,7 @@ use local::gitea::{Status, User};
 use muster_tests::deadline::until;
 use serde_json::{Value, json};
 
-use muster_tests::forge::{TestForge, create, options};
+use muster_tests::forge::{PipelineEnd, TestForge, create, options};
 
 const PROTECTION: &str = "/branch_protections/main";
 
@@ -55,7 +55,7 @@ async fn a_tag_with_the_name_of_the_target_branch_does_not_make_a_batch_merged()
 async fn a_persons_squash_without_the_trailer_is_found_by_its_content() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let proposal = tested.propose(1).await;
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     let squash = async || tested.gitea().call(User::Person, "POST", "/pulls/1/merge", json!({ "Do": "squash" })).await.ok()?.ok().ok();
     until("the squash", squash).await;
     assert!(!tested.git(&["log", "main"]).await.contains("Muster-Batch"));
@@ -78,7 +78,7 @@ async fn nothing_merges_unless_named_checks_have_passed() {
     tested.call_gitea(User::Admin, "DELETE", PROTECTION, Value::Null).await;
     let refusals = tested.forge.preflight(&tested.project).await.expect("an answer").refusals;
     assert!(matches!(&refusals[..], [one] if one.starts_with("The branch main requires no status check")), "{refusals:?}");
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
 }
 
@@ -90,7 +90,7 @@ async fn a_protection_without_names_needs_all_checks_whatever_the_partition_says
     tested.project.required_checks = Some(Vec::new());
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
     tested.project.required_checks = Some(vec!["more".to_owned()]);
-    tested.end_pipeline(&proposal.head, false).await;
+    tested.let_pipeline_fail(&proposal.head).await;
     tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
 }
 
@@ -99,7 +99,7 @@ async fn a_push_after_the_last_read_stops_the_merge() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let proposal = tested.propose(1).await;
     let foreign = tested.push(&proposal.plan.branch, &[("roles/more.txt", Some("admin\n"))]).await;
-    tested.end_pipeline(&foreign, true).await;
+    tested.let_pipeline_pass(&foreign).await;
     let merge = async || match tested.forge.merge(&tested.project, proposal.iid, &proposal.head, "Merge").await {
         Ok(MergeAnswer::NotYet { reason }) => reason.contains("head out of date").then_some(()),
         other => panic!("{other:?}"),
@@ -112,9 +112,9 @@ async fn a_push_after_the_last_read_stops_the_merge() {
 async fn a_close_is_not_final_at_once_if_a_merge_was_possible() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let client = new_client(&tested).with_close_delay(Duration::MAX);
-    for (batch, passes, expected) in [(1, true, MrState::Locked), (2, false, MrState::Closed)] {
+    for (batch, end, expected) in [(1, PipelineEnd::Passed, MrState::Locked), (2, PipelineEnd::Failed, MrState::Closed)] {
         let proposal = tested.propose(batch).await;
-        tested.end_pipeline(&proposal.head, passes).await;
+        tested.end_pipeline(&proposal.head, end).await;
         assert_eq!(client.withdraw(&tested.project, proposal.iid).await.expect("an answer").state, expected);
     }
 }
@@ -123,7 +123,7 @@ async fn a_close_is_not_final_at_once_if_a_merge_was_possible() {
 async fn a_required_check_is_found_behind_a_page_of_optional_ones() {
     let tested = TestForge::new(ForgeKind::Gitea).await;
     let proposal = tested.propose(1).await;
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     for number in 0..50 {
         let status = json!({ "context": format!("optional/{number}"), "state": "failure" });
         tested.call_gitea(User::Person, "POST", &format!("/statuses/{}", proposal.head), status).await;
@@ -138,7 +138,7 @@ async fn a_refused_path_or_a_protected_file_blames_the_content() {
     assert!(matches!(answer, Ok(CommitAnswer::Refused { .. })), "{answer:?}");
     tested.call_gitea(User::Admin, "PATCH", PROTECTION, json!({ "protected_file_patterns": "roles/*.txt" })).await;
     let proposal = tested.propose(1).await;
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     let answer = tested.order_merge(&proposal).await;
     assert!(matches!(&answer, ArmAnswer::Never { reason } if reason.starts_with("ContentRefused")), "{answer:?}");
 }

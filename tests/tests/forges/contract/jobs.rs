@@ -101,7 +101,7 @@ pub async fn the_end_of_the_log_of_the_failed_job_is_read(kind: ForgeKind) {
             knobs.child_pipelines = true;
         });
         let proposal = tested.propose(1).await;
-        tested.end_pipeline(&proposal.head, false).await;
+        tested.let_pipeline_fail(&proposal.head).await;
         proposal
     } else {
         workflow.run(1, Failure, None).await.0

@@ -14,11 +14,11 @@ async fn run_queue(tested: &TestForge, kind: ForgeKind, head: &str) {
             tested.gitlab().merge_requests().iter().any(|one| one.auto_merge && one.pipeline.as_ref().is_some_and(|run| run.sha == head));
         if is_armed {
             tested.gitlab().set_knobs(|knobs| knobs.train_drops = u32::from(is_bad));
-            tested.end_pipeline(head, true).await;
+            tested.let_pipeline_pass(head).await;
         }
         return;
     }
-    tested.end_pipeline(head, true).await;
+    tested.let_pipeline_pass(head).await;
     let mut world = tested.github().await;
     if is_bad { world.drop_queue("FAILURE").await } else { world.run_queue().await }.expect("the queue runs");
 }

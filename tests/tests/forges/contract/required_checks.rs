@@ -72,7 +72,7 @@ pub async fn the_checks_that_a_partition_names_must_pass(kind: ForgeKind) {
     assert_eq!(refusals, [""; 0]);
     let proposal = tested.propose(1).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits, "no check yet is not a pass");
-    tested.end_pipeline(&proposal.head, false).await;
+    tested.let_pipeline_fail(&proposal.head).await;
     tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
     tested.land(&proposal).await;
@@ -83,7 +83,7 @@ pub async fn a_partition_never_weakens_what_the_forge_requires(kind: ForgeKind) 
     require(&mut tested, &[]);
     let proposal = tested.propose(1).await;
     assert!(matches!(tested.order_merge(&proposal).await, ArmAnswer::Armed | ArmAnswer::Waits));
-    tested.end_pipeline(&proposal.head, false).await;
+    tested.let_pipeline_fail(&proposal.head).await;
     let facts = tested.facts_when(&proposal, "the failure", |facts| facts.pipeline == PipelineState::Failed).await;
     assert_eq!((facts.state, tested.head().await), (MrState::Opened, proposal.plan.start_sha.clone()));
     if kind == ForgeKind::GitLab {
@@ -93,7 +93,7 @@ pub async fn a_partition_never_weakens_what_the_forge_requires(kind: ForgeKind) 
     }
     require(&mut tested, &["more"]);
     tested.facts_when(&proposal, "the failure of the forge's check", |facts| facts.pipeline == PipelineState::Failed).await;
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     tested.facts_when(&proposal, "the wait for the partition's check", |facts| facts.pipeline == PipelineState::Underway).await;
     assert_eq!(tested.order_merge(&proposal).await, ArmAnswer::Waits);
 }

@@ -51,7 +51,7 @@ impl Team {
     }
 
     async fn land(&self, batch: &Batch) {
-        self.tested.end_pipeline(batch.head_sha.as_deref().expect("a head"), true).await;
+        self.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
         self.batch_when("the merge", |now| now.id != batch.id || now.status == BatchStatus::Succeeded).await;
         assert_eq!(self.muster.batch(batch.id).await.status, BatchStatus::Succeeded);
         self.muster.world.assert_invariants().await;
@@ -97,7 +97,7 @@ pub async fn a_bot_may_add_generated_paths_and_no_other_file(kind: ForgeKind) {
     let more = [(SHOP, Some("tag: v666\n")), ("rendered/.gitlab-ci.yml", Some("x")), ("notes/@all.txt", Some("x")), (CART, None)];
     team.tested.push(&batch.branch(), &[("rendered/shop.yaml", Some("v2\n"))]).await;
     let foreign = team.push_to(&batch, &more).await;
-    team.tested.end_pipeline(&foreign, true).await;
+    team.tested.let_pipeline_pass(&foreign).await;
     team.batch_when("a block", |now| now.status == BatchStatus::Blocked).await;
     let comment = team.comment(&batch).await;
     let named = format!("{SHOP}, {CART}, notes/@\u{2060}all.txt, rendered/.gitlab-ci.yml\n");
@@ -133,7 +133,7 @@ pub async fn an_approved_batch_keeps_its_merge_request_when_it_is_outdated(kind:
     team.tested.require_review().await;
     team.deploy("shop", "v2").await;
     let batch = team.batch_when("the wait for a review", |now| now.step == "waits_for_approval").await;
-    team.tested.end_pipeline(batch.head_sha.as_deref().expect("a head"), true).await;
+    team.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
     let pushed = team.tested.push("main", &[(CART, Some("tag: v9\n"))]).await;
     team.tested.approve(iid(&batch)).await;
     if kind == ForgeKind::Gitea {

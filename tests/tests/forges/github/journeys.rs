@@ -135,7 +135,7 @@ async fn a_batch_that_stays_blocked_without_a_reason_is_left_to_an_operator() {
     handlers.grant_all(&["ann"]).await;
     let batch = until("the forge's block", async || {
         handlers.round().await;
-        tested.end_pipeline(&handlers.active().await?.head_sha?, true).await;
+        tested.let_pipeline_pass(&handlers.active().await?.head_sha?).await;
         handlers.sweep().await;
         handlers.active().await.filter(|batch| batch.step == "held_by_forge")
     })

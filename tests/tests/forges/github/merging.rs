@@ -12,7 +12,7 @@ async fn facts(tested: &TestForge, proposal: &Proposal) -> MrFacts {
 
 async fn green(tested: &TestForge) -> Proposal {
     let proposal = tested.propose(1).await;
-    tested.end_pipeline(&proposal.head, true).await;
+    tested.let_pipeline_pass(&proposal.head).await;
     proposal
 }
 
@@ -78,7 +78,7 @@ async fn a_merge_pins_the_head_and_checks_the_base() {
         assert!(matches!(merge(&tested, &proposal).await, Ok(MergeAnswer::NotYet { .. })));
         tested.github().await.pulls[0].base = "main".into();
         let foreign = tested.push(&proposal.plan.branch, &[("more.txt", Some("x"))]).await;
-        tested.end_pipeline(&foreign, true).await;
+        tested.let_pipeline_pass(&foreign).await;
         assert!(matches!(merge(&tested, &proposal).await, Ok(MergeAnswer::NotYet { .. })));
     }
 }

@@ -18,15 +18,24 @@ fn protect(world: &mut World, setting: &str, value: bool) {
     world.settings["ref"]["refUpdateRule"] = protection;
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum NamedAs {
+    Refusal,
+    Problem,
+}
+
 /// Each change alone must give one sentence, which has this part.
-async fn assert_named(tested: &TestForge, are_refusals: bool, cases: &[Case]) {
+async fn assert_named(tested: &TestForge, named_as: NamedAs, cases: &[Case]) {
     for (change, part) in cases {
         let mut world = tested.github().await;
         let before = (world.settings.clone(), world.rules.clone(), world.permissions.clone(), world.can_bypass);
         change(&mut world);
         drop(world);
         let found = tested.forge.preflight(&tested.project).await.expect("an answer");
-        let (named, others) = if are_refusals { (&found.refusals, &found.problems) } else { (&found.problems, &found.refusals) };
+        let (named, others) = match named_as {
+            NamedAs::Refusal => (&found.refusals, &found.problems),
+            NamedAs::Problem => (&found.problems, &found.refusals),
+        };
         assert!(named.len() == 1 && named[0].contains(part) && others.is_empty(), "{part}: {found:?}");
         let world = &mut *tested.github().await;
         (world.settings, world.rules, world.permissions, world.can_bypass) = before;
@@ -48,7 +57,7 @@ async fn each_setting_that_prevents_a_merge_is_refused() {
         (|world| protect(world, "requiresSignatures", true), "signed commits"),
         (|world| world.refusals.push(local::github::Refusal { call: "query Checks", status: 403, message: "No" }), "cannot read checks"),
     ];
-    assert_named(&as_user().await, true, cases).await;
+    assert_named(&as_user().await, NamedAs::Refusal, cases).await;
 }
 
 #[tokio::test]
@@ -62,7 +71,7 @@ async fn each_missing_permission_of_an_app_is_refused() {
         (|world| _ = world.permissions.remove("checks"), "Checks: read"),
         (|world| _ = world.permissions.remove("statuses"), "Commit statuses: read"),
     ];
-    assert_named(&tested, true, cases).await;
+    assert_named(&tested, NamedAs::Refusal, cases).await;
     let found = tested.forge.preflight(&tested.project).await.expect("an answer");
     assert!(found.refusals.is_empty() && found.problems.is_empty(), "{found:?}");
 }
@@ -81,8 +90,9 @@ async fn each_setting_that_hinders_a_merge_is_a_problem() {
         (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion"),
         (|world| world.rules.push(("", rule("commit_message_pattern"))), "commit_message_pattern"),
     ];
-    assert_named(&as_user().await, false, cases).await;
-    assert_named(&as_app().await, false, &[(|world| world.rules.push(("main", rule("merge_queue"))), "Merge queues: write")]).await;
+    assert_named(&as_user().await, NamedAs::Problem, cases).await;
+    assert_named(&as_app().await, NamedAs::Problem, &[(|world| world.rules.push(("main", rule("merge_queue"))), "Merge queues: write")])
+        .await;
 }
 
 #[tokio::test]
@@ -94,7 +104,7 @@ async fn the_settings_of_the_classic_protection_are_named_too() {
         // The queue brings each pull request up to date.
         (|world| world.protection_has_queue = true, "Merge queues: write"),
     ];
-    assert_named(&tested, false, cases).await;
+    assert_named(&tested, NamedAs::Problem, cases).await;
 }
 
 #[tokio::test]

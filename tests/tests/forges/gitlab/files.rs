@@ -6,8 +6,12 @@ use sha2::{Digest, Sha256};
 
 use crate::gitlab::world::World;
 
-fn query(path: &str, hash: bool) -> PathQuery {
-    PathQuery { path: path.to_owned(), hash }
+fn with_hash(path: &str) -> PathQuery {
+    PathQuery { path: path.to_owned(), hash: true }
+}
+
+fn without_hash(path: &str) -> PathQuery {
+    PathQuery { path: path.to_owned(), hash: false }
 }
 
 fn sha256(content: &str) -> Option<String> {
@@ -20,7 +24,7 @@ async fn one_call_looks_up_a_hundred_paths() {
     let contents: Vec<(String, String)> = (0..130).map(|number| (format!("f/{number:03}"), format!("{number}\n"))).collect();
     let files: Vec<(&str, Option<&str>)> = contents.iter().map(|(path, content)| (path.as_str(), Some(content.as_str()))).collect();
     let commit = world.push("main", &files, "Many").await;
-    let asked: Vec<PathQuery> = (0..250).map(|number| query(&format!("f/{number:03}"), number % 2 == 0)).collect();
+    let asked: Vec<PathQuery> = (0..250).map(|number| PathQuery { path: format!("f/{number:03}"), hash: number % 2 == 0 }).collect();
     let before = world.gitlab.calls();
     let found = world.gitlab.existing_paths(&world.project, &commit, &asked).await.unwrap();
     assert_eq!(world.gitlab.calls() - before, 3 + 65, "three for the ids, and one for each content");
@@ -40,7 +44,7 @@ async fn files_are_looked_up_at_the_given_commit() {
     let world = World::new().await;
     let old = world.push("main", &[("a", Some("1")), ("d/e", Some("x"))], "One").await;
     world.push("main", &[("a", Some("2")), ("b", Some("new"))], "Two").await;
-    let asked = [query("a", true), query("a", false), query("b", true), query("d", true)];
+    let asked = [with_hash("a"), without_hash("a"), with_hash("b"), with_hash("d")];
     let found = world.gitlab.existing_paths(&world.project, &old, &asked).await.unwrap();
     // A folder is reported as a folder, and a path that was asked for twice is listed once.
     let a = ExistingFile { kind: Kind::File, blob_id: world.blob_id("1"), sha256: sha256("1") };
@@ -75,7 +79,7 @@ async fn the_hash_of_a_large_file_is_right() {
     let world = World::new().await;
     let large = "0123456789abcdef".repeat(600_000);
     let commit = world.push("main", &[("large", Some(&large)), ("small", Some("s"))], "One").await;
-    let asked = [query("large", true), query("small", true)];
+    let asked = [with_hash("large"), with_hash("small")];
     let found = world.gitlab.existing_paths(&world.project, &commit, &asked).await.unwrap();
     assert_eq!(found["large"], ExistingFile { kind: Kind::File, blob_id: world.blob_id(&large), sha256: sha256(&large) });
     assert_eq!(found["small"].sha256, sha256("s"));
@@ -85,7 +89,7 @@ async fn the_hash_of_a_large_file_is_right() {
 async fn a_moved_project_is_found_by_its_number() {
     let mut world = World::new().await;
     let head = world.push("main", &[("a", Some("1"))], "One").await;
-    let found = async |world: &World| world.gitlab.existing_paths(&world.project, &head, &[query("a", false)]).await;
+    let found = async |world: &World| world.gitlab.existing_paths(&world.project, &head, &[without_hash("a")]).await;
     world.standin.set_knobs(|knobs| knobs.moved_to = Some("acme/moved".to_owned()));
     assert!(matches!(found(&world).await, Err(ForgeError::NotFound { .. })), "without its number it cannot be found");
     world.project.id = Some(7);
@@ -98,7 +102,7 @@ async fn a_graphql_timeout_with_null_blobs_is_a_transient_error() {
     let head = world.head().await;
     let body = r#"{"data":{"project":{"repository":{"blobs":null}}},"errors":[{"message":"Request timed out"}]}"#;
     world.standin.inject(Fault::new("POST", "/api/graphql", FaultEffect::json(200, body)));
-    let answer = world.gitlab.existing_paths(&world.project, &head, &[query("a", false)]).await;
+    let answer = world.gitlab.existing_paths(&world.project, &head, &[without_hash("a")]).await;
     assert!(matches!(&answer, Err(error @ ForgeError::Unreachable { .. }) if error.is_transient()), "{answer:?}");
 }
 

@@ -73,11 +73,17 @@ async fn a_revoke_knows_the_content_of_a_change_that_merged_late() {
     assert_eq!(members[0].1.files()[0].base, Some(shared::request::Base::Written(written)));
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum ChangeIs {
+    Waiting,
+    InBatch,
+}
+
 /// Changes rows by hand when the revoke reaches the statement. Returns the outcome of the revoke, the state of the change, and whether the
 /// change was stopped.
-async fn meddled(in_batch: bool, statement: &'static str, by_hand: &'static str) -> (&'static str, String) {
+async fn meddled(change_is: ChangeIs, statement: &'static str, by_hand: &'static str) -> (&'static str, String) {
     let (world, change) = changing().await;
-    if in_batch {
+    if change_is == ChangeIs::InBatch {
         world.claimed("change").await;
     }
     let meddle = Meddle::new("admit", At::Named(statement), world.session().await, by_hand);
@@ -92,9 +98,9 @@ async fn a_revoke_overtakes_only_an_unchanged_change() {
     let raised = "UPDATE operation SET version = version + 1 WHERE changes = 1";
     let ended = "UPDATE operation SET status = 4, settled_at = CURRENT_TIMESTAMP(6) WHERE changes = 1";
     let claimed = "UPDATE merge_batch_request SET batch_id = 77";
-    assert_eq!(meddled(false, "admit.delete_waiting_change", claimed).await, ("preempted", "1".into()));
-    assert_eq!(meddled(false, "admit.withdraw_waiting_change", raised).await, ("preempted", "1".into()));
-    assert_eq!(meddled(false, "admit.withdraw_waiting_change", ended).await, ("admitted", "4".into()));
-    assert_eq!(meddled(true, "admit.stop_batched_change", raised).await, ("preempted", "2".into()));
-    assert_eq!(meddled(true, "admit.stop_batched_change", ended).await, ("admitted", "4".into()));
+    assert_eq!(meddled(ChangeIs::Waiting, "admit.delete_waiting_change", claimed).await, ("preempted", "1".into()));
+    assert_eq!(meddled(ChangeIs::Waiting, "admit.withdraw_waiting_change", raised).await, ("preempted", "1".into()));
+    assert_eq!(meddled(ChangeIs::Waiting, "admit.withdraw_waiting_change", ended).await, ("admitted", "4".into()));
+    assert_eq!(meddled(ChangeIs::InBatch, "admit.stop_batched_change", raised).await, ("preempted", "2".into()));
+    assert_eq!(meddled(ChangeIs::InBatch, "admit.stop_batched_change", ended).await, ("admitted", "4".into()));
 }

@@ -13,7 +13,14 @@ use crate::places::{CORE, assert_agree, ended, expire, file, finish, grant_with,
 const NOBODY: &str = "admin: []\nreader: []\n";
 const READER: &str = "admin: []\nreader: [ann]\n";
 
-fn admin(is_temporary: bool) -> Request {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Temporary,
+    Ordinary,
+}
+
+fn admin(kind: Kind) -> Request {
+    let is_temporary = kind == Kind::Temporary;
     grant_with("ann", "core", json!({ "attributes": { "role": "admin" }, "expires_at": "2098-01-01T00:00:00Z", "temporary": is_temporary }))
 }
 
@@ -42,7 +49,7 @@ async fn the_earlier_role_and_end_return_after_temporary_grants() {
         ended(&journey, grant_with("ann", "core", reader)).await;
         let longer = json!({ "attributes": { "role": "admin" }, "expires_at": "2098-06-01T00:00:00Z", "temporary": true });
         ended(&journey, grant_with("ann", "core", longer)).await;
-        ended(&journey, admin(true)).await;
+        ended(&journey, admin(Kind::Temporary)).await;
         assert_eq!(role(&journey).as_deref(), Some("admin"));
         expire(&journey, "ann").await;
         assert_eq!((role(&journey).as_deref(), end_of_access(&journey).await.as_deref()), (Some("admin"), Some("2098")));
@@ -56,9 +63,9 @@ async fn the_earlier_role_and_end_return_after_temporary_grants() {
 
 #[tokio::test]
 async fn an_entry_by_hand_returns_only_after_a_temporary_grant() {
-    for (before, is_temporary, after) in [(READER, true, READER), (READER, false, NOBODY), (NOBODY, true, NOBODY)] {
+    for (before, kind, after) in [(READER, Kind::Temporary, READER), (READER, Kind::Ordinary, NOBODY), (NOBODY, Kind::Temporary, NOBODY)] {
         let journey = with_places(teams(), &[(CORE, before)]).await;
-        ended(&journey, admin(is_temporary)).await;
+        ended(&journey, admin(kind)).await;
         assert_eq!(role(&journey).as_deref(), Some("admin"));
         expire(&journey, "ann").await;
         assert_eq!(file(&journey, CORE), after);
@@ -85,7 +92,7 @@ async fn the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch() {
 async fn all_access_ends_if_the_earlier_state_cannot_return() {
     for is_removed_by_hand in [true, false] {
         let journey = with_places(teams(), &[(CORE, READER)]).await;
-        ended(&journey, admin(true)).await;
+        ended(&journey, admin(Kind::Temporary)).await;
         if is_removed_by_hand {
             push(&journey, &[(CORE, NOBODY)]).await;
         } else {
@@ -102,7 +109,7 @@ async fn all_access_ends_if_the_earlier_state_cannot_return() {
 async fn a_temporary_grant_that_finds_its_own_entry_still_ends() {
     let journey = with_places(teams(), &[(CORE, NOBODY)]).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
-    journey.world.admitted(admin(true)).await;
+    journey.world.admitted(admin(Kind::Temporary)).await;
     let batch = journey.claimed().await;
     crate::places::order(&journey, "requeue", json!({ "batch_id": batch })).await;
     push(&journey, &[(CORE, "admin: [ann]\nreader: []\n")]).await;
