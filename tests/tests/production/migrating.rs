@@ -41,7 +41,7 @@ impl Deployment {
             deployment.world.sql(&format!("DROP USER IF EXISTS '{}'@'%'", deployment.user(function)), ()).await;
             deployment.give(function, "it's 1 \\ first");
         }
-        place
+        deployment
     }
 
     fn user(&self, function: &str) -> String {
