@@ -1,6 +1,8 @@
 """Tests in headless Chromium how an employee extends an access, and what an owner and an operator read.
 
-usage: owner_test.py URL TOKENS    TOKENS is a JSON object with a token for each person. muster/tests/commands/quick/page.rs prepares the rules.
+usage: owner_test.py URL TOKENS    TOKENS is a JSON object with a token for each person.
+
+muster/tests/commands/quick/page.rs prepares the rules.
 """
 
 import json
