@@ -1,0 +1,125 @@
+//! `muster rules check`, and the rules that `muster init` writes. Neither calls a server.
+
+use std::path::Path;
+
+use serde_json::json;
+
+use crate::running::{Done, muster, run};
+
+async fn command(folder: &Path, line: &str) -> Done {
+    let mut command = muster(&line.split(' ').collect::<Vec<_>>());
+    command.current_dir(folder);
+    run(command).await
+}
+
+#[tokio::test]
+async fn the_first_rules_grant_only_with_approval_and_replace_no_file() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let file = folder.join("muster-rules.yaml");
+    let shown = command(folder, "init").await;
+    assert!(shown.out.contains("name: give-up") && !file.exists(), "{shown:?}");
+    assert!(command(folder, "init --yes").await.out.contains("muster rules on"));
+    let code = async |request: &str| command(folder, &format!("rules check --target db {request}")).await.code;
+    assert_eq!(code("--person ann --action revoke").await, Some(0));
+    for refused in ["--person ann --for 1h", "--operator --subject ann --for 1h", "--person ann --action revoke --subject ben"] {
+        assert_eq!(code(refused).await, Some(1), "{refused}");
+    }
+
+    let written = std::fs::read_to_string(&file).expect("the rules");
+    let again = command(folder, "init --yes --force --approver bob --json").await.json();
+    assert_eq!((&again["rules"], &again["proposals"], std::fs::read_to_string(&file).ok()), (&json!(null), &json!([]), Some(written)));
+
+    std::fs::remove_file(&file).expect("it can be removed");
+    assert_eq!(command(folder, "init --yes --approver group:dba").await.code, Some(2));
+    assert_eq!(command(folder, "init --yes --approver bob --approver o'neil").await.code, Some(0));
+    let answer = command(folder, "rules check --json --target db --person BOB --role admin --for 8h").await.json();
+    let request = &answer["request"];
+    assert_eq!([&answer["warnings"], &request["approvals"], &request["approvers"]], [&json!([]), &json!(1), &json!(["o'neil"])]);
+}
+
+#[tokio::test]
+async fn check_names_all_problems_and_explains_each_rule() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let file = folder.join("muster-rules.yaml");
+    assert_eq!(command(folder, "rules check").await.code, Some(2), "there is no file");
+    std::fs::write(&file, "rules:\n  - {name: a, actions: give, targets: db, callers: all}\n").expect("it can be written");
+    let wrong = command(folder, "rules check --json").await;
+    assert_eq!(
+        (wrong.code, wrong.json()["problems"].as_array().map(Vec::len), wrong.err.matches("rule a: ").count()),
+        (Some(1), Some(2), 2)
+    );
+
+    let page = std::fs::read_to_string(local::places::checkout().join("docs/reference/RULES.md")).expect("the reference");
+    let example = page.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
+    let deploy =
+        "  - {name: deploy, actions: change, targets: '*', subjects: '*', paths: apps/, callers: {claims: {iss: ci, project: 7}}}\n";
+    std::fs::write(&file, format!("{example}{deploy}{}", deploy.replace("deploy", "hidden"))).expect("it can be written");
+    let job = "--claim iss=ci --claim project=7 --action change --subject shop --path";
+    for (request, code, words) in [
+        ("--person ann --role reader --for 8h", 0, "production allows the request if 1 of these owners approves: bob@example.com, cy@"),
+        ("--person ann --role reader --for 9h", 1, "The rule production needs an end within 8h.\nThe rule give-up is for other actions."),
+        ("--token ci --subject ann --role reader --for 8h", 1, "The rule production is for everyone (everyone means each signed-in person"),
+        (&format!("{job} apps/a/b.yaml"), 0, "The rule deploy allows the request without approval."),
+        (&format!("{job} teams/a.yaml"), 1, "The rule deploy allows only the paths apps/**"),
+    ] {
+        let done = command(folder, &format!("rules check --target prod-db {request}")).await;
+        assert!(done.code == Some(code) && done.out.contains(words), "{request}: {done:?}");
+        assert!(done.out.contains("warning: the rule hidden never decides a change"), "{done:?}");
+    }
+    for incomplete in ["--person ann", "--target db", "--target db --token ci", "--target db --person ann --action change"] {
+        assert_eq!(command(folder, &format!("rules check {incomplete}")).await.code, Some(2), "{incomplete}");
+    }
+}
+
+#[tokio::test]
+async fn each_reader_refuses_a_small_file_that_stands_for_too_much() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).expect("it can be written");
+    let level = |number: usize| format!("x-{number}: &a{number} [{}]\n", format!("*a{}, ", number - 1).repeat(9));
+    let repeating = format!("x-0: &a0 [ann]\n{}", (1..12).map(level).collect::<String>());
+    let deep = format!("rules: {}", "[".repeat(100_000));
+    for (text, cause) in [(repeating.as_str(), "with its aliases replaced"), ("a: &a [*a]\n", "as YAML"), (&deep, "as YAML")] {
+        write("muster-rules.yaml", text);
+        let done = command(folder.path(), "rules check").await;
+        assert!(done.code == Some(1) && done.err.contains(cause), "{done:?}");
+    }
+    write("teams.yaml", &repeating);
+    write("itself.yaml", "a: &a [*a]\n");
+    write("inner.yaml", &json!({ "text": repeating }).to_string());
+    let done = command(folder.path(), "init").await;
+    assert!(done.code == Some(0) && done.out.contains("left out: ") && done.out.contains("with its aliases replaced"), "{done:?}");
+    for text in [format!("a = {}", "[".repeat(100_000)), "#".repeat(5 << 20)] {
+        write("muster.toml", &text);
+        let done = command(folder.path(), "serve --config muster.toml").await;
+        assert!(done.code != Some(0) && done.err.contains("muster.toml is not valid"), "{done:?}");
+    }
+}
+
+#[tokio::test]
+async fn check_compares_the_rules_with_the_places_of_the_checkout() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).expect("it can be written");
+    std::fs::create_dir(folder.join("teams")).expect("a folder");
+    write("teams/billing.yaml", "members:\n  - ann@example.com\n  - bob@example.com\nadmins:\n  - ann@example.com\n  - cy@example.com\n");
+    write("teams/wiki.yaml", "members:\n  - bob@example.com\n  - cy@example.com\nadmins:\n  - bob@example.com\n  - dee@example.com\n");
+    write(
+        "muster-rules.yaml",
+        "rules:\n  - {name: billing, actions: [grant, revoke], targets: billing, callers: everyone, roles: reader}\n",
+    );
+    let valid = "muster-rules.yaml is valid, and has 1 rule.\n";
+    assert_eq!(command(folder, "rules check").await.out, valid, "this is no checkout");
+
+    std::fs::create_dir(folder.join(".git")).expect("a folder");
+    let done = command(folder, "rules check").await;
+    let has_all =
+        ["the role reader for billing, which has no roles", "that `muster init` finds"].iter().all(|words| done.out.contains(words));
+    assert!(done.code == Some(0) && has_all, "{done:?}");
+
+    write("muster-places.yaml", "places:\n  - {path: 'teams/{target_key}.yaml', at: ['{role:reader|admin}']}\n");
+    assert_eq!(command(folder, "rules check").await.out, valid);
+    write("other.yaml", "- {path: teams/wiki.yaml, at: [members], target: wiki}\n");
+    assert!(command(folder, "rules check --places other.yaml").await.out.contains("no place can have this target"));
+}
