@@ -18,7 +18,7 @@
     - says: "I3. Admission is blocked neither by a batch nor by the claim or settlement in its course."
       how: "READ COMMITTED; rows are written through PRIMARY, ids read before; requeued in place; the target comes last in a settlement"
       by: [admit, claim, succeed, fail]
-      tests: ["never_blocked::a_claim_does_not_block_an_admission", "never_blocked::an_open_claim_of_1000_requests_does_not_block_100_admissions", "never_blocked::a_failed_settlement_does_not_block_an_admission"]
+      tests: ["scenarios::never_blocked::a_claim_does_not_block_an_admission", "scenarios::never_blocked::slow::an_open_claim_of_1000_requests_does_not_block_100_admissions", "scenarios::never_blocked::a_failed_settlement_does_not_block_an_admission"]
       mutants: [R-requeue-in-place]
     - says: "I4. A request that is submitted repeatedly is admitted once."
       how: "principal and key are a primary key, with the hash of the request; all of an admission is one transaction"
@@ -28,17 +28,17 @@
     - says: "A review confirms only the access that its reviewer saw, and never the reviewer's own."
       how: "the decision raises the version that the reviewer saw; a CHECK compares reviewer and subject"
       by: [review]
-      tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
+      tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::slow::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
       mutants: [S-review-version, S-review-names, S-review-underway]
     - says: "The list of accesses at a past moment has the persons and roles that Git had after the last settlement."
       how: "a merged grant counts until its access ends or a new grant starts it again; the purge keeps its role"
       by: [purge_contents]
-      tests: ["places::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
+      tests: ["places::slow::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
       mutants: [S-accesses-never-granted-then]
     - says: "A group of requests is admitted by one transaction as its members would be one after another, each with its own answer."
       how: "one decision on what was read without a lock; whatever changed since fails a guard of the write, and is read again; what the database refuses is found by halving"
       by: [admit]
-      tests: ["admit_group::a_group_gives_the_same_results_as_single_admissions", "admit_group::an_access_that_changed_after_the_read_reruns_the_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admit_group::eight_callers_with_the_same_list_admit_each_request_once"]
+      tests: ["admit_group::slow::a_group_gives_the_same_results_as_single_admissions", "admit_group::an_access_that_changed_after_the_read_reruns_the_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admit_group::eight_callers_with_the_same_list_admit_each_request_once"]
       mutants: [S-admit-changed, S-admit-seat-free, R-admit-same-key]
     - says: "I5. An access has one row of current state, which is used again."
       how: "subject and target are the primary key; the reset pins status, operation and version that were read"
@@ -48,17 +48,17 @@
     - says: "I6. A write that rests on a state that has changed fails."
       how: "the WHERE names the state that is expected, and the number of changed rows is the verdict"
       by: [succeed, begin_fail, fail, block, unblock, withdraw, recover, close_failed, reconcile_late_merge]
-      tests: ["stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "stale_writes::one_of_32_simultaneous_settlements_settles_the_batch"]
+      tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch"]
       mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version]
     - says: "I7. A batch has at most one open merge request, and a runner that was thought dead neither merges nor opens one."
       how: "the branch's name is a function of the token; the number is stored once; arming asks the database before"
       by: [record_merge_request, begin_fail, rearm]
-      tests: ["record::a_new_merge_request_is_stored_and_then_armed", "record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "journeys::lost_responses_cause_no_second_commit_or_merge_request"]
+      tests: ["record::a_new_merge_request_is_stored_and_then_armed", "record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "scenarios::journeys::lost_responses_cause_no_second_commit_or_merge_request"]
       mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late]
     - says: "I8. A request is MERGED if and only if its batch's commit is on the target branch, or there was nothing to change."
       how: "Git is asked before anything is given up, and success needs its yes; a late merge is reconciled"
       by: [succeed, reconcile_late_merge]
-      tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
+      tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
       mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun]
     - says: "While a merge by Muster may still reach the target branch, its batch keeps the slot and is not merged a second time."
       how: "the attempt is recorded before the call; for 120 s the guards of a failure and of another attempt refuse"
@@ -68,17 +68,17 @@
     - says: "What was merged is what was rendered; where it is not, the partition stops and a person decides."
       how: "our files are compared at the commit by which the work reached the target branch"
       by: [block, pause]
-      tests: ["journeys::a_merge_with_other_content_blocks_the_batch_and_partition", "journeys::a_commit_with_other_content_blocks_the_batch_and_partition"]
+      tests: ["scenarios::journeys::a_merge_with_other_content_blocks_the_batch_and_partition", "scenarios::journeys::a_commit_with_other_content_blocks_the_batch_and_partition"]
       mutants: [R-merged-content]
     - says: "I9. Each effect is performed at least once and recorded once; the transaction that changes a state alone emits its effects."
       how: "outbox rows of the transaction that causes them, keyed by the version of its row; leases with a token"
       by: [lease_deliveries, record_deliveries]
-      tests: ["deliveries::sixteen_simultaneous_relays_lease_each_effect_once", "deliveries::the_holder_of_an_expired_lease_cannot_record_a_result", "stale_writes::a_repeated_settlement_changes_nothing"]
+      tests: ["deliveries::sixteen_simultaneous_relays_lease_each_effect_once", "deliveries::the_holder_of_an_expired_lease_cannot_record_a_result", "scenarios::stale_writes::a_repeated_settlement_changes_nothing"]
       mutants: [S-deliver-lease, S-postpone-lease, S-lease-free, S-lease-undelivered, R-delivery-count]
     - says: "I10. A refusal changes nothing."
       how: "a refused or failed transaction is rolled back, and the ROLLBACK is awaited"
       by: [claim, admit]
-      tests: ["runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
+      tests: ["runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "scenarios::stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
       mutants: [R-refuse-rolls-back, R-claim-empty, R-claim-held-back]
     - says: "What one process learns of the forge's limits holds all of them."
       how: "one row per forge; a hold is lengthened and never shortened, and ends by its own time"
@@ -88,7 +88,7 @@
     - says: "I11. Nothing is stuck: every row that has not ended has a next step that a sweep or an operator takes."
       how: "limits from the database's clock; BLOCKED has exits; leases run out; suspects are tried alone in the end"
       by: [block, unblock, begin_fail, lease_deliveries]
-      tests: ["journeys::a_request_lands_without_webhooks", "journeys::requests_wait_again_after_a_pipeline_timeout", "settle::a_blocked_batch_can_succeed_and_can_fail"]
+      tests: ["scenarios::journeys::a_request_lands_without_webhooks", "scenarios::journeys::requests_wait_again_after_a_pipeline_timeout", "settle::a_blocked_batch_can_succeed_and_can_fail"]
       mutants: [S-succeed-blocked, S-fail-blocked, S-begin-fail-blocked, S-claim-pause-ends]
 
 - about: "The slot"
@@ -107,7 +107,7 @@
     - says: "If the holder crashes, the batch stays RUNNING: a state that can be queried and handled."
       how: "no lease on the slot; the sweep times a batch out by the database's clock"
       by: [begin_fail, fail]
-      tests: ["journeys::requests_wait_again_after_a_pipeline_timeout"]
+      tests: ["scenarios::journeys::requests_wait_again_after_a_pipeline_timeout"]
       mutants: [S-progress-new]
 
 - about: "The claim"
@@ -153,12 +153,12 @@
     - says: "The batch's guarded write comes first in a settlement: a second settlement writes nothing."
       how: "gate, then the batch's row, then the rest"
       by: [succeed, fail, record_render]
-      tests: ["stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "footprints::a_transaction_that_locks_the_gate_locks_it_first"]
+      tests: ["scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "slow::footprints::a_transaction_that_locks_the_gate_locks_it_first"]
       mutants: [S-gate, S-gate-waits, S-render-once, S-render-running, S-render-unfailing]
     - says: "What changed no row, or another number of rows than it must, is noticed."
       how: "`write` answers the number; `write_exactly` takes any other for corruption"
       by: [succeed, fail, withdraw, recover]
-      tests: ["runner::a_wrong_number_of_changed_rows_is_corruption", "stale_writes::a_manually_changed_access_is_not_overwritten"]
+      tests: ["runner::a_wrong_number_of_changed_rows_is_corruption", "scenarios::stale_writes::a_manually_changed_access_is_not_overwritten"]
       mutants: [R-exactly, S-end-binding-state, S-end-binding-holder, R-operations-moved-count]
     - says: "A settlement whose COMMIT went unanswered knows its own work."
       how: "`settled_by` and audit keys are unique to the command"
@@ -176,7 +176,7 @@
     - says: "An audit record that is there is not overwritten."
       how: "its key is the primary key, and a duplicate means: already recorded"
       by: [begin_fail, withdraw]
-      tests: ["locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts", "already_recorded::a_rerun_command_writes_no_second_audit_record"]
+      tests: ["slow::locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts", "already_recorded::a_rerun_command_writes_no_second_audit_record"]
       mutants: [R-recorded-begin-fail, R-recorded-withdraw, R-recorded-close, R-recorded-late, R-recorded-command]
 
 - about: "One row per access"
@@ -207,13 +207,13 @@
     - says: "Operation first, binding second, on all paths."
       how: "the house order, seen lock by lock"
       by: [claim, succeed, fail, withdraw, recover, close_failed, reconcile_late_merge, record_render]
-      tests: ["footprints::every_transaction_locks_tables_in_the_fixed_order"]
+      tests: ["slow::footprints::every_transaction_locks_tables_in_the_fixed_order"]
       mutants: []
       instead: "an order of statements is no guard that could be taken away; every lock is looked at"
     - says: "Of two concurrent paths one produces side effects."
       how: "effects are emitted only where this call flipped the state"
       by: [succeed, fail, withdraw]
-      tests: ["stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "withdraw::the_withdrawal_of_a_batched_request_is_stored_once"]
+      tests: ["scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "withdraw::the_withdrawal_of_a_batched_request_is_stored_once"]
       mutants: [S-wish-all, R-withdraw-count]
 
 - about: "Settling a failed batch"
@@ -221,7 +221,7 @@
     - says: "Close first, then read again; if it reads merged it is a success."
       how: "`begin_fail` keeps slot and status; `fail` comes only after the re-read is final"
       by: [begin_fail, fail, succeed]
-      tests: ["journeys::a_batch_succeeds_if_the_merge_is_faster_than_the_close", "settle::a_failing_batch_succeeds_if_its_merge_request_is_merged", "settle::a_failing_batch_keeps_the_slot_and_withdraws_its_merge_request"]
+      tests: ["scenarios::journeys::a_batch_succeeds_if_the_merge_is_faster_than_the_close", "settle::a_failing_batch_succeeds_if_its_merge_request_is_merged", "settle::a_failing_batch_keeps_the_slot_and_withdraws_its_merge_request"]
       mutants: [S-begin-fail-once, S-fail-begun, S-rearm-withdraw]
     - says: "If it reads closed, the batch is FAILED and each member's record goes in the same transaction; history and audit stay."
       how: "rejected rows are deleted, requeued ones reset in place; the membership's outcome is written once"
@@ -231,7 +231,7 @@
     - says: "One bad member is found among many, and the others land."
       how: "suspects wait with a peer limit of half their batch; only a batch of one convicts"
       by: [fail, claim]
-      tests: ["bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
+      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
       mutants: [R-peer-limit, R-peer-limit-alone, R-convict-alone, S-requeue-suspects-limit, S-requeue-suspects-count]
 
 - about: "Results"
@@ -244,7 +244,7 @@
     - says: "Concurrent commands leave every invariant whole, wherever one meets the other."
       how: "every ordered pair, the second run at every statement of the first"
       by: [admit, claim, succeed, fail, withdraw]
-      tests: ["interleavings::at_every_point"]
+      tests: ["scenarios::interleavings::at_every_point"]
       mutants: []
       instead: "all guards hold it together, and each has its own mutant"
 
@@ -253,12 +253,12 @@
     - says: "A version that only grows takes the place of the state as a version."
       how: "`version = version + 1` in every guarded write"
       by: [claim, succeed, withdraw, recover]
-      tests: ["schema_keys::every_table_has_a_version_except_append_only_tables", "versions::every_guarded_write_raises_the_version"]
+      tests: ["schema_keys::every_table_has_a_version_except_append_only_tables", "slow::versions::every_guarded_write_raises_the_version"]
       mutants: [S-claim-operation-version, S-succeed-version, S-begin-fail-version, S-end-raises]
     - says: "Partitions work in parallel."
       how: "the slot's key begins with the partition"
       by: [uk_active_slot, claim]
-      tests: ["side_by_side::eight_partitions_can_claim_simultaneously", "locking_rules::a_slot_key_must_start_with_the_partition_to_avoid_waits", "claim_races::four_partitions_claim_and_settle_in_parallel_without_errors"]
+      tests: ["scenarios::side_by_side::eight_partitions_can_claim_simultaneously", "slow::locking_rules::a_slot_key_must_start_with_the_partition_to_avoid_waits", "claim_races::four_partitions_claim_and_settle_in_parallel_without_errors"]
       mutants: [S-claim-reads-partition]
     - says: "Statements grow with chunks, not with members."
       how: "sets go as JSON, 500 rows to a statement"
@@ -287,17 +287,17 @@
     - says: "Claim and settlement take the gate first; a claim that finds it busy does not wait."
       how: "SELECT … FOR UPDATE on the partition's row, SKIP LOCKED in a claim"
       by: [claim, succeed, fail, begin_fail, block, unblock]
-      tests: ["footprints::a_transaction_that_locks_the_gate_locks_it_first", "locking_rules::a_second_claim_would_wait_for_the_first_without_the_gate"]
+      tests: ["slow::footprints::a_transaction_that_locks_the_gate_locks_it_first", "slow::locking_rules::a_second_claim_would_wait_for_the_first_without_the_gate"]
       mutants: [S-claim-gate, S-claim-gate-skip, S-gate, S-gate-waits]
     - says: "Rows that are there are written through PRIMARY."
       how: "ids from a plain read, sorted; the index pinned; the guard in the WHERE"
       by: [claim, succeed, fail, lease_deliveries, purge]
-      tests: ["locking_rules::writes_through_a_secondary_index_can_deadlock", "footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "plans::a_history_does_not_increase_the_number_of_locked_rows", "footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "footprints::every_command_locks_as_many_rows_as_were_reviewed", "footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
+      tests: ["slow::locking_rules::writes_through_a_secondary_index_can_deadlock", "slow::footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "plans::slow::a_history_does_not_increase_the_number_of_locked_rows", "slow::footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "slow::footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "slow::footprints::every_command_locks_as_many_rows_as_were_reviewed", "slow::footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
       mutants: [S-end-index]
     - says: "Tables in one order, rows ascending; the target last, in admission too."
       how: "the house order"
       by: [admit, fail, withdraw, recover]
-      tests: ["footprints::every_transaction_locks_tables_in_the_fixed_order", "footprints::seats_are_locked_last", "locking_rules::locking_targets_in_opposite_orders_causes_a_deadlock", "side_by_side::two_failing_batches_with_the_same_targets_settle_without_a_deadlock", "footprints::a_transaction_that_changes_no_seats_does_not_lock_the_target"]
+      tests: ["slow::footprints::every_transaction_locks_tables_in_the_fixed_order", "slow::footprints::seats_are_locked_last", "slow::locking_rules::locking_targets_in_opposite_orders_causes_a_deadlock", "scenarios::side_by_side::two_failing_batches_with_the_same_targets_settle_without_a_deadlock", "slow::footprints::a_transaction_that_changes_no_seats_does_not_lock_the_target"]
       mutants: []
       instead: "an order of statements is no guard that could be taken away; the wrong one is tried by hand"
     - says: "A transaction that changes a seat of an uncounted target pins it; a capacity that was set meanwhile runs the transaction again."
@@ -308,18 +308,18 @@
     - says: "A requeue resets a row in place."
       how: "UPDATE through PRIMARY; deleting and inserting again locks the gaps of the unique key"
       by: [fail]
-      tests: ["locking_rules::a_requeue_by_delete_and_insert_would_block_admissions", "never_blocked::a_failed_settlement_does_not_block_an_admission"]
+      tests: ["slow::locking_rules::a_requeue_by_delete_and_insert_would_block_admissions", "scenarios::never_blocked::a_failed_settlement_does_not_block_an_admission"]
       mutants: [R-requeue-in-place]
     - says: "No foreign key points at the gate or the hot row."
       how: "there is none; the audit finds orphans"
       by: [admit]
-      tests: ["schema_keys::the_schema_has_no_foreign_keys", "locking_rules::a_foreign_key_to_the_gate_would_block_admissions"]
+      tests: ["schema_keys::the_schema_has_no_foreign_keys", "slow::locking_rules::a_foreign_key_to_the_gate_would_block_admissions"]
       mutants: []
       instead: "the schema holds it; the key is added by hand, and blocks"
     - says: "A duplicate that is answered in mid-transaction is one of a primary key."
       how: "secondary unique keys leave gap locks with the loser"
       by: [admit, withdraw]
-      tests: ["locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts"]
+      tests: ["slow::locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts"]
       mutants: []
       instead: "the schema holds it; the other key is tried by hand, and blocks"
 
@@ -388,34 +388,34 @@
     - says: "An access has one open proposal, and a proposal has one end."
       how: "`open_slot` is generated from the status, and unique with the access; each end is a guarded UPDATE"
       by: [uk_open_access, decide, end_proposal]
-      tests: ["approvals::guards::two_proposals_for_one_access_at_once_open_one", "approvals::ending::two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once", "approvals::guards::a_revoke_beside_the_last_approval_ends_the_proposal_or_its_request"]
+      tests: ["approvals::guards::two_proposals_for_one_access_at_once_open_one", "approvals::ending::slow::two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once", "approvals::guards::a_revoke_beside_the_last_approval_ends_the_proposal_or_its_request"]
       mutants: [S-approvals-version, S-approvals-end-open, R-approvals-slot]
 - about: "Many requests, one file"
   rows:
     - says: "Entries of one file land together, each once, and no other entry is lost, taken back or given."
       how: "a claim keeps apart what touches one place, and whole files from everything else of their path; all edits of a file are done together on its text at the stored start, and the result is read back"
       by: [claim, record_render]
-      tests: ["shared_files::crowd::a_yaml_file_gets_hundreds_of_entries_while_people_edit_it", "shared_files::edits_of_the_same_position_land_in_separate_batches", "shared_files::a_whole_file_and_its_edits_land_in_separate_batches"]
+      tests: ["e2e::shared_files::slow::crowd::a_yaml_file_gets_hundreds_of_entries_while_people_edit_it", "e2e::shared_files::edits_of_the_same_position_land_in_separate_batches", "e2e::shared_files::a_whole_file_and_its_edits_land_in_separate_batches"]
       mutants: [R-claim-same-place, R-edits-whole-after, R-edits-whole-before, R-edits-read-back]
     - says: "A request whose edit cannot be done is refused alone, with the reason, and leaves no trace."
       how: "its edits and files are done all or not at all; `was` and `base` name what must be there"
       by: [record_render]
-      tests: ["shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request", "shared_files::a_second_whole_file_with_an_outdated_base_is_refused"]
+      tests: ["e2e::shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request", "e2e::shared_files::a_second_whole_file_with_an_outdated_base_is_refused"]
       mutants: [R-edits-was, R-edits-base, R-render-base-missing]
     - says: "What others change in the same file stays and stops no request, and a change that is not on the branch is not MERGED."
       how: "after the merge a change is there if doing it again would change nothing; a conflict is rendered again on the new head"
       by: [succeed, fail]
-      tests: ["shared_files::others::a_manual_edit_of_another_line_affects_no_request", "shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict", "shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged"]
+      tests: ["e2e::shared_files::others::a_manual_edit_of_another_line_affects_no_request", "e2e::shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict", "e2e::shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged"]
       mutants: [R-edits-landed, R-landed-missing, R-conflict-at-once]
     - says: "A revoke takes back what its grant did and nothing else, or says what to send."
       how: "the inverse is made of what the grant asked for and found; a file goes only as the grant wrote it"
       by: [admit, record_render]
-      tests: ["shared_files::undoing::a_revoke_removes_only_its_own_entry", "shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value", "shared_files::undoing::an_expired_access_does_not_delete_a_changed_file"]
+      tests: ["e2e::shared_files::undoing::a_revoke_removes_only_its_own_entry", "e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value", "e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file"]
       mutants: [R-undo-as-written, R-edits-base-written, R-edits-undo-was, R-edits-undo-create]
     - says: "An access is changed in one commit and without a gap, and stays as it was unless that commit merges."
       how: "the access stays ACTIVE; the request brings along what takes back the earlier grant; a revoke goes ahead of it"
       by: [admit, succeed, fail, withdraw, recover, reconcile_late_merge]
-      tests: ["changes::a_change_updates_the_role_and_expiry_in_an_entry", "changes::a_change_with_a_failed_pipeline_keeps_the_old_entry", "changes::states::a_change_in_a_failed_batch_does_not_alter_the_access", "changes::overtaken::a_revoke_after_a_batched_change_removes_the_access"]
+      tests: ["e2e::changes::a_change_updates_the_role_and_expiry_in_an_entry", "e2e::changes::a_change_with_a_failed_pipeline_keeps_the_old_entry", "e2e::changes::states::a_change_in_a_failed_batch_does_not_alter_the_access", "e2e::changes::overtaken::slow::a_revoke_after_a_batched_change_removes_the_access"]
       mutants: [S-change-active, S-change-holder, S-change-version, S-change-ends-whole, S-change-renews-older, S-overtake-unclaimed, S-overtake-version, S-overtake-batched, R-change-prolonging, R-change-behind]
 - about: "Applied, not only merged"
   rows:

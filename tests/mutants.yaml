@@ -16,7 +16,7 @@
   statement: claim.claim_waiting_rows
   text: ", r.version = r.version + 1"
   replacement: ""
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-claim-operation-waiting
   what: "the operation still waits"
@@ -30,14 +30,14 @@
   statement: claim.move_waiting_operations
   text: ", o.version = o.version + 1"
   replacement: ""
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-claim-gate
   what: "the gate is locked"
   statement: claim.lock_free_gate
   text: " FOR UPDATE SKIP LOCKED"
   replacement: ""
-  killers: [footprints::a_transaction_that_locks_the_gate_locks_it_first]
+  killers: [slow::footprints::a_transaction_that_locks_the_gate_locks_it_first]
 
 - id: S-claim-gate-skip
   what: "a busy gate is not waited for"
@@ -58,7 +58,7 @@
   statement: claim.read_oldest_waiting
   text: " AND batch_id IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_round_takes_only_waiting_requests]
+  killers: [scenarios::guards_one_by_one::a_round_takes_only_waiting_requests]
 
 - id: S-claim-reads-partition
   what: "only this partition's requests are read"
@@ -100,7 +100,7 @@
   statement: claim.read_slot_holder
   text: " AND active_slot = 1"
   replacement: ""
-  killers: [guards_one_by_one::a_round_takes_only_waiting_requests]
+  killers: [scenarios::guards_one_by_one::a_round_takes_only_waiting_requests]
 
 - id: S-claim-suspects-turn
   what: "the other kind has its turn"
@@ -121,21 +121,21 @@
   statement: batch.lock_gate
   text: " FOR UPDATE"
   replacement: ""
-  killers: [footprints::a_transaction_that_locks_the_gate_locks_it_first]
+  killers: [slow::footprints::a_transaction_that_locks_the_gate_locks_it_first]
 
 - id: S-gate-waits
   what: "a settlement waits for the gate"
   statement: batch.lock_gate
   text: " FOR UPDATE"
   replacement: " FOR UPDATE SKIP LOCKED"
-  killers: [stale_writes::one_of_32_simultaneous_settlements_settles_the_batch]
+  killers: [scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch]
 
 - id: S-succeed-active
   what: "the batch is active"
   statement: succeed.succeed_active_batch
   text: " AND status IN (1, 4)"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-succeed-blocked
   what: "a BLOCKED batch can succeed"
@@ -149,14 +149,14 @@
   statement: succeed.succeed_active_batch
   text: ", version = version + 1"
   replacement: ""
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-fail-active
   what: "the batch is active"
   statement: fail.fail_failing_batch
   text: " AND status IN (1, 4)"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-fail-blocked
   what: "a BLOCKED batch can fail"
@@ -177,35 +177,35 @@
   statement: fail_as_ordered.fail_active_batch_of_version
   text: " AND status IN (1, 4)"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
 
 - id: S-ordered-blocked
   what: "an operator gives up a blocked batch, too"
   statement: fail_as_ordered.fail_active_batch_of_version
   text: "status IN (1, 4)"
   replacement: "status = 1"
-  killers: [guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
 
 - id: S-ordered-version
   what: "the batch is as the operator was shown it"
   statement: fail_as_ordered.fail_active_batch_of_version
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_batch_stops_an_abort_by_an_operator]
 
 - id: S-ordered-raises
   what: "the version is raised"
   statement: fail_as_ordered.fail_active_batch_of_version
   text: "version = version + 1"
   replacement: "version = version"
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-begin-fail-active
   what: "the batch is active"
   statement: begin_fail.mark_active_unfailing_batch
   text: " AND status IN (1, 4)"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-begin-fail-blocked
   what: "a BLOCKED batch can begin to fail"
@@ -219,14 +219,14 @@
   statement: begin_fail.mark_active_unfailing_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-begin-fail-version
   what: "the batch's version is raised"
   statement: begin_fail.mark_active_unfailing_batch
   text: ", version = version + 1"
   replacement: ""
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-begin-fail-was-ours
   what: "the audit record of this very command is looked for"
@@ -240,28 +240,28 @@
   statement: block.block_running_unfailing_batch
   text: " AND status = 1"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-block-unfailing
   what: "a batch that fails is not blocked"
   statement: block.block_running_unfailing_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-unblock-blocked
   what: "the batch is BLOCKED"
   statement: unblock.run_blocked_unfailing_batch
   text: " AND status = 4"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-unblock-unfailing
   what: "a batch that fails does not run on"
   statement: unblock.run_blocked_unfailing_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-unblock-forgives
   what: "the attempts are forgiven"
@@ -275,14 +275,14 @@
   statement: record_render.start_running_unrendered_batch
   text: " AND status = 1"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-render-unfailing
   what: "a batch that fails is not rendered"
   statement: record_render.start_running_unrendered_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
+  killers: [scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing]
 
 - id: S-render-once
   what: "the start is stored once"
@@ -324,7 +324,7 @@
   statement: record_merge_request.store_late_of_any_batch
   text: " AND mr_iid IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_second_merge_request_does_not_replace_the_first]
+  killers: [scenarios::guards_one_by_one::batches::a_second_merge_request_does_not_replace_the_first]
 
 - id: S-attempt-running
   what: "only a RUNNING batch is merged"
@@ -394,14 +394,14 @@
   statement: note_progress.note_new_step_of_running_batch
   text: " AND status = 1"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_blocked_or_failing_batch_records_no_progress]
+  killers: [scenarios::guards_one_by_one::batches::a_blocked_or_failing_batch_records_no_progress]
 
 - id: S-progress-unfailing
   what: "a batch that fails makes none"
   statement: note_progress.note_new_step_of_running_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_blocked_or_failing_batch_records_no_progress]
+  killers: [scenarios::guards_one_by_one::batches::a_blocked_or_failing_batch_records_no_progress]
 
 - id: S-admit-first-spelling
   what: "a name is spelled first once"
@@ -478,7 +478,7 @@
   file: shared/src/transactions/admit/read/new_grant.rs
   text: "request.change.is_some()"
   replacement: "false"
-  killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
+  killers: [scenarios::neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: R-short-read-rules
   what: "the short read does not pass over rules"
@@ -520,21 +520,21 @@
   statement: admit.reset_read_bindings
   text: "binding.status = asked.read_status AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
+  killers: [scenarios::guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-holder
   what: "the access is by the operation read"
   statement: admit.reset_read_bindings
   text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
+  killers: [scenarios::guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-version
   what: "the access is in the version read"
   statement: admit.reset_read_bindings
   text: " AND binding.version = asked.read_version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_access_stops_a_new_grant]
+  killers: [scenarios::guards_one_by_one::a_changed_access_stops_a_new_grant]
 
 - id: S-admit-reset-all
   what: "the access is as it was read"
@@ -548,21 +548,21 @@
   statement: admit.close_failed_operations
   text: "request.status = 5 AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
 - id: S-admit-replaced-version
   what: "the request whose place a new grant takes is in the version read"
   statement: admit.close_failed_operations
   text: " AND request.version = asked.version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
 - id: S-admit-replaced-row
   what: "the row of the request whose place a new grant takes is kept with its batch"
   statement: admit.delete_kept_rows
   text: " WHERE waiting.batch_id IS NOT NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_grant_stops_its_replacement]
 
 - id: R-admit-replaced-grant
   what: "a new grant takes the place of a failed grant, and of no failed revoke"
@@ -576,35 +576,35 @@
   statement: admit.revoke_active_bindings
   text: "binding.status = 2 AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-revoke-holder
   what: "the access is by the operation read"
   statement: admit.revoke_active_bindings
   text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-revoke-version
   what: "the access is in the version read"
   statement: admit.revoke_active_bindings
   text: " AND binding.version = asked.read_version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_its_revoke]
 
 - id: S-admit-unfinished-status
   what: "the grant of the access has not ended"
   statement: admit.revoke_unfinished_bindings
   text: "binding.status IN (1, 5) AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
 
 - id: S-admit-unfinished-version
   what: "the access is in the version read"
   statement: admit.revoke_unfinished_bindings
   text: " AND binding.version = asked.read_version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_access_with_a_failed_grant_stops_its_revoke]
 
 - id: S-admit-revoke-all
   what: "the access is as it was read"
@@ -786,49 +786,49 @@
   statement: admit.adopt_read_bindings
   text: "binding.status = asked.read_status AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
 - id: S-admit-adopt-holder
   what: "the access is by the operation read"
   statement: admit.adopt_read_bindings
   text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
 - id: S-admit-adopt-version
   what: "the access is in the version read"
   statement: admit.adopt_read_bindings
   text: " AND binding.version = asked.read_version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_closed_access_stops_its_revoke]
+  killers: [scenarios::guards_one_by_one::a_changed_closed_access_stops_its_revoke]
 
 - id: S-admit-adopted-seat
   what: "an access that was given without Muster has a seat until it is gone"
   statement: admit.take_adopted_seats
   text: "used = used + ?,"
   replacement: "used = used + 0 * ?,"
-  killers: [neighbours::foreign::an_access_that_muster_did_not_grant_can_be_revoked]
+  killers: [scenarios::neighbours::foreign::an_access_that_muster_did_not_grant_can_be_revoked]
 
 - id: S-admit-creator-lives
   what: "a file belongs to an access for as long as that lives"
   statement: admit.read_creators
   text: "binding.status NOT IN (4, 6) AND "
   replacement: ""
-  killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
+  killers: [scenarios::neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: S-admit-creator-made
   what: "a file belongs to the access that made it, and to none that replaced it"
   statement: admit.read_creators
   text: " AND created.creates = 1"
   replacement: ""
-  killers: [neighbours::a_file_belongs_to_its_access_until_the_revoke]
+  killers: [scenarios::neighbours::a_file_belongs_to_its_access_until_the_revoke]
 
 - id: R-admit-others-paths
   what: "files of others are refused"
   file: shared/src/transactions/admit/checks.rs
   text: "request.change.is_some() && !member.is_operator"
   replacement: "false"
-  killers: [neighbours::a_request_cannot_change_the_file_of_another_access]
+  killers: [scenarios::neighbours::a_request_cannot_change_the_file_of_another_access]
 
 - id: R-store-rules-partition-version
   what: "rules are stored only at the version read of their partition"
@@ -1172,42 +1172,42 @@
   file: shared/src/transactions/admit/checks.rs
   text: "waiting >= partition.waiting_max"
   replacement: "false"
-  killers: [neighbours::turns::a_partition_limits_waiting_requests_and_priority_per_caller]
+  killers: [scenarios::neighbours::turns::a_partition_limits_waiting_requests_and_priority_per_caller]
 
 - id: R-admit-priority-max
   what: "a high priority is for operators"
   file: shared/src/transactions/admit/checks.rs
   text: "priority > most"
   replacement: "false"
-  killers: [neighbours::turns::a_partition_limits_waiting_requests_and_priority_per_caller]
+  killers: [scenarios::neighbours::turns::a_partition_limits_waiting_requests_and_priority_per_caller]
 
 - id: R-admit-vanished
   what: "only whose file is gone is granted what is ACTIVE"
   file: shared/src/transactions/admit/stored_state.rs
   text: "self.status == AccessStatus::Active && self.is_gone"
   replacement: "false"
-  killers: [neighbours::foreign::a_manually_removed_access_can_be_granted_again]
+  killers: [scenarios::neighbours::foreign::a_manually_removed_access_can_be_granted_again]
 
 - id: R-claim-turns
   what: "callers take turns"
   file: shared/src/decide/claim_set.rs
   text: "have_several_callers(candidates)"
   replacement: "false"
-  killers: [neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
+  killers: [scenarios::neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
 
 - id: R-claim-first-of-callers
   what: "a round sees every caller"
   file: shared/src/read/waiting.rs
   text: "!is_all && claimable == Claimable::All"
   replacement: "false"
-  killers: [neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
+  killers: [scenarios::neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
 
 - id: R-render-obstructed
   what: "what stands in the way refuses its member alone"
   file: shared/src/decide/render/misfit.rs
   text: "obstructed(change, base)"
   replacement: "None::<Misfit>"
-  killers: [obstructions::an_obstructed_path_rejects_only_its_own_request]
+  killers: [scenarios::obstructions::an_obstructed_path_rejects_only_its_own_request]
 
 - id: S-approvals-version
   what: "the proposal is in the version read"
@@ -1403,7 +1403,7 @@
   file: shared/src/decide/claim_set.rs
   text: "by_age.sort_by_key(|at| candidates[*at].admission())"
   replacement: "by_age.sort()"
-  killers: [values::histories::no_history_puts_an_older_value_over_a_newer_one]
+  killers: [values::slow::histories::no_history_puts_an_older_value_over_a_newer_one]
 
 - id: R-values-unread-older
   what: "a round reads on if an older request may be unread"
@@ -1711,63 +1711,63 @@
   statement: admit.revoke_unfinished_bindings
   text: "binding.expires_at = CURRENT_TIMESTAMP(6), "
   replacement: ""
-  killers: [places::revoking::a_grant_stays_ended_if_its_revoke_is_withdrawn]
+  killers: [places::e2e::revoking::a_grant_stays_ended_if_its_revoke_is_withdrawn]
 
 - id: S-members-withdrawn-ends
   what: "a grant that was withdrawn too late ends at once"
   statement: members.move_applied_bindings
   text: "asked.ends_now = 1"
   replacement: "asked.ends_now = 1 AND asked.changes = 0"
-  killers: [places::returning::the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch]
+  killers: [places::slow::returning::the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch]
 
 - id: R-entries-file-lost
   what: "a revoke needs the file of its entry"
   file: shared/src/decide/render/entries/checks.rs
   text: "lost_file(places, change, wish, outcome, start, base)"
   replacement: "None::<Misfit>"
-  killers: [places::revoking::a_revoke_follows_a_moved_file_or_tells_the_operators]
+  killers: [places::e2e::revoking::a_revoke_follows_a_moved_file_or_tells_the_operators]
 
 - id: R-entries-revoke-adds
   what: "a revoke never adds an access"
   file: shared/src/decide/render/entries/checks.rs
   text: "adds_access(places, member, start, base)"
   replacement: "None::<Misfit>"
-  killers: [places::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
+  killers: [places::e2e::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
 
 - id: R-entries-stays
   what: "the own file of a revoke does not keep the access"
   file: shared/src/decide/render/entries/checks.rs
   text: "change.files().iter().any(|file| file.path == path)"
   replacement: "false"
-  killers: [places::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
+  killers: [places::e2e::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
 
 - id: R-entries-restore
   what: "an access that a person removed is not restored"
   file: shared/src/decide/render/entries/checks.rs
   text: "is_deleted || is_removed"
   replacement: "false"
-  killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
+  killers: [places::slow::returning::all_access_ends_if_the_earlier_state_cannot_return]
 
 - id: R-entries-contradicted
   what: "a member does not take back the result of another"
   file: shared/src/decide/render/entries.rs
   text: "checks::contradicted(places, &outcomes, &files)"
   replacement: "Vec::<Expelled>::new()"
-  killers: [places::revoking::a_revoke_wins_over_a_grant_of_the_same_batch_that_requires_its_access]
+  killers: [places::e2e::revoking::a_revoke_wins_over_a_grant_of_the_same_batch_that_requires_its_access]
 
 - id: R-entries-kept
   what: "an entry stays while another access needs it"
   file: shared/src/decide/render/entries.rs
   text: "purpose.shared.contains(file)"
   replacement: "false"
-  killers: [places::revoking::an_entry_stays_while_another_access_needs_it]
+  killers: [places::e2e::revoking::an_entry_stays_while_another_access_needs_it]
 
 - id: R-entries-after-merge
   what: "the layout checks each result after the merge"
   file: crates/pipeline/src/contents.rs
   text: "landed::unheld_wishes(places, members, &now)"
   replacement: "Vec::<Expelled>::new()"
-  killers: [places::revoking::a_revoke_fails_if_the_merge_has_another_entry_of_its_access]
+  killers: [places::e2e::revoking::a_revoke_fails_if_the_merge_has_another_entry_of_its_access]
 
 - id: R-entries-whole-file
   what: "a whole file of the layout does not share a batch with entries"
@@ -1781,70 +1781,70 @@
   file: shared/src/read/expiry.rs
   text: "failures < RESTORES_MAX"
   replacement: "true"
-  killers: [places::returning::all_access_ends_if_the_earlier_state_cannot_return]
+  killers: [places::slow::returning::all_access_ends_if_the_earlier_state_cannot_return]
 
 - id: R-chain-by-hand-stays
   what: "the end of a temporary grant leaves an entry that was there"
   file: shared/src/read/changes.rs
   text: "own.collides(file)"
   replacement: "own.collides(file) && false"
-  killers: [places::returning::the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there]
+  killers: [places::slow::returning::the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there]
 
 - id: R-chain-by-hand-late
   what: "the entry of a late merge is no entry by hand"
   file: shared/src/decide/render/entries/by_hand.rs
   text: "is_idle && change.earlier.is_some()"
   replacement: "is_idle && false"
-  killers: [places::returning::what_muster_wrote_is_no_entry_by_hand]
+  killers: [places::slow::returning::what_muster_wrote_is_no_entry_by_hand]
 
 - id: R-chain-by-hand-shared
   what: "the entry of another access is no entry by hand"
   file: shared/src/decide/render/entries/by_hand.rs
   text: "!purpose.shared.contains(file)"
   replacement: "!purpose.shared.contains(file) || true"
-  killers: [places::returning::what_muster_wrote_is_no_entry_by_hand]
+  killers: [places::slow::returning::what_muster_wrote_is_no_entry_by_hand]
 
 - id: R-entries-own-entry
   what: "the entry of a late merge is no earlier state"
   file: shared/src/decide/render/entries/learnt.rs
   text: "!stored.undo.is_empty() && outcome.edits.is_empty()"
   replacement: "false"
-  killers: [places::returning::a_temporary_grant_that_finds_its_own_entry_still_ends]
+  killers: [places::slow::returning::a_temporary_grant_that_finds_its_own_entry_still_ends]
 
 - id: R-entries-outlasting
   what: "a temporary grant adds no access without an end"
   file: shared/src/decide/render/entries/checks.rs
   text: "outlasting(change, outcome)"
   replacement: "None::<Misfit>"
-  killers: [places::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay]
+  killers: [places::e2e::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay]
 
 - id: S-entries-newer-revoke
   what: "an older grant does not bring back a revoked access"
   statement: accesses.read_newer_revoke
   text: "o.action = 2"
   replacement: "o.action = 0"
-  killers: [places::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay, places::revoking::a_grant_that_is_merged_after_its_revoke_is_revoked_again]
+  killers: [places::e2e::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay, places::e2e::revoking::a_grant_that_is_merged_after_its_revoke_is_revoked_again]
 
 - id: S-entries-revoked-together
   what: "an access whose revoke is in the batch needs no entry"
   statement: changes.read_grants_in_force
   text: "binding.status = 3,"
   replacement: "binding.status = 0,"
-  killers: [places::revoking::a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch]
+  killers: [places::e2e::revoking::a_shared_entry_goes_if_all_its_accesses_are_revoked_in_one_batch]
 
 - id: R-entries-unmerged
   what: "a grant that never merged is not undone"
   file: shared/src/transactions/admit/read/accesses.rs
   text: "state.must_go"
   replacement: "false"
-  killers: [places::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
+  killers: [places::e2e::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
 
 - id: R-render-twins
   what: "a path that differs from another by letter case only is refused"
   file: crates/pipeline/src/contents.rs
   text: "twins(&left, &base, &names)"
   replacement: "Vec::<Expelled>::new()"
-  killers: [obstructions::a_path_that_differs_by_case_rejects_only_its_own_request]
+  killers: [scenarios::obstructions::a_path_that_differs_by_case_rejects_only_its_own_request]
 
 - id: R-admit-portable
   what: "a new file has a name that Windows can have"
@@ -2061,7 +2061,7 @@
   file: shared/src/transactions/fail.rs
   text: "self.members.grants + self.members.revokes > 1"
   replacement: "false"
-  killers: [neighbours::redaction::only_operators_see_gitlabs_message_about_a_file]
+  killers: [scenarios::neighbours::redaction::only_operators_see_gitlabs_message_about_a_file]
 
 - id: S-admit-rank
   what: "a priority is worth five minutes a step"
@@ -2075,7 +2075,7 @@
   file: shared/src/transactions/admit/stored_state.rs
   text: "self.unmerged_grant.is_some()"
   replacement: "false"
-  killers: [changes::ended::a_stopped_grant_in_a_batch_can_be_changed_only_after_its_merge]
+  killers: [e2e::changes::ended::a_stopped_grant_in_a_batch_can_be_changed_only_after_its_merge]
 
 - id: R-admit-expiry-past
   what: "an expiry in the past is refused"
@@ -2103,7 +2103,7 @@
   file: shared/src/transactions/admit/decide.rs
   text: "keys.get(&key)"
   replacement: "None::<&(&Member, Moment)>"
-  killers: [admit_group::a_group_gives_the_same_results_as_single_admissions]
+  killers: [admit_group::slow::a_group_gives_the_same_results_as_single_admissions]
 
 - id: R-admit-unknown
   what: "no request is refused while an earlier COMMIT may still arrive"
@@ -2131,105 +2131,105 @@
   statement: admit.change_active_bindings
   text: " AND binding.operation_id = asked.read_operation"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
 - id: S-change-version
   what: "an access is changed only in the version read"
   statement: admit.change_active_bindings
   text: " AND binding.version = asked.read_version"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
 - id: S-change-active
   what: "only an ACTIVE access is changed in place"
   statement: admit.change_active_bindings
   text: "binding.status = 2 AND "
   replacement: ""
-  killers: [guards_one_by_one::a_changed_active_access_stops_a_change_request]
+  killers: [scenarios::guards_one_by_one::a_changed_active_access_stops_a_change_request]
 
 - id: S-overtake-unclaimed
   what: "a revoke withdraws a change only while it waits"
   statement: admit.delete_waiting_change
   text: " AND batch_id IS NULL"
   replacement: ""
-  killers: [changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
+  killers: [e2e::changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
 
 - id: S-overtake-version
   what: "a revoke withdraws a change only in the version read"
   statement: admit.withdraw_waiting_change
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
+  killers: [e2e::changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
 
 - id: S-overtake-waiting
   what: "a revoke withdraws only a change that has not ended"
   statement: admit.withdraw_waiting_change
   text: " AND status = 1"
   replacement: ""
-  killers: [changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
+  killers: [e2e::changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
 
 - id: S-overtake-batched
   what: "a revoke stops only a change that a batch has"
   statement: admit.stop_batched_change
   text: " AND status = 2"
   replacement: ""
-  killers: [changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
+  killers: [e2e::changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
 
 - id: S-overtake-batched-version
   what: "a revoke stops a change only in the version read"
   statement: admit.stop_batched_change
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
+  killers: [e2e::changes::overtaken::a_revoke_overtakes_only_an_unchanged_change]
 
 - id: S-change-ends-whole
   what: "an access whose change came to nothing rests on its grant again"
   statement: members.move_applied_bindings
   text: "IF(asked.changes = 1 AND asked.is_granted = 0, binding.granted_by_operation_id, binding.operation_id)"
   replacement: "binding.operation_id"
-  killers: [changes::states::a_change_in_a_failed_batch_does_not_alter_the_access]
+  killers: [e2e::changes::states::a_change_in_a_failed_batch_does_not_alter_the_access]
 
 - id: S-change-renews-older
   what: "a change that merges late does not undo a newer one"
   statement: members.renew_older_grants
   text: " AND binding.granted_by_operation_id < asked.operation_id"
   replacement: ""
-  killers: [changes::states::a_late_merge_of_an_older_change_does_not_undo_a_newer_one]
+  killers: [e2e::changes::states::a_late_merge_of_an_older_change_does_not_undo_a_newer_one]
 
 - id: S-change-reopen-rest
   what: "a rejected change waits again only if nothing else is under way for the access"
   statement: recover.change_unchanged_binding
   text: " AND operation_id = granted_by_operation_id"
   replacement: ""
-  killers: [changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
+  killers: [e2e::changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
 
 - id: S-change-reopen-older
   what: "a rejected change waits again only if no newer one was merged"
   statement: recover.change_unchanged_binding
   text: " AND granted_by_operation_id < ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
+  killers: [e2e::changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
 
 - id: S-change-reopen-target
   what: "a rejected change waits again only for an open target"
   statement: recover.find_open_target
   text: " AND closed_at IS NULL"
   replacement: ""
-  killers: [changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
+  killers: [e2e::changes::states::a_rejected_change_can_be_reopened_if_the_access_is_unchanged]
 
 - id: R-change-prolonging
   what: "an access that is being prolonged does not end for having run out"
   file: shared/src/transactions/admit/stored_state.rs
   text: "!underway.is_prolonging || *by != Principal::expiry()"
   replacement: "true"
-  killers: [changes::states::a_waiting_extension_delays_the_expiry_by_a_day]
+  killers: [e2e::changes::states::a_waiting_extension_delays_the_expiry_by_a_day]
 
 - id: R-change-behind
   what: "a revoke that follows a merged change takes back what that wrote"
   file: shared/src/transactions/admit/checks/revoke.rs
   text: "access.underway.as_ref().is_some_and(Underway::is_in_batch)"
   replacement: "false"
-  killers: [changes::overtaken::a_revoke_after_a_batched_change_removes_the_access]
+  killers: [e2e::changes::overtaken::slow::a_revoke_after_a_batched_change_removes_the_access]
 
 - id: S-forge-longer
   what: "a shorter hold takes nothing from a longer one"
@@ -2285,7 +2285,7 @@
   statement: members.requeue_claimed_rows
   text: " WHERE r.batch_id = ?"
   replacement: " WHERE ? IS NOT NULL"
-  killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
+  killers: [scenarios::guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
 
 - id: S-requeue-counts
   what: "an infrastructure failure is counted"
@@ -2299,7 +2299,7 @@
   statement: members.requeue_suspect_claimed_rows
   text: " WHERE r.batch_id = ?"
   replacement: " WHERE ? IS NOT NULL"
-  killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
+  killers: [scenarios::guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
 
 - id: S-requeue-suspects-limit
   what: "suspects have a peer limit"
@@ -2320,119 +2320,119 @@
   statement: members.delete_claimed_rows
   text: " WHERE r.batch_id = ?"
   replacement: " WHERE ? IS NOT NULL"
-  killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
+  killers: [scenarios::guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
 
 - id: S-end-in-batch
   what: "the operation is IN_BATCH"
   statement: members.move_batched_operations
   text: "o.status = 2 AND "
   replacement: ""
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-end-this-batch
   what: "the operation is in this batch"
   statement: members.move_batched_operations
   text: " AND o.batch_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-end-version
   what: "the operation is in the version read"
   statement: members.move_batched_operations
   text: " AND o.version = j.version"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-end-raises
   what: "the operation's version is raised"
   statement: members.move_batched_operations
   text: ", o.version = o.version + 1"
   replacement: ""
-  killers: [versions::every_guarded_write_raises_the_version]
+  killers: [slow::versions::every_guarded_write_raises_the_version]
 
 - id: S-end-index
   what: "members are written through PRIMARY"
   statement: members.move_batched_operations
   text: "FORCE INDEX (PRIMARY)"
   replacement: "FORCE INDEX (idx_status_updated)"
-  killers: [footprints::existing_rows_are_locked_through_primary_and_without_gap_locks]
+  killers: [slow::footprints::existing_rows_are_locked_through_primary_and_without_gap_locks]
 
 - id: S-end-binding-state
   what: "the access is in the state that the request brought it to"
   statement: members.move_applied_bindings
   text: "binding.status = asked.from_status AND "
   replacement: ""
-  killers: [stale_writes::a_manually_changed_access_is_not_overwritten]
+  killers: [scenarios::stale_writes::a_manually_changed_access_is_not_overwritten]
 
 - id: S-end-binding-holder
   what: "the access is this request's"
   statement: members.move_applied_bindings
   text: " AND binding.operation_id = asked.operation_id"
   replacement: ""
-  killers: [stale_writes::a_manually_changed_access_is_not_overwritten]
+  killers: [scenarios::stale_writes::a_manually_changed_access_is_not_overwritten]
 
 - id: S-end-outcome-once
   what: "a member's outcome is written once"
   statement: members.record_open_outcomes
   text: " WHERE m.outcome IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-end-reads-claimed
   what: "only members still in the batch are ended"
   statement: members.read
   text: " AND request.status = 2"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_request_that_ended_before_its_batch_is_not_changed]
+  killers: [scenarios::guards_one_by_one::batches::a_request_that_ended_before_its_batch_is_not_changed]
 
 - id: S-withdraw-unclaimed
   what: "the row is unclaimed"
   statement: withdraw.delete_waiting_row
   text: " AND batch_id IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: S-withdraw-waiting
   what: "the operation still waits"
   statement: withdraw.end_waiting_operation
   text: " AND status = 1"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: S-withdraw-version
   what: "the operation is in the version read"
   statement: withdraw.end_waiting_operation
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: S-withdraw-both
   what: "the operation still waits, as it was read"
   statement: withdraw.end_waiting_operation
   text: " AND status = 1 AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: S-wish-state
   what: "the operation is in the state read"
   statement: withdraw.note_wish_of_unended_operation
   text: " AND status = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
+  killers: [scenarios::guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
 
 - id: S-wish-version
   what: "the operation is in the version read"
   statement: withdraw.note_wish_of_unended_operation
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
+  killers: [scenarios::guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
 
 - id: S-wish-once
   what: "the wish is noted once"
   statement: withdraw.note_wish_of_unended_operation
   text: " AND withdraw_requested_at IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
+  killers: [scenarios::guards_one_by_one::a_changed_batched_request_stops_a_withdrawal_note]
 
 - id: S-wish-all
   what: "the operation is as it was read"
@@ -2460,28 +2460,28 @@
   statement: withdraw.move_applied_binding
   text: "COALESCE(?, operation_id)"
   replacement: "COALESCE(IF(? IS NULL, NULL, NULL), operation_id)"
-  killers: [changes::overtaken::a_second_revoke_after_a_batched_change_removes_the_access]
+  killers: [e2e::changes::overtaken::slow::a_second_revoke_after_a_batched_change_removes_the_access]
 
 - id: S-withdraw-change-held
   what: "the batch of a change does not end while the revoke after it is withdrawn"
   statement: withdraw.hold_batched_change
   text: " FOR UPDATE"
   replacement: ""
-  killers: [changes::overtaken::a_change_does_not_end_while_its_revoke_is_being_withdrawn]
+  killers: [e2e::changes::overtaken::a_change_does_not_end_while_its_revoke_is_being_withdrawn]
 
 - id: S-close-failed
   what: "the operation is FAILED"
   statement: close_failed.close_failed_operation
   text: " AND status = 5"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_closed]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_closed]
 
 - id: S-close-version
   what: "the operation is in the version read"
   statement: close_failed.close_failed_operation
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_closed]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_closed]
 
 - id: S-close-wish
   what: "its requester wants it closed"
@@ -2495,49 +2495,49 @@
   statement: close_failed.delete_kept_row
   text: " AND batch_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_closed]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_closed]
 
 - id: S-close-binding-holder
   what: "the access is this request's"
   statement: close_failed.close_failed_binding
   text: " AND operation_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_closed]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_closed]
 
 - id: S-close-binding-state
   what: "the access is FAILED"
   statement: close_failed.close_failed_binding
   text: " AND status = 5"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_closed]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_closed]
 
 - id: S-recover-failed
   what: "the operation is FAILED"
   statement: recover.move_failed_operation
   text: " AND status = 5"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-recover-version
   what: "the operation is in the version that Git was asked about"
   statement: recover.move_failed_operation
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-recover-row
   what: "the row is still kept by its batch"
   statement: recover.reset_kept_row
   text: " AND batch_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-recover-closed-row
   what: "the row that goes is still kept by its batch"
   statement: recover.delete_kept_row
   text: " AND batch_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-recover-attempts
   what: "the attempts are forgotten"
@@ -2551,98 +2551,98 @@
   statement: recover.move_rejected_operation
   text: " AND status = 4"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-version
   what: "the operation is in the version that was read"
   statement: recover.move_rejected_operation
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-kept
   what: "the content is kept for long enough"
   statement: recover.read_kept_content
   text: " AND o.settled_at > CURRENT_TIMESTAMP(6) - INTERVAL 29 DAY"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-expired
   what: "the access has not run out"
   statement: recover.read_kept_content
   text: " AND (o.expires_at IS NULL OR o.expires_at > CURRENT_TIMESTAMP(6))"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-binding-state
   what: "the access is as the rejection left it"
   statement: recover.move_unchanged_binding
   text: " AND status = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-binding-holder
   what: "no other request has changed the access"
   statement: recover.move_unchanged_binding
   text: " AND operation_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-seat
   what: "the target has a free seat"
   statement: recover.take_free_seat
   text: " AND (capacity IS NULL OR used < capacity)"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-target
   what: "the target is open"
   statement: recover.take_free_seat
   text: " AND closed_at IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-reopen-partition
   what: "the partition is open"
   statement: recover.find_open_partition
   text: " AND closed_at IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_rejected_request_is_not_reopened]
+  killers: [scenarios::guards_one_by_one::a_changed_rejected_request_is_not_reopened]
 
 - id: S-doubt-success
   what: "who fails while others pass is not tried again"
   statement: convictions.list_doubtful_grants
   text: " AND passed.created_at < last_failure.created_at "
   replacement: " AND FALSE "
-  killers: [verdicts::a_request_that_fails_while_others_pass_stays_convicted]
+  killers: [e2e::verdicts::a_request_that_fails_while_others_pass_stays_convicted]
 
 - id: S-doubt-later
   what: "a success before the conviction says nothing of it"
   statement: convictions.list_doubtful_grants
   text: " AND passed.created_at > last_failure.created_at"
   replacement: ""
-  killers: [verdicts::a_single_request_is_retried_after_a_broken_pipeline]
+  killers: [e2e::verdicts::a_single_request_is_retried_after_a_broken_pipeline]
 
 - id: S-doubt-once
   what: "without a success it is tried again once"
   statement: convictions.list_doubtful_grants
   text: "waiting.retries = 0 AND "
   replacement: ""
-  killers: [verdicts::a_single_request_is_retried_after_a_broken_pipeline]
+  killers: [e2e::verdicts::a_single_request_is_retried_after_a_broken_pipeline]
 
 - id: S-recover-binding-holder
   what: "the access is this request's"
   statement: recover.move_failed_binding
   text: " AND operation_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-recover-binding-state
   what: "the access is FAILED"
   statement: recover.move_failed_binding
   text: " AND status = 5"
   replacement: ""
-  killers: [guards_one_by_one::a_changed_failed_request_is_not_recovered]
+  killers: [scenarios::guards_one_by_one::a_changed_failed_request_is_not_recovered]
 
 - id: S-late-failed
   what: "the batch is FAILED"
@@ -2663,21 +2663,21 @@
   statement: reconcile_late_merge.delete_waiting_rows
   text: " WHERE r.batch_id IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
 
 - id: S-late-operation-read
   what: "the operation is as it was read"
   statement: reconcile_late_merge.merge_read_operations
   text: " WHERE o.status = j.from_status AND o.version = j.version"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
 
 - id: S-late-binding-read
   what: "the access is as it was read"
   statement: reconcile_late_merge.move_read_bindings
   text: " WHERE b.status = j.from_status AND b.version = j.version AND b.operation_id = j.operation_id"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
 
 - id: S-late-expelled
   what: "an expelled member was not in the commit"
@@ -2705,7 +2705,7 @@
   statement: seats.move_seats_of_counted_target
   text: "used = used + ? - ?"
   replacement: "used = GREATEST(CAST(used AS SIGNED) + ? - ?, 0)"
-  killers: [guards_one_by_one::batches::an_error_reports_a_target_with_too_few_used_seats]
+  killers: [scenarios::guards_one_by_one::batches::an_error_reports_a_target_with_too_few_used_seats]
 
 - id: S-seats-counted
   what: "the target is still counted"
@@ -2747,21 +2747,21 @@
   statement: deliveries.lock_free_due_rows
   text: " AND due_at <= CURRENT_TIMESTAMP(6)"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_effect_is_not_leased]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_effect_is_not_leased]
 
 - id: S-lease-free
   what: "a locked row is not leased"
   statement: deliveries.lock_free_due_rows
   text: " AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6))"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_effect_is_not_leased]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_effect_is_not_leased]
 
 - id: S-lease-undelivered
   what: "a locked row is undelivered"
   statement: deliveries.lock_free_due_rows
   text: " AND delivered_at IS NULL AND given_up_at IS NULL"
   replacement: ""
-  killers: [guards_one_by_one::batches::a_changed_effect_is_not_leased]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_effect_is_not_leased]
 
 - id: S-lease-skip
   what: "a row that another relay leases is not waited for"
@@ -3018,7 +3018,7 @@
   statement: batch.lock
   text: " FOR UPDATE"
   replacement: ""
-  killers: [interleavings::a_progress_note_during_the_last_expulsion_causes_no_corruption]
+  killers: [scenarios::interleavings::a_progress_note_during_the_last_expulsion_causes_no_corruption]
 
 - id: R-after-commit
   what: "a transaction takes no further statement after its COMMIT"
@@ -3156,7 +3156,7 @@
   within: "let guard = Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
-  killers: [guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
+  killers: [scenarios::guards_one_by_one::batches::a_row_that_left_the_batch_is_not_changed]
 
 - id: R-operations-moved-count
   what: "as many operations end as were read"
@@ -3164,14 +3164,14 @@
   within: "ends.iter().map(operation_row), |rows| (rows, batch.id), Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request]
 
 - id: S-kept
   what: "a row that only its batch may change has not changed"
   statement: packet.expect_kept
   text: "ROW_COUNT() <> ?"
   replacement: "? IS NULL"
-  killers: [guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request, stale_writes::a_manually_changed_access_is_not_overwritten]
+  killers: [scenarios::guards_one_by_one::batches::a_failing_batch_does_not_overwrite_a_changed_request, scenarios::stale_writes::a_manually_changed_access_is_not_overwritten]
 
 - id: R-requeue-in-place
   what: "a requeued row is reset in place"
@@ -3222,28 +3222,28 @@
   file: shared/src/transactions/seats.rs
   text: "*(if to.holds_seat() { taken } else { given_back }) += 1"
   replacement: "*(if to.holds_seat() { taken } else { given_back }) = 1"
-  killers: [guards_one_by_one::batches::a_failed_batch_frees_all_its_seats_of_a_target]
+  killers: [scenarios::guards_one_by_one::batches::a_failed_batch_frees_all_its_seats_of_a_target]
 
 - id: R-late-count
   what: "as many operations are merged as were read"
   file: shared/src/transactions/reconcile_late_merge.rs
   text: "tx.write(MERGE_READ_OPERATIONS, (json!(rows).to_string(), batch)).await? != chunk.len() as u64"
   replacement: "tx.write(MERGE_READ_OPERATIONS, (json!(rows).to_string(), batch)).await? > chunk.len() as u64"
-  killers: [guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
+  killers: [scenarios::guards_one_by_one::batches::a_changed_request_or_access_stops_a_late_merge]
 
 - id: R-withdraw-count
   what: "a row that a round claimed first is not withdrawn"
   file: shared/src/transactions/withdraw.rs
   text: "tx.write(DELETE_WAITING_ROW, (row,)).await? == 0"
   replacement: "tx.write(DELETE_WAITING_ROW, (row,)).await? > 1"
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: R-withdraw-operation-count
   what: "an operation that changed meanwhile is not withdrawn"
   file: shared/src/transactions/withdraw.rs
   text: "tx.write(END_WAITING_OPERATION, (to, code, &self.operation, operation.version)).await? == 0"
   replacement: "tx.write(END_WAITING_OPERATION, (to, code, &self.operation, operation.version)).await? > 1"
-  killers: [guards_one_by_one::a_changed_row_stops_a_withdrawal]
+  killers: [scenarios::guards_one_by_one::a_changed_row_stops_a_withdrawal]
 
 - id: R-withdraw-resumed
   what: "a resumed withdrawal was its own"
@@ -3285,21 +3285,21 @@
   statement: claim.read_last_was_suspects
   text: " OR named_requests IS NOT NULL"
   replacement: ""
-  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+  killers: [e2e::failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
 - id: S-blame-cleared-count
   what: "a failure also counts for the members that the errors do not name"
   statement: fail.clear_claimed_rows
   text: ", claimed.content_attempts = claimed.content_attempts + 1"
   replacement: ""
-  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+  killers: [e2e::failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
 - id: R-blame-cleared-max
   what: "errors that always mislead end in halving"
   file: shared/src/decide/bisect.rs
   text: "attempts <= CLEARED_MAX && attempts < attempts_max"
   replacement: "true"
-  killers: [bisect_properties::true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_few]
+  killers: [scenarios::bisect_properties::true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_few]
 
 - id: S-blame-lone-count
   what: "a request that fails alone gets only job_retries more batches"
@@ -3313,56 +3313,56 @@
   statement: forget.rewrite_batch
   text: "failed_job = ?"
   replacement: "failed_job = COALESCE(failed_job, ?)"
-  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+  killers: [e2e::failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
 - id: S-blame-lines-off
   what: "log_lines also hides stored lines"
   statement: failed_job.read
   text: "settings.log_lines"
   replacement: "10"
-  killers: [failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
+  killers: [e2e::failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
 - id: S-blame-red-noted
   what: "requests that failed on a red target branch go last"
   statement: fail.note_red_target
   text: "claimed.failed_on_red = 1"
   replacement: "claimed.failed_on_red = 0"
-  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+  killers: [e2e::red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
 - id: S-blame-red-new
   what: "a batch that waits for the target branch gives way only to a newer request"
   statement: red_target.list_last_waiting
   text: " >= "
   replacement: " <> "
-  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+  killers: [e2e::red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
 - id: S-blame-red-ends
   what: "after a merge, no request waits for the target branch"
   statement: claim.read_last_was_suspects
   text: "status = 3 AND code NOT IN"
   replacement: "COALESCE(code, '') NOT IN"
-  killers: [red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
+  killers: [e2e::red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
 - id: R-job-retries
   what: "the failed jobs of one request alone run again before it is convicted"
   file: shared/src/decide/settlement.rs
   text: "script_runs <= batch.job_retries"
   replacement: "false"
-  killers: [verdicts::a_job_that_fails_once_convicts_no_request, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [e2e::verdicts::a_job_that_fails_once_convicts_no_request, settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: R-start-on-target
   what: "a batch whose start commit has left the target branch is made again"
   file: shared/src/decide/settlement.rs
   text: "asked.start_on_target == Some(false)"
   replacement: "false"
-  killers: [rewrites::a_merge_does_not_bring_back_a_commit_that_a_force_push_removed]
+  killers: [scenarios::rewrites::a_merge_does_not_bring_back_a_commit_that_a_force_push_removed]
 
 - id: R-arm-after-rewrite
   what: "auto-merge is not set after a force-push"
   file: crates/pipeline/src/relay/merge.rs
   text: "self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await?"
   replacement: "false"
-  killers: [rewrites::auto_merge_is_not_set_after_a_force_push]
+  killers: [scenarios::rewrites::auto_merge_is_not_set_after_a_force_push]
 
 - id: R-calls-conditional
   what: "a kept answer is used only if the forge says that it has not changed"
@@ -3383,7 +3383,7 @@
   file: crates/pipeline/src/settlement/look.rs
   text: "facts.target_branch != batch.target_branch"
   replacement: "false"
-  killers: [rewrites::a_batch_is_made_again_if_its_merge_request_gets_another_target]
+  killers: [scenarios::rewrites::a_batch_is_made_again_if_its_merge_request_gets_another_target]
 
 - id: R-rerun-limits
   what: "the time limits apply while failed jobs run again"
@@ -3391,28 +3391,28 @@
   within: "return within_limits(batch, Next::RunAgain);"
   text: "within_limits(batch, Next::RunAgain)"
   replacement: "Next::RunAgain"
-  killers: [stalls::a_batch_whose_jobs_never_run_again_ends_by_its_limit]
+  killers: [scenarios::stalls::a_batch_whose_jobs_never_run_again_ends_by_its_limit]
 
 - id: R-rewrite-restored
   what: "resume does not accept a batch that is on the target branch again"
   file: functions/ops/src/audit/rewritten.rs
   text: "!is_restored(&relay, batch).await?"
   replacement: "true"
-  killers: [ops::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
+  killers: [ops::scenarios::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
 
 - id: R-convictions
   what: "convictions in a row are a verdict on the pipeline"
   file: shared/src/decide/settlement.rs
   text: "before + 1 >= batch.convictions"
   replacement: "false"
-  killers: [verdicts::a_pipeline_that_fails_every_request_convicts_none, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [e2e::verdicts::a_pipeline_that_fails_every_request_convicts_none, settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: S-waits-without-limit
   what: "no limit runs while people or the target branch are waited for"
   statement: batch.read_batch
   text: "WHEN LEFT(b.step, 6) = 'waits_' THEN 0 "
   replacement: ""
-  killers: [verdicts::the_time_limits_restart_after_the_approval]
+  killers: [e2e::verdicts::the_time_limits_restart_after_the_approval]
 
 - id: R-merged-content
   what: "other content on the target is no success"
@@ -3420,7 +3420,7 @@
   within: "_ => Next::Block { code: MERGED_OTHER_CONTENT }"
   text: "Next::Block { code: MERGED_OTHER_CONTENT }"
   replacement: "Next::Succeed"
-  killers: [journeys::a_merge_with_other_content_blocks_the_batch_and_partition, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [scenarios::journeys::a_merge_with_other_content_blocks_the_batch_and_partition, settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: R-recorded-begin-fail
   what: "what is in the audit already is no obstacle"
@@ -3526,42 +3526,42 @@
   file: shared/src/decide/reserved.rs
   text: "edits.iter().any(|edit| places.touches(edit))"
   replacement: "false"
-  killers: [shared_files::edits_of_the_same_position_land_in_separate_batches]
+  killers: [e2e::shared_files::edits_of_the_same_position_land_in_separate_batches]
 
 - id: R-render-base-missing
   what: "a file that others wrote is replaced only by who names its content"
   file: shared/src/decide/render/misfit.rs
   text: "file.content.is_none() || is_written(file, found)"
   replacement: "true"
-  killers: [shared_files::a_whole_file_without_a_base_does_not_replace_an_existing_file]
+  killers: [e2e::shared_files::a_whole_file_without_a_base_does_not_replace_an_existing_file]
 
 - id: R-undo-as-written
   what: "a revoke deletes a file only as its grant wrote it"
   file: shared/src/request/undo.rs
   text: "Some(Base::Written(blob_id(content)))"
   replacement: "None"
-  killers: [shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
+  killers: [e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
 
 - id: R-landed-missing
   what: "a member whose change is not on the branch is not MERGED"
   file: shared/src/transactions/succeed.rs
   text: "one.operation == member.operation"
   replacement: "false"
-  killers: [shared_files::accepting::a_file_changed_by_the_merge_fails_only_its_own_request]
+  killers: [e2e::shared_files::accepting::a_file_changed_by_the_merge_fails_only_its_own_request]
 
 - id: R-conflict-at-once
   what: "what a push has left behind is rendered again at once"
   file: shared/src/transactions/fail.rs
   text: "((is_outdated || is_too_slow) && waits)"
   replacement: "false"
-  killers: [shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict]
+  killers: [e2e::shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict]
 
 - id: R-edits-whole-after
   what: "a whole file is in no round with an earlier edit of it"
   file: shared/src/decide/reserved.rs
   text: "self.whole.touches(&touched.path) || self.edited.touches(&touched.path)"
   replacement: "self.whole.touches(&touched.path)"
-  killers: [shared_files::a_whole_file_and_its_edits_land_in_separate_batches]
+  killers: [e2e::shared_files::a_whole_file_and_its_edits_land_in_separate_batches]
 
 - id: R-edits-whole-before
   what: "an edit is in no round with an earlier write of its whole file"
@@ -3569,42 +3569,42 @@
   within: "if self.whole.touches(&touched.path) {"
   text: "self.whole.touches(&touched.path)"
   replacement: "false"
-  killers: [shared_files::a_whole_file_and_its_edits_land_in_separate_batches]
+  killers: [e2e::shared_files::a_whole_file_and_its_edits_land_in_separate_batches]
 
 - id: R-edits-landed
   what: "an entry that the merge left out is not taken for done"
   file: shared/src/decide/landed.rs
   text: "!outcome.as_ref().is_ok_and(|result| !result.changed)"
   replacement: "false"
-  killers: [shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged]
+  killers: [e2e::shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged]
 
 - id: R-edits-base
   what: "a whole file is written only over the content that its base names"
   file: shared/src/decide/render/misfit.rs
   text: "found.sha256.as_ref() == Some(expected)"
   replacement: "true"
-  killers: [shared_files::a_second_whole_file_with_an_outdated_base_is_refused]
+  killers: [e2e::shared_files::a_second_whole_file_with_an_outdated_base_is_refused]
 
 - id: R-edits-base-written
   what: "a file goes with its access only as the grant wrote it"
   file: shared/src/decide/render/misfit.rs
   text: "found.blob_id == *expected || is_written(file, found)"
   replacement: "true"
-  killers: [shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
+  killers: [e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
 
 - id: R-edits-undo-was
   what: "a revoke puts a value back only over what its grant set"
   file: shared/src/request/undo.rs
   text: "(Action::Set(old.clone()), Some(Some(new.clone())))"
   replacement: "(Action::Set(old.clone()), None)"
-  killers: [shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
+  killers: [e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
 
 - id: R-edits-undo-create
   what: "a revoke makes the TOML tables again that went with what its grant took away"
   file: crates/edits/src/change.rs
   text: "around.may_vanish && removes"
   replacement: "false"
-  killers: [shared_files::undoing::a_revoke_restores_a_toml_table_that_the_grant_removed]
+  killers: [e2e::shared_files::undoing::a_revoke_restores_a_toml_table_that_the_grant_removed]
 
 - id: R-edit-checked
   what: "a round rejects a change with a wrong result"
@@ -3718,7 +3718,7 @@
   file: crates/edits/src/change.rs
   text: "read(found.and_then(some).as_ref()) == read(was.as_ref())"
   replacement: "true"
-  killers: [shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
+  killers: [e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
 
 - id: R-places-hidden
   what: "a revoke is refused if something that cannot be read may hide an entry"
@@ -3753,14 +3753,14 @@
   file: crates/pipeline/src/settlement/implied.rs
   text: "now.status.is_active()"
   replacement: "now.status.is_active() || true"
-  killers: [places::chains::a_slow_settlement_of_a_grant_does_not_bring_back_a_revoked_access]
+  killers: [places::e2e::chains::a_slow_settlement_of_a_grant_does_not_bring_back_a_revoked_access]
 
 - id: S-chain-offboarded
   what: "an offboard ends the access that a grant in a batch requires"
   statement: accesses.read_newer_offboard
   text: "o.reason LIKE ?"
   replacement: "o.reason NOT LIKE ?"
-  killers: [places::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
+  killers: [places::e2e::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
 
 - id: R-chain-empty-item
   what: "an empty item hides nobody"
@@ -3830,14 +3830,14 @@
   file: crates/edits/src/syntax.rs
   text: "say_the_same(wanted, &reads_back)"
   replacement: "true"
-  killers: [shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request]
+  killers: [e2e::shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request]
 
 - id: R-edits-idle
   what: "a revoke that found nothing to take away has a message that says so"
   file: shared/src/transactions/succeed.rs
   text: "if member.idle.is_some() { Some(ALREADY_APPLIED) } else { self.code }"
   replacement: "self.code"
-  killers: [shared_files::undoing::a_revoke_in_a_larger_batch_reports_a_missing_entry]
+  killers: [e2e::shared_files::undoing::a_revoke_in_a_larger_batch_reports_a_missing_entry]
 
 - id: R-accesses-caller
   what: "a list of accesses shows callers no others'"
@@ -3851,7 +3851,7 @@
   statement: access_list.of_all
   text: " AND granted.status = 3"
   replacement: ""
-  killers: [changes::ended::an_access_whose_grant_never_merged_is_revoked_before_the_next_grant]
+  killers: [e2e::changes::ended::an_access_whose_grant_never_merged_is_revoked_before_the_next_grant]
 
 - id: S-accesses-caller-of-target
   what: "nor where a target is named"
@@ -3908,42 +3908,42 @@
   text: "sight.sees(&About::request(&request))"
   within: "if !sight.sees(&About::request(&request))\n        && !read::shares_pair("
   replacement: "true"
-  killers: [sight::table::each_caller_reads_only_what_concerns_them]
+  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
 
 - id: R-sight-request-list
   what: "nor in a list"
   file: functions/admit/src/request_list.rs
   text: "sight.scope_of_requests(self.filter.target.as_ref())"
   replacement: "None"
-  killers: [sight::table::each_caller_reads_only_what_concerns_them]
+  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
 
 - id: R-sight-proposal
   what: "a caller reads no proposal of others"
   file: functions/admit/src/proposals.rs
   text: "sight.sees(&About::proposal(&proposal.row))"
   replacement: "true"
-  killers: [sight::table::each_caller_reads_only_what_concerns_them]
+  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
 
 - id: R-sight-withdraw
   what: "to read a request is not enough to withdraw it"
   file: functions/admit/src/sight.rs
   text: "!self.has_sent(&request.requested_by)"
   replacement: "false"
-  killers: [sight::table::each_caller_may_do_exactly_what_the_answers_say]
+  killers: [scenarios::sight::table::each_caller_may_do_exactly_what_the_answers_say]
 
 - id: R-sight-own-revoke
   what: "the subject of a revoke cannot withdraw it"
   file: functions/admit/src/sight.rs
   text: "self.rule_set(&request.partition).is_some()"
   replacement: "false"
-  killers: [sight::table::the_subject_of_a_revoke_cannot_withdraw_it]
+  killers: [scenarios::sight::table::the_subject_of_a_revoke_cannot_withdraw_it]
 
 - id: R-sight-kept
   what: "a request shows no attributes of the access of another person"
   file: functions/admit/src/sight.rs
   text: "self.rule_set(about.partition).is_none()"
   replacement: "true"
-  killers: [sight::table::a_caller_who_changes_an_end_does_not_learn_the_attributes]
+  killers: [scenarios::sight::table::a_caller_who_changes_an_end_does_not_learn_the_attributes]
 
 - id: R-accesses-formula
   what: "no cell of a table begins a formula"
@@ -4020,7 +4020,7 @@
   statement: admit.read_backlogs
   text: "turns.is_limited = 0 OR"
   replacement: "TRUE OR"
-  killers: [neighbours::turns::a_withdrawn_request_does_not_count_for_the_limit]
+  killers: [scenarios::neighbours::turns::a_withdrawn_request_does_not_count_for_the_limit]
 
 - id: S-admit-count-unlimited
   what: "the waiting requests of a caller without a limit are not counted"
@@ -4431,21 +4431,21 @@
   within: "Some(pause)) => reports_fault(&pause.by, &pause.reason),"
   text: "reports_fault(&pause.by, &pause.reason)"
   replacement: "reports_fault(&pause.by, &pause.reason) && false"
-  killers: [ops::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
+  killers: [ops::scenarios::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
 
 - id: R-pause-keeps-fault
   what: "an operator's pause does not replace one that reports a fault"
   file: shared/src/transactions/pause.rs
   text: "self.yields_to(pause)"
   replacement: "self.yields_to(pause) && false"
-  killers: [ops::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
+  killers: [ops::scenarios::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
 
 - id: R-pause-later-fault
   what: "a later fault gets its own pause"
   file: shared/src/transactions/pause.rs
   text: "!reports_fault(self.command.name(), &self.command.reason)"
   replacement: "true"
-  killers: [ops::auditing::each_fault_replaces_the_pause_before_it]
+  killers: [ops::scenarios::auditing::each_fault_replaces_the_pause_before_it]
 
 - id: S-apply-in-batch
   what: "only a member of an active batch gets its files"
