@@ -79,11 +79,11 @@ const MERGE_READ_OPERATIONS: &str = sql!(
 
 const MOVE_READ_BINDINGS: &str = sql!(
     "/* reconcile_late_merge.move_read_bindings */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
-        operation_id {UUID} PATH '$.o', \
-        subject_id {NAME} PATH '$.u', \
-        target_key {NAME} PATH '$.t', \
-        from_status TINYINT PATH '$.f', to_status TINYINT PATH '$.s', version BIGINT UNSIGNED PATH '$.v', \
-        changes TINYINT PATH '$.c', expires_at VARCHAR(26) PATH '$.x')) AS j \
+        operation_id {UUID} PATH '$.operation', \
+        subject_id {NAME} PATH '$.subject', \
+        target_key {NAME} PATH '$.target', \
+        from_status TINYINT PATH '$.from', to_status TINYINT PATH '$.to', version BIGINT UNSIGNED PATH '$.version', \
+        changes TINYINT PATH '$.changes', expires_at VARCHAR(26) PATH '$.expires_at')) AS j \
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = j.to_status, b.expiry_rejections = 0, \
         b.granted_by_operation_id = IF(j.to_status = {AccessStatus::Active}, j.operation_id, b.granted_by_operation_id), \
@@ -202,8 +202,8 @@ impl ReconcileLateMerge {
         for chunk in moving.chunks(CHUNK) {
             let rows = chunk.iter().map(|(member, (from, to, version))| {
                 json!({
-                    "o": member.operation, "u": member.subject_id, "t": member.target_key, "f": from.stored(),
-                    "s": to.code(), "v": version, "c": i64::from(member.changes), "x": member.expires_at,
+                    "operation": member.operation, "subject": member.subject_id, "target": member.target_key, "from": from.stored(),
+                    "to": to.code(), "version": version, "changes": i64::from(member.changes), "expires_at": member.expires_at,
                 })
             });
             let rows = rows.collect::<Value>().to_string();

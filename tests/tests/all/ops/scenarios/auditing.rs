@@ -295,7 +295,7 @@ async fn each_fault_replaces_the_pause_before_it() {
     order(&journey, "pause", json!({ "partition": "default", "until": "2999-01-01T00:00:00Z", "except": "revokes" })).await;
     for fault in ["the pipeline failed", "other content was merged"] {
         let rounds = Rounds::Paused { until: None, spares_revokes: false };
-        let command = Command::new("pause", Principal::muster(), fault, false);
+        let command = Command::new("pause", Principal::muster(), fault);
         let _ = journey.world.run(&Pause { partition: muster_tests::partition_key("default"), rounds, command }).await;
         let answer = order(&journey, "resume", json!({ "all": true })).await;
         let pause = json!({ "reason": fault, "by": "muster", "until": null, "holds": true, "except": null });
