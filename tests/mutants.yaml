@@ -4407,9 +4407,16 @@
 - id: R-order-skip-replaces
   what: "a change replaces nothing on a place that it may skip"
   file: shared/src/decide/order/replacing.rs
-  text: "meetings.iter().any(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind))"
+  text: "!later.is_empty()"
   replacement: "false"
   killers: [values::parts::a_job_replaces_nothing_on_a_place_that_it_skips]
+
+- id: R-order-skip-keeps-proposal
+  what: "a change that may skip a place keeps a proposal that may still land there"
+  file: shared/src/decide/order/replacing.rs
+  text: "!is_outdated(met.other)"
+  replacement: "false"
+  killers: [values::proposing::a_build_that_waits_behind_a_newer_one_keeps_a_later_proposal_of_a_person]
 
 - id: R-order-skip-hides
   what: "a skipped place does not overwrite a mark"

@@ -51,14 +51,18 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
 }
 
 /// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it
-/// replaces nothing there.
+/// replaces no request there. It replaces a proposal only if that later value would make the proposal late too.
 fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {
     let mut rulings: BTreeMap<_, Vec<Ruling>> = BTreeMap::new();
     for meetings in new.iter().flat_map(|mark| mark.each_place().map(|place| mark.meetings_on(place, all))) {
-        let may_skip = meetings.iter().any(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind));
+        let later = meetings.iter().filter(|met| matches!(met.ruling, Ruling::Late | Ruling::Behind));
+        let later: Vec<&Mark> = later.map(|met| met.other).collect();
+        let may_skip = !later.is_empty();
+        let is_outdated = |proposal: &Mark| later.iter().all(|mark| mark.sets(proposal) && proposal.order_of(mark) == Order::Later);
         for met in meetings {
             let ruling = match met.ruling {
-                Ruling::Replaces | Ruling::Closes | Ruling::ReplacesProposal if may_skip => Ruling::NoEffect,
+                Ruling::Replaces | Ruling::Closes if may_skip => Ruling::NoEffect,
+                Ruling::ReplacesProposal if !is_outdated(met.other) => Ruling::NoEffect,
                 ruling => ruling,
             };
             rulings.entry(&met.other.operation_id).or_default().push(ruling);

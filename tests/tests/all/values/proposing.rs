@@ -4,7 +4,7 @@ use muster_tests::journey::Journey;
 use muster_tests::rules::{asking, person};
 use muster_tests::*;
 use shared::ids::{OperationId, ProposalId};
-use shared::request::Request;
+use shared::request::{OrderOptions, Request};
 use shared::state::OwnerVerdict;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::proposals::DecideOutcome;
@@ -65,6 +65,31 @@ async fn a_newer_build_replaces_the_proposal_of_an_older_one() {
     let refused = AdmitOutcome::ProposalOpen { proposal: Some(newer.clone()) };
     assert_eq!(journey.world.ask(&person("ann"), build(72)).await, refused);
     assert_ends(&journey, &approved(&journey, &newer).await, "MERGED").await;
+    journey.world.assert_invariants().await;
+}
+
+fn waiting_build(number: u64) -> Request {
+    let request = build(number);
+    Request { order: OrderOptions { wait_in_turn: true, ..request.order }, ..request }
+}
+
+#[tokio::test]
+async fn a_build_that_waits_behind_a_newer_one_replaces_the_proposal_of_an_older_one() {
+    let journey = with_rules().await;
+    allowed(&journey, build(120)).await;
+    let oldest = proposed(&journey, waiting_build(107)).await;
+    allowed(&journey, waiting_build(114)).await;
+    assert_eq!(code(&journey, &oldest).await, "superseded");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_build_that_waits_behind_a_newer_one_keeps_a_later_proposal_of_a_person() {
+    let journey = with_rules().await;
+    allowed(&journey, build(120)).await;
+    let proposal = proposed(&journey, by_person(&[("tag", "v41")])).await;
+    allowed(&journey, waiting_build(114)).await;
+    assert_eq!(code(&journey, &proposal).await, "OPEN");
     journey.world.assert_invariants().await;
 }
 
