@@ -3,7 +3,11 @@
 
 use std::sync::Arc;
 
+use local::gitlab::{MrState, MrView};
+use muster_tests::deadline::until;
+use muster_tests::forge::{PROJECT, PROJECT_ID};
 use muster_tests::journey::Journey;
+use pipeline::forge::{ProjectRef, Update};
 use serde_json::json;
 use shared::rules::FILE;
 
@@ -12,9 +16,11 @@ use crate::issuer::Issuer;
 use crate::running::{Done, Server, command_of, run};
 
 const SHOP: &str = "access/production/shop.yaml";
+const GENERATED: &str = "rendered/shop.yaml";
 
 const RULES: &str = "rules:
   - {name: db, actions: grant, targets: 'db*', callers: everyone, approvers: [bob@x.org, cy@x.org]}
+  - {name: repos, actions: grant, targets: 'repo*', callers: everyone, subjects: '*', approvers: [bob@x.org, cy@x.org]}
   - {name: review, actions: change, targets: default, callers: 'person:cy@x.org', subjects: '*', paths: access/production/, approvers: [bob@x.org]}
   - {name: deploy, actions: change, targets: default, callers: everyone, subjects: '*', paths: access/production/}
   - {name: give-up, actions: revoke, targets: '*', callers: everyone}
@@ -102,6 +108,57 @@ impl Both {
     fn assert_tag(&self, tag: &str) {
         let file = self.journey.file_on_main(SHOP).expect("the file of the shop");
         assert_eq!(file.lines().next(), Some(format!("tag: {tag}").as_str()));
+    }
+
+    fn has_access(&self, subject: &str, target: &str) -> bool {
+        self.journey.file_on_main(&format!("access/{target}/{}.json", subject.replace('@', "%40"))).is_some()
+    }
+
+    /// Merge requests stay open from now on, until [`Self::approve`].
+    fn require_review(&self) {
+        self.journey.forge.set_knobs(|knobs| knobs.project.approvals_required = 1);
+    }
+
+    /// Later merge requests need no review.
+    fn approve(&self, merge_request: &MrView) {
+        self.journey.forge.approve_as(merge_request.iid, "dora");
+        self.journey.forge.set_knobs(|knobs| knobs.project.approvals_required = 0);
+    }
+
+    /// The newest merge request, when its head differs from the earlier one, and its batch waits for a review of that head.
+    async fn next_review(&self, earlier: Option<&MrView>) -> MrView {
+        until("a merge request that waits for its review", async || {
+            let newest = self.journey.forge.merge_requests().pop()?;
+            if newest.state != MrState::Opened || earlier.is_some_and(|earlier| earlier.sha == newest.sha) {
+                return None;
+            }
+            let waiting =
+                format!("merge_batch WHERE mr_iid = {} AND head_sha = '{}' AND step = 'waits_for_approval'", newest.iid, newest.sha);
+            (self.journey.world.count(&waiting).await == 1).then_some(newest)
+        })
+        .await
+    }
+
+    /// The target branch moves, and a person presses "Update branch".
+    async fn update_branch(&self, merge_request: &MrView) {
+        self.journey.forge.push_as("dora", "main", &[("notes.txt", Some("a note\n"))], "Add a note").await.expect("a push");
+        let project = ProjectRef::new(PROJECT, Some(PROJECT_ID), "main");
+        let update = self.journey.relay.forge.update_branch(&project, merge_request.iid, &merge_request.sha).await;
+        assert_eq!(update, Ok(Update::Started));
+    }
+
+    async fn push_generated_file(&self, merge_request: &MrView) {
+        let files = [(GENERATED, Some("image: shop:v41\n"))];
+        self.journey.forge.push_as("bot", &merge_request.source_branch, &files, "Render the shop").await.expect("a push");
+    }
+
+    /// Asks for the tag v42 and for an access in one batch. Returns the ids of the change and of the grant.
+    async fn ask_for_tag_and_access(&mut self, version: Version) -> (String, String) {
+        self.expect(version, "olga", "pause -m together", 0, "").await;
+        let change = self.ask(version, "ann", "set SHOP tag=v42 --sequence 42").await;
+        let grant = self.ask(version, "ann", "grant ann@x.org db").await;
+        self.expect(version, "olga", "resume -m together", 0, "").await;
+        (change, grant)
     }
 
     /// The audit of neither version may find a broken invariant, because it would pause a partition.
@@ -277,5 +334,177 @@ async fn the_new_version_orders_a_proposal_that_the_release_has_made_after_the_m
     both.call(New, New, "bob", &format!("approve {before_hotfix} --yes")).await;
     both.call(New, New, "cy", &format!("watch {before_hotfix}")).await;
     both.assert_tag("hotfix");
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_release_lands_the_batches_that_the_new_version_has_corrected() {
+    let mut both = Both::new().await;
+    both.run_servers(&[New]).await;
+    both.expect(New, "olga", "partition set default --generated rendered/ -m bot", 0, "").await;
+    both.require_review();
+    let change = both.ask(New, "ann", "set SHOP tag=v41 --sequence 41").await;
+    let opened = both.next_review(None).await;
+    both.update_branch(&opened).await;
+    let updated = both.next_review(Some(&opened)).await;
+    both.push_generated_file(&updated).await;
+    let generated = both.next_review(Some(&updated)).await;
+    assert_eq!(generated.iid, opened.iid);
+    both.run_servers(&[Old]).await;
+    both.approve(&generated);
+    both.expect(Old, "ann", &format!("watch {change}"), 0, "MERGED").await;
+    both.assert_tag("v41");
+    assert_eq!(both.journey.file_on_main(GENERATED).as_deref(), Some("image: shop:v41"));
+
+    // A withdrawal takes the grant out of the batch, and then a newer value replaces the change.
+    both.run_servers(&[New]).await;
+    both.require_review();
+    let (older, grant) = both.ask_for_tag_and_access(New).await;
+    let opened = both.next_review(None).await;
+    both.expect(New, "ann", &format!("withdraw {grant}"), 0, "WITHDRAWN").await;
+    let reduced = both.next_review(Some(&opened)).await;
+    let newer = both.ask(New, "ann", "set SHOP tag=v43 --sequence 43").await;
+    let replaced = both.next_review(Some(&reduced)).await;
+    both.run_servers(&[Old]).await;
+    both.approve(&replaced);
+    for id in [older, newer] {
+        both.expect(Old, "ann", &format!("watch {id}"), 0, "MERGED").await;
+    }
+    both.expect(Old, "ann", &format!("watch {grant}"), 1, "WITHDRAWN").await;
+    both.assert_tag("v43");
+    assert!(!both.has_access("ann@x.org", "db"));
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn the_new_version_corrects_the_batches_of_the_release() {
+    let mut both = Both::new().await;
+    both.expect(New, "olga", "partition set default --generated rendered/ -m bot", 0, "").await;
+    both.run_servers(&[Old]).await;
+    both.require_review();
+    let change = both.ask(Old, "ann", "set SHOP tag=v41 --sequence 41").await;
+    let opened = both.next_review(None).await;
+    // The release blocks every head that it did not make.
+    both.push_generated_file(&opened).await;
+    let blocked: u64 = until("a blocked batch", async || {
+        both.journey.world.rows::<u64>("SELECT id FROM merge_batch WHERE code = 'foreign_head'", ()).await.pop()
+    })
+    .await;
+    both.expect(Old, "olga", &format!("show {blocked}"), 0, "BLOCKED").await;
+    both.assert_tag("v40");
+    both.run_servers(&[New]).await;
+    both.expect(New, "olga", &format!("unblock {blocked} -m upgrade"), 0, "").await;
+    let generated = both.next_review(Some(&opened)).await;
+    assert_eq!(generated.iid, opened.iid);
+    both.approve(&generated);
+    both.expect(New, "ann", &format!("watch {change}"), 0, "MERGED").await;
+    both.assert_tag("v41");
+    assert_eq!(both.journey.file_on_main(GENERATED).as_deref(), Some("image: shop:v41"));
+
+    // The release only stores the withdrawal of a member.
+    both.run_servers(&[Old]).await;
+    both.require_review();
+    let (change, grant) = both.ask_for_tag_and_access(Old).await;
+    let opened = both.next_review(None).await;
+    both.expect(Old, "ann", &format!("withdraw {grant}"), 0, "still IN_BATCH").await;
+    both.run_servers(&[New]).await;
+    let reduced = both.next_review(Some(&opened)).await;
+    both.approve(&reduced);
+    both.expect(New, "ann", &format!("watch {change}"), 0, "MERGED").await;
+    both.expect(New, "ann", &format!("watch {grant}"), 1, "WITHDRAWN").await;
+    both.assert_tag("v42");
+    assert!(!both.has_access("ann@x.org", "db"));
+    both.audit().await;
+}
+
+/// The release ignores links. So the changelog says to link names only after its last process has stopped.
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn only_the_new_version_revokes_and_locks_out_under_a_linked_name() {
+    let mut both = Both::new().await;
+    for target in ["db1", "db2"] {
+        both.expect(Old, "erin", &format!("grant erin@x.org {target} --wait"), 0, "MERGED").await;
+    }
+    both.expect(New, "olga", "link erin@x.org erin-gh -m login", 0, "is now linked").await;
+    both.expect(Old, "olga", "revoke erin-gh db1 --wait", 1, "").await;
+    both.expect(Old, "olga", "offboard erin-gh -m left", 0, "").await;
+    assert!(both.has_access("erin@x.org", "db1") && both.has_access("erin@x.org", "db2"));
+    both.expect(Old, "erin", "list", 0, "").await;
+
+    both.run_servers(&[New]).await;
+    both.expect(New, "olga", "revoke erin-gh db1 --wait", 0, "MERGED").await;
+    assert!(!both.has_access("erin@x.org", "db1"));
+    both.expect(New, "olga", "offboard erin-gh -m left", 0, "has no access any more").await;
+    assert!(!both.has_access("erin@x.org", "db2"));
+
+    // Each name has its own lock-out, so the release obeys it after a rollback.
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "erin", "grant erin@x.org db1", 3, "locked out").await;
+    both.audit().await;
+}
+
+/// The database does not refuse the approval by the release. Only the step of the upgrade prevents it.
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn only_the_new_version_refuses_an_approval_for_the_owners_other_name() {
+    let mut both = Both::new().await;
+    both.migrate("--fence").await;
+    both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
+    let first = both.ask(Old, "ann", "grant bob-gh repo1").await;
+    let second = both.ask(Old, "ann", "grant bob-gh repo2").await;
+    both.expect(New, "olga", "link bob@x.org bob-gh -m login", 0, "is now linked").await;
+    both.expect(Old, "bob", &format!("approve {first} --yes"), 0, "APPROVED").await;
+    both.expect(Old, "ann", &format!("watch {first}"), 0, "MERGED").await;
+
+    both.run_servers(&[New]).await;
+    both.expect(New, "bob", &format!("approve {second} --yes"), 3, "cannot decide").await;
+    assert!(!both.has_access("bob-gh", "repo2"));
+    both.expect(New, "cy", &format!("approve {second} --yes"), 0, "APPROVED").await;
+    both.expect(New, "ann", &format!("watch {second}"), 0, "MERGED").await;
+    assert!(both.has_access("bob-gh", "repo2"));
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn both_versions_obey_a_hold_in_a_freeze_and_only_the_new_one_lets_it_pass() {
+    let mut both = Both::new().await;
+    let job = "set SHOP tag=v41 --sequence 41 --wait";
+    // The window lasts from yesterday to tomorrow, so it covers this test at any time.
+    let days = "SELECT CONCAT(DAYNAME(NOW() - INTERVAL 1 DAY), '-', DAYNAME(NOW() + INTERVAL 1 DAY))";
+    let days: String = both.journey.world.scalar(days, ()).await;
+    both.expect(New, "olga", &format!("partition set default --freeze {days} --time-zone UTC -m holidays"), 0, "").await;
+    both.expect(New, "olga", "set SHOP tag=v39 --hold --reason outage --wait", 0, "MERGED").await;
+    both.expect(Old, "ann", job, 8, "outage").await;
+    both.assert_tag("v39");
+
+    // The release claims no hold in a freeze, but it lands a batch that the new version has opened.
+    both.expect(New, "olga", "pause -m rollback", 0, "").await;
+    let of_new = both.ask(New, "olga", "set SHOP tag=v38 --hold --reason outage").await;
+    both.run_servers(&[Old]).await;
+    both.expect(Old, "olga", "resume -m rollback", 0, "").await;
+    both.expect(Old, "olga", &format!("watch {of_new} --timeout 5s"), 6, "still WAITING").await;
+    both.assert_tag("v39");
+    both.require_review();
+    both.run_servers(&[New]).await;
+    let opened = both.next_review(None).await;
+    both.run_servers(&[Old]).await;
+    both.approve(&opened);
+    both.expect(Old, "olga", &format!("watch {of_new}"), 0, "MERGED").await;
+    both.assert_tag("v38");
+
+    // A hold that the release has admitted waits for the end of the freeze, unless it is sent again.
+    let hold = "set SHOP tag=v37 --hold --reason outage";
+    let of_old = both.ask(Old, "olga", hold).await;
+    both.run_servers(&[New]).await;
+    both.expect(New, "olga", &format!("watch {of_old} --timeout 5s"), 6, "still WAITING").await;
+    both.expect(New, "ann", job, 8, "outage").await;
+    both.expect(New, "olga", &format!("{hold} --wait"), 0, "MERGED").await;
+    both.assert_tag("v37");
+    both.expect(New, "olga", "partition set default --no-freeze -m over", 0, "").await;
+    both.call(New, New, "olga", &format!("watch {of_old}")).await;
+    both.assert_tag("v37");
     both.audit().await;
 }
