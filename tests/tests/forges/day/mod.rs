@@ -5,7 +5,6 @@
 mod batched;
 mod ci;
 mod clock;
-mod goals;
 mod ideal;
 mod load;
 pub mod meter;
@@ -52,13 +51,12 @@ async fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBu
             results = results.clone().with(Results { runs, ..results });
         }
     }
-    results.goals = goals::judged(&results);
     let page = page::markdown(&results);
     write(&folder.join("day.json"), &json(&results));
     write(&folder.join("day.md"), &page);
     write(&folder.join("day.svg"), &plot::svg(&results));
     println!("{page}");
-    // A missed goal is a result. A bad value on the branch, or a lost value, is a defect.
+    // A slow run is a result. A refused request, a bad value on the branch, or a lost value, is a defect.
     for run in results.runs.iter().filter(|run| run.way.is_muster()) {
         assert!(run.refused + run.bad_merged + run.old_values == 0, "Muster has a defect: {run:?}");
     }
@@ -85,7 +83,7 @@ async fn the_busy_day_and_a_burst() {
             write(&file_of(part), &json(&results));
             println!("{}: {}", part.name, serde_json::to_string(&results.runs[0]).expect("JSON"));
             if results.is_too_busy(&results.runs[0]) {
-                println!("{}: the machine was too busy, so the times are too long", part.name);
+                println!("{}: the machine was overloaded, which has made this run slower", part.name);
             }
         }
     }

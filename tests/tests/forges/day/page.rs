@@ -6,7 +6,7 @@ use std::fmt::Write;
 use super::ci::{FLAKY_SHARE, NAMING_SHARE};
 use super::load::{BAD_PERCENT, COPIES_WITHIN_S, Kind};
 use super::parts::SEEDS;
-use super::results::{BUSY_PER_CORE, Figure, Results, Run, Way, time};
+use super::results::{BUSY_PER_CORE, Figure, Results, Reviews, Run, Way, time};
 use super::reviewed::{FIRST_PUSH_S, REVIEW_EVERY_S};
 
 /// Only a rough day has the last two.
@@ -23,8 +23,8 @@ const LIMITS: &str = "\
 - Every pipeline takes the same time. The CI posts one status at its end, and does not check the target branch.
 - Batches of different partitions are not tested together. Nor are the pull requests of (b), (d) and (e).
 - Muster's timers do not run in the skipped time. Without skipping, Muster also looks at an open pull request four times in its first
-  five minutes, and once or twice a minute. Each further status causes a look, too. A look costs six or seven calls, and the deletion of the branch one.
-  So Muster makes more forge calls than the tables show. The jobs neither poll nor delete their branches, and the calls of the CI count for nobody.
+  five minutes, and once or twice a minute. It also looks after each further status of the CI. A look costs six or seven calls. Deleting the branch costs one.
+  So Muster makes more forge calls than the tables show. The jobs neither poll nor delete their branches, and no table counts the calls of the CI.
 - The repository has fewer than 1,000 files and folders. In a larger one, a batch also lists each folder on the way to its files.
 - Three days are few: the P95 of a rough day depends on when its bad changes arrive. All other runs were made once.
 - Ten times the day changes the same files as the day. Ten times as many files need a higher `max_requests`, and a forge that commits so
@@ -61,19 +61,23 @@ Gitea {}. A pipeline takes {}.
             page += &notes(results, load);
         }
     }
-    page += "\n## Goals\n\n| figure | goal | result | |\n|---|--:|--:|---|\n";
-    for goal in &results.goals {
-        let (result, verdict) = match goal.result {
-            Some(result) => (result.to_string(), if goal.is_met { "reached" } else { "**missed**" }),
-            None => (String::new(), "**not measured**"),
-        };
-        let _ = writeln!(page, "| {} | {} | {result} | {verdict} |", goal.name, goal.goal);
-    }
+    page += &totals(results);
     format!("{page}{}\n{}\n{LIMITS}", routes(results), method(results))
 }
 
+fn totals(results: &Results) -> String {
+    let total = |count: fn(&Run) -> usize| results.runs.iter().filter(|run| run.way.is_muster()).map(count).sum::<usize>();
+    format!(
+        "\n## All of Muster's runs\n\n{} good changes failed, {} bad values were merged, {} files kept an old value, and {} requests were refused.\n",
+        total(|run| run.good_failed),
+        total(|run| run.bad_merged),
+        total(|run| run.old_values),
+        total(|run| run.refused),
+    )
+}
+
 fn table(results: &Results, load: Kind) -> String {
-    let counts = &COUNTS[..if load == Kind::RoughDay { COUNTS.len() } else { 2 }];
+    let counts = if load == Kind::RoughDay { &COUNTS[..] } else { &COUNTS[..2] };
     let headings: Vec<&str> = counts.iter().map(|(heading, _)| *heading).collect();
     let mut table = format!("| | pipelines | forge calls | median time to merge | P95 | longest | {} |\n", headings.join(" | "));
     let _ = writeln!(table, "|---|{}", "--:|".repeat(5 + counts.len()));
@@ -91,7 +95,7 @@ fn table(results: &Results, load: Kind) -> String {
 fn notes(results: &Results, load: Kind) -> String {
     let mut text = String::new();
     if load == Kind::RoughDay {
-        text += "\nThe last four columns are sums of the days, and the others are means. These are the single days:\n\n";
+        text += "\nThe last four columns are sums over the simulated days, and the others are means. Each seed gives one day:\n\n";
         text += "| | seed | pipelines | median | P95 |\n|---|--:|--:|--:|--:|\n";
         for run in results.runs.iter().filter(|run| run.load == load) {
             let name = if run.is_calculated { format!("{}, calculated", run.way.name(load)) } else { run.way.name(load).to_owned() };
@@ -109,14 +113,19 @@ fn notes(results: &Results, load: Kind) -> String {
             );
         }
     }
-    if let Some(reviews) = results.runs_of(load, Way::Muster).find_map(|run| run.reviews) {
+    if let Some(run) = results.runs_of(load, Way::Muster).next()
+        && let Some(Reviews { approvals, without_merge, operator_actions }) = run.reviews
+    {
+        let changes_per_approval = run.changes as f64 / approvals as f64;
         let _ = writeln!(
             text,
-            "The reviewer gave {} approvals. With one pull request for each change, each change needs one.",
-            reviews.approvals
+            "The reviewer gave {approvals} approvals, one for {changes_per_approval:.1} changes. With one pull request for each change, each change needs one.\n\
+             {without_merge} approvals led to no merge, and an operator had to act {operator_actions} times."
         );
     }
-    if let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb).filter(|_| load == Kind::TenfoldDay) {
+    if load == Kind::TenfoldDay
+        && let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb)
+    {
         let _ = writeln!(text, "`muster serve` used at most {peak_mb} MB of memory.");
     }
     text
@@ -141,22 +150,21 @@ fn routes(results: &Results) -> String {
 
 fn machine(results: &Results) -> String {
     let took_s: u64 = results.runs.iter().filter_map(|run| run.took_s).sum();
-    let described = |run: &Run| {
+    let mut text =
+        format!("**Machine.** It has {} cores. The runs that recorded their duration took {}.", results.cores, time(took_s as f64));
+    let overloaded: Vec<&Run> = results.runs.iter().filter(|run| results.is_too_busy(run)).collect();
+    if !overloaded.is_empty() {
+        let _ = write!(
+            text,
+            " In the following runs, more than {BUSY_PER_CORE} processes\n\
+             wanted each core on average. **Their times to merge include the delays of an overloaded machine.**\n"
+        );
+    }
+    for run in overloaded {
         let seed = run.seed.map(|seed| format!(", seed {seed}")).unwrap_or_default();
-        format!("{}: {}{seed}", run.load.name().to_lowercase(), run.way.name(run.load))
-    };
-    let busy: Vec<String> = results.runs.iter().filter(|run| results.is_too_busy(run)).map(described).collect();
-    let verdict = if busy.is_empty() {
-        "No run reports that.".to_owned()
-    } else {
-        format!("**So the times of these runs are too long:** {}.", busy.join("; "))
-    };
-    format!(
-        "**Machine.** The runs that report their duration took {} on {} cores. The machine is too busy if, on average, more than {BUSY_PER_CORE} processes\n\
-         want each core. {verdict}",
-        time(took_s as f64),
-        results.cores,
-    )
+        let _ = write!(text, "\n- {}: {}{seed}", run.load.name(), run.way.name(run.load));
+    }
+    text
 }
 
 fn method(results: &Results) -> String {
@@ -170,10 +178,11 @@ times the day, nine more builds for the same file follow each change within {COP
 
 **The rough day** has the same arrivals, but {BAD_PERCENT}% of the changes set a tag that does not exist. The CI reads each commit with Git, and fails if it
 finds such a tag. In {naming:.0}% of these failures, the description of its status names the bad files. Other pipelines fail by chance, in {flaky:.0}% of the
-cases. A seed chooses the bad changes and the chances. In all other runs, every pipeline passes.
+cases. A seed chooses the bad changes and the random failures. In all other runs, every pipeline passes.
 
 **The reviewed day** has the same arrivals. The branch requires one approval, and merges only what is up to date. Every {review} a reviewer approves
-the open pull request. A person pushes another file to the branch each hour, first after {push}. The time for a review after a replacement also runs in skipped time.
+the open pull request. A person pushes another file to the branch each hour, first after {push}.
+After Muster has replaced a value, it leaves the new pull request open for a review. Skipped time counts for this wait, too.
 
 **Time.** Each run has its own repository and its own clock. The clock skips the time in which all programs only wait, for a pipeline or
 for the next change. All other time counts in full: every call of Gitea and of Muster, and every delay of Muster before and after a pipeline.
@@ -190,7 +199,7 @@ value if Git does not show its newest good tag at the end.
 - **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a
   commit, a pull request and a merge in Muster's run{forge_s}.
 - **(d)** is a more careful (b), with any number of runners. A job waits for the earlier job of its file, so it has no conflict and leaves no old
-  value. It runs a failed pipeline once more. **(e)** is (d) with six runners. In a *calculated* day, the same jobs have a forge that takes no time.
+  value. It runs a failed pipeline once more. **(e)** is (d) with six runners. A *calculated* run simulates these jobs without Gitea: each call takes no time.
 
 {}
 ",

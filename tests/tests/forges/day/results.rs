@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::PIPELINE_S;
-use super::goals::Goal;
 use super::load::{Builds, Change, Kind, Load};
 
 /// With a higher mean load for each core, the machine was too busy.
@@ -162,14 +161,13 @@ pub struct Results {
     pub gitea: String,
     pub cores: usize,
     pub pipeline_s: f64,
-    pub goals: Vec<Goal>,
     pub runs: Vec<Run>,
 }
 
 impl Results {
     pub fn new(gitea: &str, runs: Vec<Run>) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        Self { gitea: gitea.to_owned(), cores, pipeline_s: PIPELINE_S, goals: Vec::new(), runs }
+        Self { gitea: gitea.to_owned(), cores, pipeline_s: PIPELINE_S, runs }
     }
 
     /// A newer run replaces the older one of the same load, way and seed.
@@ -179,7 +177,7 @@ impl Results {
     }
 
     pub fn runs_of(&self, load: Kind, way: Way) -> impl Iterator<Item = &Run> {
-        self.runs.iter().filter(move |run| (run.load, run.way) == (load, way))
+        self.runs.iter().filter(move |run| run.load == load && run.way == way)
     }
 
     pub fn ways(&self, load: Kind) -> BTreeSet<Way> {
