@@ -105,7 +105,7 @@ async fn measure() -> Result<()> {
             machine::load().unwrap_or(0.0)
         ),
         servers.description().await?,
-        format!("{rounds} rounds of {seconds} s a cell; a trip with what is added to it, as measured: {trips}"),
+        format!("{rounds} rounds of {seconds} s a cell; measured round trip, by added delay: {trips}"),
     ];
     let (figures, json) = figures::of(&results, &landings);
     let text = page::page(&results, &figures, &profiles, &around, delays, callers);

@@ -13,17 +13,17 @@ const INTRODUCTION: &str = "\
 Written by `make bench-admission`. Callers ask for access to the same target, which has a capacity, through the real handler of the
 API. Each grant is for a new subject, and the partition is busy and has no rules. All callers have one principal.
 A caller asks again as soon as it is answered.
-A network in between adds a time to each trip to the database.
+A proxy adds a delay to each round trip to the database. The *source* is the primary MySQL server, and a *cell* is one mode with one number of callers.
 
 - *one request a process*: each caller has a process, as with sandboxes that serve one request at a time
 - *one process*, *four processes*: the callers share them
 - *one call with all*: `POST /requests/batch` with as many requests as there are callers
 - *release 858aef2*: the statements of that version for one grant, one after another; 17 trips
-- *plain transaction*: the seat, then the same rows, one statement a trip; 13 trips
+- *plain transaction*: takes the seat, then writes the same rows, with one statement in each trip; 13 trips
 - *one-row INSERT*: one row of one column on autocommit, without the target
 
-Each value is the median of the rounds, with their range in brackets. A factor is taken within a round, between cells that were measured in
-turn. If a figure covers several cells, the worst one counts. For P95, the factor says how many times shorter it is.
+Each value is the median of the rounds, with their range in brackets. A factor compares two cells of the same
+round. If a figure covers several cells, the worst one counts. For P95, the factor says how many times shorter it is.
 *POST to MERGED* is the median of five requests to a debug build of `muster serve` with the GitLab stand-in; its
 baseline is the pipeline's own time.
 ";

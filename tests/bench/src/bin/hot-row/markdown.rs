@@ -37,7 +37,7 @@ Written by `make bench-hot-row`. Each client decreases the same counter by one, 
   128 processes, and each client has its own `Counters` with one connection.
 
 For each number of clients, the modes are measured one after the other, for one second each, in several rounds. The tables show medians. A ratio compares a mode with
-`naive, 4 trips` of the same round. After each cell, SQL statements compare the value of the counter, the sum of its log, the sequence numbers and
+`naive, 4 trips` of the same round. After each measurement (a *cell*), SQL statements compare the value of the counter, the sum of its log, the sequence numbers and
 the number of answered operations. A cell is void if they do not agree, or if a commit did not wait for the replica.
 ";
 
@@ -66,7 +66,7 @@ pub fn page(results: &Results, around: &Surroundings) -> String {
         &format!("{}\nMilliseconds after the end of a cell until the replica has applied all of it.\n", delays(results).text()),
     );
     if let Some((peak, steps)) = &around.open_loop {
-        section("Operations that come by chance", &open_loop(*peak, steps));
+        section("Operations that arrive at random times", &open_loop(*peak, steps));
     }
     page
 }
@@ -154,10 +154,10 @@ fn open_loop(peak: f64, steps: &[(u32, Cell)]) -> String {
         table.row([format!("{percent} %")].into_iter().chain(times.map(short)));
     }
     format!(
-        "One process, merged; operations come at random times at a part of the peak of {} TPS, whether or not earlier ones were answered.\n\
+        "One process, merged; operations arrive at a share of the peak of {} TPS, whether or not earlier ones were answered.\n\
          A latency counts from the moment at which the operation was due. *Silence* is a time in which operations waited and none was answered:\n\
          one group's transaction. An operation waits for the group under way and then for its own, so the longest wait is at most twice the longest\n\
-         silence; a forgotten operation would have waited many times as long.\n\n{}",
+         silence; an operation that the groups had skipped would wait much longer.\n\n{}",
         short(peak),
         table.text()
     )
