@@ -68,7 +68,8 @@ impl Meter {
 
     async fn forward(&self, client: &reqwest::Client, gitea: &str, request: Request) -> Response {
         let (head, body) = request.into_parts();
-        let written = head.uri.path().rsplit('/').next().filter(|_| head.method == "POST").map(str::to_owned);
+        let is_post = head.method == "POST";
+        let resource = head.uri.path().rsplit('/').next().unwrap_or_default().to_owned();
         let route = format!("{} {}", head.method, route_of(head.uri.path()));
         let body = to_bytes(body, usize::MAX).await.expect("a body");
         let files = serde_json::from_slice::<Value>(&body).ok().and_then(|body| Some(body["files"].as_array()?.len())).unwrap_or(0);
@@ -77,17 +78,25 @@ impl Meter {
         let answer = pass_on(client.request(head.method, format!("{gitea}{}", head.uri)).headers(head.headers).body(body)).await;
         let mut calls = self.calls();
         *calls.routes.entry(route).or_default() += 1;
-        calls.running = calls.running - 1;
+        calls.running -= 1;
         calls.last_ended = Some(Instant::now());
-        match written.as_deref().filter(|_| answer.status().is_success()) {
-            Some("contents") => (calls.files, calls.opening) = (calls.files + files, calls.opening + started.elapsed()),
-            Some("pulls") => {
-                calls.opening += started.elapsed();
-                let pull: Value = serde_json::from_slice(answer.body()).expect("a pull request");
-                calls.heads.push(pull["head"]["sha"].as_str().expect("its head").to_owned());
+        if is_post && answer.status().is_success() {
+            match resource.as_str() {
+                "contents" => {
+                    calls.files += files;
+                    calls.opening += started.elapsed();
+                }
+                "pulls" => {
+                    calls.opening += started.elapsed();
+                    let pull: Value = serde_json::from_slice(answer.body()).expect("a pull request");
+                    calls.heads.push(pull["head"]["sha"].as_str().expect("its head").to_owned());
+                }
+                "merge" => {
+                    calls.merges += 1;
+                    calls.merging += started.elapsed();
+                }
+                _ => {}
             }
-            Some("merge") => (calls.merges, calls.merging) = (calls.merges + 1, calls.merging + started.elapsed()),
-            _ => {}
         }
         answer.map(Into::into)
     }

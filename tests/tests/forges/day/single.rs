@@ -16,7 +16,7 @@ use crate::site::until;
 
 /// (a) The target branch takes only branches that are up to date. So the next change starts when the one before it is merged.
 pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(Some(gitea), load, true).await;
+    let mut jobs = Jobs::new(Some(gitea), load, Outdated::Refused).await;
     for change in &load.changes {
         jobs.clock.skip_to(change.second);
         let blob = jobs.blob(change).await;
@@ -30,7 +30,7 @@ pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
 
 /// (b) Each change starts its pipeline at once. If its file has changed when the pipeline ends, the job starts again with its own value.
 pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(Some(gitea), load, false).await;
+    let mut jobs = Jobs::new(Some(gitea), load, Outdated::Merged).await;
     let mut coming = load.changes.iter().peekable();
     let mut running = VecDeque::<(&Change, Branch)>::new();
     loop {
@@ -58,18 +58,17 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
 /// (d), (e) A job starts when it has a runner, and the earlier job of its file has ended. It runs a failed pipeline once more.
 pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
     let runners = if way == Way::SixRunners { 6 } else { usize::MAX };
-    let mut jobs = Jobs::new(gitea, load, false).await;
+    let mut jobs = Jobs::new(gitea, load, Outdated::Merged).await;
     let mut coming = load.changes.iter().peekable();
     let mut waiting = Vec::<&Change>::new();
     let mut good_failed = 0;
-    // With each job, whether its pipeline has failed before.
-    let mut running = VecDeque::<(&Change, Branch, bool)>::new();
+    let mut running = VecDeque::<(&Change, Branch, Attempt)>::new();
     loop {
         let is_free = |change: &&Change| running.len() < runners && running.iter().all(|(other, ..)| other.path() != change.path());
         if let Some(at) = waiting.iter().position(is_free) {
             let change = waiting.remove(at);
             let blob = jobs.blob(change).await;
-            running.push_back((change, jobs.push(change, blob).await, false));
+            running.push_back((change, jobs.push(change, blob).await, Attempt::First));
             continue;
         }
         let first_end = running.front().map_or(f64::INFINITY, |(_, branch, _)| branch.pipeline_ends);
@@ -78,17 +77,33 @@ pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
             waiting.push(change);
             continue;
         }
-        let Some((change, branch, has_failed)) = running.pop_front() else { break };
+        let Some((change, branch, attempt)) = running.pop_front() else { break };
         if jobs.passes(change, &branch).await {
             let pull = jobs.open(&branch).await;
             jobs.merge(change, pull).await;
-        } else if has_failed {
-            good_failed += usize::from(!change.is_bad);
+        } else if attempt == Attempt::Second {
+            if !change.is_bad {
+                good_failed += 1;
+            }
         } else {
-            running.push_back((change, Branch { pipeline_ends: jobs.clock.now() + PIPELINE_S, ..branch }, true));
+            running.push_back((change, Branch { pipeline_ends: jobs.clock.now() + PIPELINE_S, ..branch }, Attempt::Second));
         }
     }
     Run { good_failed, ..jobs.run(load, way).await }
+}
+
+/// What the target branch does with a branch that is not up to date.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Outdated {
+    Refused,
+    Merged,
+}
+
+/// Which run of its pipeline a job waits for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Attempt {
+    First,
+    Second,
 }
 
 struct Branch {
@@ -111,12 +126,12 @@ struct Jobs {
 }
 
 impl Jobs {
-    async fn new(gitea: Option<&Gitea>, load: &Load, must_be_up_to_date: bool) -> Self {
+    async fn new(gitea: Option<&Gitea>, load: &Load, outdated: Outdated) -> Self {
         let mut repository = None;
         if let Some(gitea) = gitea {
             let made = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
             let path = format!("/branch_protections/{TARGET_BRANCH}");
-            let rule = json!({ "block_on_outdated_branch": must_be_up_to_date });
+            let rule = json!({ "block_on_outdated_branch": outdated == Outdated::Refused });
             made.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
             repository = Some(made);
         }

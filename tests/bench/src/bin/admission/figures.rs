@@ -23,13 +23,19 @@ pub struct Landing {
 pub struct Measure {
     pub value: fn(&Cell) -> Option<f64>,
     ratio: fn(f64, f64) -> f64,
-    /// The goal is an upper limit of the ratio.
-    is_cost: bool,
+    better: Better,
 }
 
-pub const RATE: Measure = Measure { value: |cell| Some(cell.rate), ratio: |value, base| value / base, is_cost: false };
-pub const P95: Measure = Measure { value: |cell| Some(cell.p95_ms), ratio: |value, base| base / value, is_cost: false };
-pub const SERVER: Measure = Measure { value: |cell| cell.server_ms, ratio: |value, base| value / base, is_cost: true };
+/// Which ratio is the better one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Better {
+    Higher,
+    Lower,
+}
+
+pub const RATE: Measure = Measure { value: |cell| Some(cell.rate), ratio: |value, base| value / base, better: Better::Higher };
+pub const P95: Measure = Measure { value: |cell| Some(cell.p95_ms), ratio: |value, base| base / value, better: Better::Higher };
+pub const SERVER: Measure = Measure { value: |cell| cell.server_ms, ratio: |value, base| value / base, better: Better::Lower };
 
 /// The cell with the worst ratio counts.
 struct Figure {
@@ -116,7 +122,7 @@ impl Measure {
 impl Figure {
     /// The value, the baseline's value and the ratios of the worst cell.
     fn worst(&self, results: &Results) -> Option<(f64, f64, Spread)> {
-        let Measure { value, ratio, is_cost } = self.measure;
+        let Measure { value, ratio, better } = self.measure;
         let (modes, delays, callers) = self.cells;
         let all =
             modes.iter().flat_map(|mode| delays.iter().flat_map(move |delay| callers.iter().map(move |callers| (*mode, *delay, *callers))));
@@ -126,7 +132,7 @@ impl Figure {
             let ratios = Spread::of(cells.iter().zip(base).filter_map(|(cell, base)| Some(ratio(value(cell)?, value(base)?))))?;
             Some((self.measure.spread(cells)?.median, self.measure.spread(base)?.median, ratios))
         });
-        let rank = |ratios: &Spread| if is_cost { -ratios.median } else { ratios.median };
+        let rank = |ratios: &Spread| if better == Better::Lower { -ratios.median } else { ratios.median };
         measured.min_by(|one, other| rank(&one.2).total_cmp(&rank(&other.2)))
     }
 }
@@ -135,23 +141,23 @@ impl Figure {
 pub fn of(results: &Results, landings: &[Landing]) -> (Table, Value) {
     let mut table = Table::new(["figure", "factor", "value", "baseline"]);
     let mut list = Vec::new();
-    let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64), goal: f64, is_cost: bool| {
+    let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64), goal: f64, better: Better| {
         let value = rounded(value);
         let baseline = rounded(baseline);
         let ratio = rounded(ratio);
-        let met = if is_cost { ratio <= goal } else { ratio >= goal };
+        let met = if better == Better::Lower { ratio <= goal } else { ratio >= goal };
         list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio, "goal": goal, "met": met }));
     };
     for figure in &FIGURES {
         let Some((value, baseline, ratios)) = figure.worst(results) else { continue };
         table.row([figure.name, &ratios.text(), &short(value), &short(baseline)]);
         for goal in figure.goals {
-            entry(figure.name, (value, baseline, ratios.median), *goal, figure.measure.is_cost);
+            entry(figure.name, (value, baseline, ratios.median), *goal, figure.measure.better);
         }
     }
     for Landing { name, median_s, pipeline_s, goal_s } in landings {
         table.row([name, &short(median_s / pipeline_s), &short(*median_s), &short(*pipeline_s)]);
-        entry(name, (*median_s, *pipeline_s, median_s / pipeline_s), goal_s / pipeline_s, true);
+        entry(name, (*median_s, *pipeline_s, median_s / pipeline_s), goal_s / pipeline_s, Better::Lower);
     }
     (table, Value::from(list))
 }

@@ -76,7 +76,10 @@ pub async fn measure(
     }
     let books = books::read(&mut servers.source, &counter, tally.applied, &tally.errors).await?;
     let asynchronous = after.unacknowledged - before.unacknowledged;
-    let void = books.wrong.or((asynchronous > 0).then(|| format!("{asynchronous} commits did not wait for the replica")));
+    let mut void = books.wrong;
+    if void.is_none() && asynchronous > 0 {
+        void = Some(format!("{asynchronous} commits did not wait for the replica"));
+    }
     books::close(&mut servers.source).await?;
 
     tally.latencies.sort_unstable();

@@ -11,7 +11,8 @@ use crate::results::Results;
 const WIDTH: f64 = 960.0;
 const HEIGHT: f64 = 440.0;
 /// Width and height of one panel's plot.
-const PLOT: (f64, f64) = (380.0, 300.0);
+const PLOT_WIDTH: f64 = 380.0;
+const PLOT_HEIGHT: f64 = 300.0;
 const TOP: f64 = 90.0;
 const TEXT: &str = "#7d8590";
 
@@ -42,7 +43,7 @@ pub fn svg(results: &Results) -> String {
         x += 40.0 + 6.6 * mode.name().len() as f64;
     }
     panel(&mut svg, results, 70.0, "operations per second (more is better)", |cell| cell.tps);
-    panel(&mut svg, results, 70.0 + PLOT.0 + 90.0, "95th percentile, ms (less is better)", |cell| cell.p95_ms);
+    panel(&mut svg, results, 70.0 + PLOT_WIDTH + 90.0, "95th percentile, ms (less is better)", |cell| cell.p95_ms);
     svg + "</svg>\n"
 }
 
@@ -58,19 +59,21 @@ fn panel(svg: &mut String, results: &Results, left: f64, title: &str, value: imp
     if !low.is_finite() {
         return;
     }
-    let across = |place: usize| left + PLOT.0 * (place as f64 + 0.5) / clients.len() as f64;
-    let up = |exponent: f64| TOP + PLOT.1 * (high - exponent) / (high - low);
+    let across = |place: usize| left + PLOT_WIDTH * (place as f64 + 0.5) / clients.len() as f64;
+    let up = |exponent: f64| TOP + PLOT_HEIGHT * (high - exponent) / (high - low);
     let _ = writeln!(svg, "<text x=\"{left}\" y=\"{}\" font-size=\"14\">{title}</text>", TOP - 24.0);
     for exponent in low as i32..=high as i32 {
         let y = up(f64::from(exponent));
         let label = if exponent < 0 { format!("{}", 10_f64.powi(exponent)) } else { count(10_f64.powi(exponent) as usize) };
-        let _ = writeln!(svg, "<path d=\"M{left} {y:.1}h{}\" stroke=\"{TEXT}\" stroke-opacity=\"0.3\"/>", PLOT.0);
+        let _ = writeln!(svg, "<path d=\"M{left} {y:.1}h{}\" stroke=\"{TEXT}\" stroke-opacity=\"0.3\"/>", PLOT_WIDTH);
         let _ = writeln!(svg, "<text x=\"{}\" y=\"{:.1}\" text-anchor=\"end\">{label}</text>", left - 8.0, y + 4.0);
     }
     for (place, clients) in clients.iter().enumerate() {
-        let _ = writeln!(svg, "<text x=\"{:.1}\" y=\"{}\" text-anchor=\"middle\">{clients}</text>", across(place), TOP + PLOT.1 + 20.0);
+        let _ =
+            writeln!(svg, "<text x=\"{:.1}\" y=\"{}\" text-anchor=\"middle\">{clients}</text>", across(place), TOP + PLOT_HEIGHT + 20.0);
     }
-    let _ = writeln!(svg, "<text x=\"{}\" y=\"{}\" text-anchor=\"middle\">clients</text>", left + PLOT.0 / 2.0, TOP + PLOT.1 + 38.0);
+    let _ =
+        writeln!(svg, "<text x=\"{}\" y=\"{}\" text-anchor=\"middle\">clients</text>", left + PLOT_WIDTH / 2.0, TOP + PLOT_HEIGHT + 38.0);
     for (mode, points) in &lines {
         let places: Vec<(f64, f64)> = points.iter().map(|(place, value)| (across(*place), up(value.log10()))).collect();
         let path: Vec<String> = places.iter().map(|(x, y)| format!("{x:.1},{y:.1}")).collect();

@@ -63,7 +63,9 @@ impl Tally {
         match answer {
             Ok(retries) => {
                 self.latencies.push(micros(ended.saturating_duration_since(due)));
-                self.in_time += u64::from(ended <= until);
+                if ended <= until {
+                    self.in_time += 1;
+                }
                 self.applied += 1;
                 self.retries += retries;
             }

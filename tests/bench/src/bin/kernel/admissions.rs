@@ -60,7 +60,9 @@ pub async fn grouped_tps(store: &Store, time: Duration) -> Result<f64> {
             while Instant::now() < until {
                 let outcome = admissions.admit(requests::member()?, until + PATIENCE).await?;
                 ensure!(matches!(outcome, AdmitOutcome::Admitted(_)), "not admitted: {outcome:?}");
-                admitted += u64::from(Instant::now() <= until);
+                if Instant::now() <= until {
+                    admitted += 1;
+                }
             }
             anyhow::Ok(admitted)
         });
@@ -83,7 +85,9 @@ pub async fn insert_tps(url: &str, time: Duration) -> Result<f64> {
             let mut inserted = 0_u64;
             while Instant::now() < until {
                 conn.exec_drop(&insert, (shared::ids::OperationId::new(),)).await?;
-                inserted += u64::from(Instant::now() <= until);
+                if Instant::now() <= until {
+                    inserted += 1;
+                }
             }
             anyhow::Ok(inserted)
         });
