@@ -151,4 +151,5 @@ async fn no_request_is_lost_or_doubled_when_the_primary_fails() {
     assert_eq!((one.end().await, other.end().await), (Some(0), Some(0)));
     world.assert_invariants().await;
     cluster.stop().await.expect("the cluster stops");
+    println!("failover: {} accepted requests, each merged once", acknowledged.len());
 }

@@ -6,7 +6,7 @@ use super::answers::ForgeBehaviour;
 use super::matrix::Row;
 use super::story::Story;
 
-/// `crash-matrix: N cells, 0 stuck, 0 double, 0 lost`, and whether there is no breach.
+/// The line with the counts, and whether there is no breach.
 pub fn summary(rows: &[Row]) -> (String, bool) {
     let killed = rows.iter().filter(|row| row.killed_at().is_some()).count();
     let bad = |of: fn(&Row) -> bool| rows.iter().filter(|row| of(row)).count();
@@ -15,7 +15,10 @@ pub fn summary(rows: &[Row]) -> (String, bool) {
     let lost = bad(|row| !row.verdict.lost.is_empty());
     let unmet = bad(|row| row.unmet.is_some());
     let all_met = if unmet == 0 { String::new() } else { format!(", {unmet} not met") };
-    (format!("crash-matrix: {killed} cells, {stuck} stuck, {double} double, {lost} lost{all_met}"), stuck + double + lost + unmet == 0)
+    (
+        format!("crash-matrix: {killed} killed processes; {stuck} left work stuck, {double} did work twice, {lost} lost work{all_met}"),
+        stuck + double + lost + unmet == 0,
+    )
 }
 
 /// One line for each story: cells by answer, and breaches.

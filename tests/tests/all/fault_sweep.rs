@@ -157,7 +157,10 @@ async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
 async fn at_every_point() {
     let faults = on_each(async |command| sweep_one_of(command, 1).await).await;
     assert_eq!(faults, totals().faults + totals().faults_of_refusals);
-    tell_verdict("faults", &format!("{faults} at {} commands, each done once or not at all", Command::ALL.len()));
+    tell_verdict(
+        "faults",
+        &format!("{faults} faults injected into {} commands; each command took effect once or not at all", Command::ALL.len()),
+    );
 }
 
 commands!(test_each, sweep);

@@ -81,5 +81,5 @@ async fn at_every_point() {
     let at_each = |at: At| Command::ALL.iter().map(move |second| (at, *second));
     let count = on_each(async |first| interleave_all(first, stops(first).into_iter().flat_map(at_each)).await).await;
     assert_eq!(count, totals().interleavings);
-    tell_verdict("interleavings", &format!("{count} of {} commands, no error, no invariant broken", Command::ALL.len()));
+    tell_verdict("interleavings", &format!("{count} interleavings of {} commands; no error, and no broken invariant", Command::ALL.len()));
 }

@@ -77,7 +77,10 @@ async fn sweep_whole(command: Command) -> u32 {
 async fn at_every_point() {
     let deaths = on_each(sweep_whole).await;
     assert_eq!(deaths, totals().deaths);
-    tell_verdict("deaths", &format!("{deaths} of processes at {} commands, each there whole or not at all", Command::ALL.len()));
+    tell_verdict(
+        "deaths",
+        &format!("{deaths} processes killed during {} commands; each command took effect completely or not at all", Command::ALL.len()),
+    );
 }
 
 commands!(test_each, sweep);

@@ -170,7 +170,8 @@ fn soak() {
         histories(&mut TestRunner::new(config(CASES)));
         cases += CASES;
     }
-    let verdict = format!("soak: {cases} histories, {} steps in {} s, no difference", count(), started.elapsed().as_secs());
+    let verdict =
+        format!("soak: {cases} random histories with {} steps in {} s; no difference from the model", count(), started.elapsed().as_secs());
     println!("counted: {verdict}");
     let path = local::places::muster().expect("a folder of our own").join("soak.txt");
     std::fs::write(path, verdict + "\n").expect("a line can be written");

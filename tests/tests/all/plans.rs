@@ -99,8 +99,13 @@ async fn only_audit_statements_scan_tables_with_a_long_history() {
     assert_eq!(scans(&long), Vec::<String>::new());
     // If two indexes cost the same, the optimizer may choose either one.
     let reviewed = reviewed_plans();
-    let otherwise: Vec<&String> = long.iter().filter(|(name, lines)| reviewed.get(*name) != Some(*lines)).map(|(name, _)| name).collect();
-    println!("plans: {} statements behind {LONG_HISTORY} requests, no scan, otherwise than reviewed: {otherwise:?}", long.len());
+    let differing: Vec<&str> =
+        long.iter().filter(|(name, lines)| reviewed.get(*name) != Some(*lines)).map(|(name, _)| name.as_str()).collect();
+    let differing = if differing.is_empty() { "none".to_owned() } else { differing.join(", ") };
+    println!(
+        "plans: {} statements with {LONG_HISTORY} stored requests; only the audit scans a growing table. Plans that differ from tests/plans.txt: {differing}",
+        long.len()
+    );
 }
 
 /// Record locks by table at the point with the most locks.
@@ -126,7 +131,7 @@ async fn locks_no_more_behind(history: u32, commands: &[Command]) {
         compared += bare.values().sum::<u64>();
     }
     assert!(compared >= 2 * commands.len() as u64, "{compared} locks of {} commands were compared", commands.len());
-    println!("locks: {compared} record locks of {} commands, the same behind {history} requests", commands.len());
+    println!("locks: {compared} record locks of {} commands; the same number with {history} stored requests as with none", commands.len());
 }
 
 #[tokio::test]

@@ -127,5 +127,5 @@ async fn at_full_size() {
     for refusal in REFUSALS {
         assert!(tally.of(refusal) > 0, "no admission had the outcome {refusal}: {tally}");
     }
-    tell_verdict("incidents", &format!("{COUNT} with a hold, a split and a lock-out, no wrong file"));
+    tell_verdict("incidents", &format!("{COUNT} runs with a hold, a split and a lock-out; no file had a wrong value"));
 }

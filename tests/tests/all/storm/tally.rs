@@ -50,7 +50,7 @@ impl Tally {
     pub fn verdict(&self, size: Size) -> String {
         let Size { triggers, rounds, .. } = size;
         let Self { max_active, raw_errors, .. } = self;
-        format!("storm: {triggers} triggers, {rounds} rounds, max active {max_active}, raw errors {raw_errors}")
+        format!("storm: {triggers} triggers, {rounds} rounds; at most {max_active} active batch, and {raw_errors} database errors")
     }
 }
 
