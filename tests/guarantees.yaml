@@ -1,27 +1,28 @@
-# What Muster guarantees, sentence by sentence, and what holds it: docs/internals/GUARANTEES.md is made of this.
+# The guarantees of Muster, and what enforces each. `make accept` writes docs/internals/GUARANTEES.md from this file.
 #
-# `by` names guarded transactions, or constraints of the schema; `tests` fail when it does not hold; `mutants` are those of
-# tests/mutants.yaml that take it away. A test holds all names against the code.
+# `by` names the guarded transactions or the keys of the schema that enforce a guarantee. `tests` fail if it is broken.
+# `mutants` name the entries of tests/mutants.yaml that remove its guards; without any, `instead` gives the reason.
+# A test checks that all these names exist.
 
 - about: "Invariants"
   rows:
     - says: "I1. At most one batch of a partition is active, RUNNING or BLOCKED."
-      how: "`active_slot` is generated from the status, and unique with the partition: a second active batch is a duplicate key"
+      how: "`active_slot` is generated from the status, and is unique for each partition. So a second active batch is a duplicate key"
       by: [uk_active_slot, claim]
       tests: ["schema_keys::a_partition_has_at_most_one_active_batch", "claim_races::the_unique_key_allows_one_batch_even_without_the_gate", "claim_races::one_of_64_simultaneous_triggers_claims_in_each_round"]
       mutants: [S-claim-gate, S-claim-slot-holder]
     - says: "I2. A request is claimed by at most one batch."
-      how: "the row is taken only while its `batch_id` is NULL, and as many rows must change as were read"
+      how: "a claim takes a row only while its `batch_id` is NULL, and must change as many rows as it has read"
       by: [claim]
       tests: ["claim_races::a_row_claimed_after_the_read_is_not_taken_again", "claim_races::a_request_withdrawn_after_the_read_is_not_claimed"]
       mutants: [S-claim-row-unclaimed, S-claim-operation-waiting, R-claim-rows-count, R-claim-operations-count]
-    - says: "I3. Admission is blocked neither by a batch nor by the claim or settlement in its course."
-      how: "READ COMMITTED; rows are written through PRIMARY, ids read before; requeued in place; the target comes last in a settlement"
+    - says: "I3. No batch, claim or settlement blocks an admission."
+      how: "READ COMMITTED; a write finds its rows by primary keys that were read before; a requeue updates its row; a settlement locks the target last"
       by: [admit, claim, succeed, fail]
       tests: ["never_blocked::a_claim_does_not_block_an_admission", "never_blocked::an_open_claim_of_1000_requests_does_not_block_100_admissions", "never_blocked::a_failed_settlement_does_not_block_an_admission"]
       mutants: [R-requeue-in-place]
     - says: "I4. A request that is submitted repeatedly is admitted once."
-      how: "principal and key are a primary key, with the hash of the request; all of an admission is one transaction"
+      how: "principal and idempotency key are the primary key of a row with the request's hash; an admission is one transaction"
       by: [admit]
       tests: ["admit_races::one_of_64_requests_with_the_same_key_is_admitted", "admit_races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed"]
       mutants: [R-admit-hash, S-admit-key-principal]
@@ -35,28 +36,28 @@
       by: [purge_contents]
       tests: ["places::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
       mutants: [S-accesses-never-granted-then]
-    - says: "A group of requests is admitted by one transaction as its members would be one after another, each with its own answer."
-      how: "one decision on what was read without a lock; whatever changed since fails a guard of the write, and is read again; what the database refuses is found by halving"
+    - says: "One transaction admits a group of requests. Each gets the answer that it would get if they came one after another."
+      how: "the transaction decides on a read without locks; if the data has changed since, a guard fails, and it reads again; if the database refuses the group, halving finds the request"
       by: [admit]
       tests: ["admit_group::a_group_gives_the_same_results_as_single_admissions", "admit_group::an_access_that_changed_after_the_read_reruns_the_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admit_group::eight_callers_with_the_same_list_admit_each_request_once"]
       mutants: [S-admit-changed, S-admit-seat-free, R-admit-same-key]
-    - says: "I5. An access has one row of current state, which is used again."
-      how: "subject and target are the primary key; the reset pins status, operation and version that were read"
+    - says: "I5. An access has one row of current state. A new grant reuses that row."
+      how: "subject and target are the primary key; the UPDATE requires the status, operation and version that were read"
       by: [admit]
       tests: ["admit_races::one_of_32_grants_of_a_closed_access_is_admitted", "admit::a_new_grant_reuses_the_row_of_a_rejected_access", "admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read"]
       mutants: [S-admit-reset-all, S-admit-changed]
-    - says: "I6. A write that rests on a state that has changed fails."
-      how: "the WHERE names the state that is expected, and the number of changed rows is the verdict"
+    - says: "I6. A write fails if the state on which it rests has changed."
+      how: "the WHERE names the expected state, and the number of changed rows shows whether it still held"
       by: [succeed, begin_fail, fail, block, unblock, withdraw, recover, close_failed, reconcile_late_merge]
       tests: ["stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "stale_writes::one_of_32_simultaneous_settlements_settles_the_batch"]
       mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version]
-    - says: "I7. A batch has at most one open merge request, and a runner that was thought dead neither merges nor opens one."
-      how: "the branch's name is a function of the token; the number is stored once; arming asks the database before"
+    - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended neither opens nor merges one."
+      how: "the batch's token gives the name of the branch; the number of the merge request is stored once; the relay reads the batch again before it orders a merge"
       by: [record_merge_request, begin_fail, rearm]
       tests: ["record::a_new_merge_request_is_stored_and_then_armed", "record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "journeys::lost_responses_cause_no_second_commit_or_merge_request"]
       mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late]
     - says: "I8. A request is MERGED if and only if its batch's commit is on the target branch, or there was nothing to change."
-      how: "Git is asked before anything is given up, and success needs its yes; a late merge is reconciled"
+      how: "Muster asks Git before it fails a batch, and before it lets one succeed; it also records a merge that comes after a failure"
       by: [succeed, reconcile_late_merge]
       tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
       mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun]
@@ -65,13 +66,13 @@
       by: [note_merge_attempt, fail, fail_as_ordered]
       tests: ["merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain", "merge_attempts::a_second_attempt_needs_the_result_of_the_first", "merge_attempts::a_blocked_or_failing_batch_is_not_merged"]
       mutants: [S-attempt-running, S-attempt-unfailing, S-attempt-only, S-attempt-own, S-attempt-fail, S-attempt-ordered]
-    - says: "What was merged is what was rendered; where it is not, the partition stops and a person decides."
-      how: "our files are compared at the commit by which the work reached the target branch"
+    - says: "The merged content is the rendered content. Otherwise the partition stops, and an operator decides."
+      how: "Muster compares the batch's files at the commit that brought them to the target branch"
       by: [block, pause]
       tests: ["journeys::a_merge_with_other_content_blocks_the_batch_and_partition", "journeys::a_commit_with_other_content_blocks_the_batch_and_partition"]
       mutants: [R-merged-content]
-    - says: "I9. Each effect is performed at least once and recorded once; the transaction that changes a state alone emits its effects."
-      how: "outbox rows of the transaction that causes them, keyed by the version of its row; leases with a token"
+    - says: "I9. Each effect is performed at least once, and recorded once. Only the transaction that changes a state emits its effects."
+      how: "that transaction writes the outbox rows, whose keys contain the version of the changed row; a relay leases them with a token"
       by: [lease_deliveries, record_deliveries]
       tests: ["deliveries::sixteen_simultaneous_relays_lease_each_effect_once", "deliveries::the_holder_of_an_expired_lease_cannot_record_a_result", "stale_writes::a_repeated_settlement_changes_nothing"]
       mutants: [S-deliver-lease, S-postpone-lease, S-lease-free, S-lease-undelivered, R-delivery-count]
@@ -80,119 +81,119 @@
       by: [claim, admit]
       tests: ["runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
       mutants: [R-refuse-rolls-back, R-claim-empty, R-claim-held-back]
-    - says: "What one process learns of the forge's limits holds all of them."
-      how: "one row per forge; a hold is lengthened and never shortened, and ends by its own time"
+    - says: "If one process meets a rate limit of the forge, all processes wait."
+      how: "each forge has one row; its pause can be extended but not shortened, and ends by itself"
       by: [note_forge]
       tests: ["forge_circuit::a_rate_limit_stops_all_functions_and_is_in_the_status", "forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened"]
       mutants: [S-forge-longer, S-forge-release, R-forge-duplicate]
-    - says: "I11. Nothing is stuck: every row that has not ended has a next step that a sweep or an operator takes."
-      how: "limits from the database's clock; BLOCKED has exits; leases run out; suspects are tried alone in the end"
+    - says: "I11. Everything that has not ended has a next step, which a sweep or an operator takes."
+      how: "time limits use the database's clock; an operator can end or continue a BLOCKED batch; leases expire; a suspect is finally tried alone"
       by: [block, unblock, begin_fail, lease_deliveries]
       tests: ["journeys::a_request_lands_without_webhooks", "journeys::requests_wait_again_after_a_pipeline_timeout", "settle::a_blocked_batch_can_succeed_and_can_fail"]
       mutants: [S-succeed-blocked, S-fail-blocked, S-begin-fail-blocked, S-claim-pause-ends]
 
 - about: "The slot"
   rows:
-    - says: "The move into a terminal state releases the slot; no separate step is needed."
+    - says: "A batch frees the slot when it ends. No separate step is needed."
       how: "the generated column follows the status"
       by: [uk_active_slot, succeed, fail]
       tests: ["schema_keys::a_partition_has_at_most_one_active_batch", "schema_keys::the_slot_column_cannot_be_written_directly"]
       mutants: []
-      instead: "the schema holds it: the test gives each status by hand"
+      instead: "no mutant: the schema enforces it, and the test writes each status directly"
     - says: "A blocked batch occupies the slot, too."
       how: "the generated column is 1 for RUNNING and BLOCKED"
       by: [uk_active_slot, block]
       tests: ["claim::a_running_or_blocked_batch_occupies_the_slot", "settle::a_blocked_batch_keeps_its_members_and_unblocking_resets_attempts"]
       mutants: [S-unblock-forgives]
-    - says: "If the holder crashes, the batch stays RUNNING: a state that can be queried and handled."
-      how: "no lease on the slot; the sweep times a batch out by the database's clock"
+    - says: "If a process crashes, its batch stays RUNNING, and the sweep finds it."
+      how: "the slot has no lease; the sweep ends an overdue batch by the database's clock"
       by: [begin_fail, fail]
       tests: ["journeys::requests_wait_again_after_a_pipeline_timeout"]
       mutants: [S-progress-new]
 
 - about: "The claim"
   rows:
-    - says: "A duplicate slot is an answer, and the transaction may go on after it."
-      how: "error 1062 is a value of `insert_new`; every other error poisons the transaction"
+    - says: "An occupied slot is a normal result of a claim, and the transaction can continue."
+      how: "`insert_new` returns a duplicate key (error 1062) as a value; every other error ends the transaction"
       by: [claim]
       tests: ["runner::a_transaction_can_commit_after_a_duplicate_key", "claim_races::a_second_claim_gets_contended_and_then_slot_occupied"]
       mutants: [R-duplicate-answer, R-poisoned]
-    - says: "Waiting requests are read without a lock, oldest first, those before this instant only."
+    - says: "A claim reads the waiting requests without a lock, oldest first. It takes only those that were admitted before the read."
       how: "a plain read in the order of `rank_at`, `created_at < CURRENT_TIMESTAMP(6)`"
       by: [claim]
       tests: ["claim::each_priority_step_counts_as_five_minutes_of_waiting", "claim::a_request_with_a_future_timestamp_waits", "clock_and_input::a_request_can_be_claimed_one_microsecond_after_its_admission"]
       mutants: [S-claim-reads-past, S-claim-order, S-claim-reads-unclaimed, S-claim-reads-partition, S-admit-rank]
     - says: "An empty round leaves no batch."
-      how: "refused inside the transaction, which gives the slot back"
+      how: "the claim is refused, and its rollback frees the slot"
       by: [claim]
       tests: ["claim::a_round_without_requests_creates_no_batch"]
       mutants: [R-claim-empty]
-    - says: "If a row was changed elsewhere, all is rolled back."
+    - says: "If another transaction has changed one of its rows, the whole claim is rolled back."
       how: "the transaction is run again at once, at most three times"
       by: [claim]
       tests: ["claim_races::a_row_claimed_after_the_read_is_not_taken_again", "claim_races::a_row_of_a_manually_ended_request_is_not_claimed"]
       mutants: [R-claim-preempted, R-claim-preempted-rerun]
-    - says: "Before the claim, a look without a lock ends an idle round."
-      how: "the same predicate, on autocommit"
+    - says: "If nothing waits, a read without a lock ends the round before the claim."
+      how: "the read has the claim's conditions, and runs outside a transaction"
       by: [claim]
       tests: ["claim::a_preview_predicts_the_outcome_of_a_claim"]
       mutants: [S-claim-reads-unexpired]
     - says: "The database's clock is used throughout."
-      how: "CURRENT_TIMESTAMP(6) writes and compares; the session's time zone is pinned to UTC"
+      how: "statements write and compare CURRENT_TIMESTAMP(6); each session uses UTC"
       by: [claim, admit]
       tests: ["clock_and_input::a_time_zone_change_of_the_server_does_not_delay_a_claim", "clock_and_input::no_timestamp_is_rounded_into_the_future", "runner::a_session_has_the_required_isolation_time_zone_and_limits"]
       mutants: [R-admit-expiry-past]
-    - says: "A claim whose COMMIT went unanswered finds its own batch."
-      how: "the token is chosen before BEGIN and unique; a resumed transaction asks for it first, at a gate it waits for"
+    - says: "If the answer to its COMMIT is lost, a claim finds its own batch."
+      how: "the unique token is chosen before BEGIN; the repeated transaction waits for the gate, and looks for this token first"
       by: [claim]
       tests: ["lost_commit::a_claim_returns_its_own_batch_after_a_lost_commit", "lost_commit::a_claim_returns_its_own_batch_even_in_a_paused_partition", "claim::a_redelivered_trigger_returns_its_own_claim"]
       mutants: [S-claim-my-batch, R-claim-mine, R-claim-resumed, R-unknown-resumes, R-last-unanswered]
 
 - about: "Guarded writes"
   rows:
-    - says: "The batch's guarded write comes first in a settlement: a second settlement writes nothing."
-      how: "gate, then the batch's row, then the rest"
+    - says: "A settlement first writes the batch, with a guard. So a second settlement writes nothing."
+      how: "it locks the gate, then the batch's row, then all other rows"
       by: [succeed, fail, record_render]
       tests: ["stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "footprints::a_transaction_that_locks_the_gate_locks_it_first"]
       mutants: [S-gate, S-gate-waits, S-render-once, S-render-running, S-render-unfailing]
-    - says: "What changed no row, or another number of rows than it must, is noticed."
-      how: "`write` answers the number; `write_exactly` takes any other for corruption"
+    - says: "Muster notices a write that changes no row, or a wrong number of rows."
+      how: "`write` returns the number; `write_exactly` reports any other number as corruption"
       by: [succeed, fail, withdraw, recover]
       tests: ["runner::a_wrong_number_of_changed_rows_is_corruption", "stale_writes::a_manually_changed_access_is_not_overwritten"]
       mutants: [R-exactly, S-end-binding-state, S-end-binding-holder, R-operations-moved-count]
-    - says: "A settlement whose COMMIT went unanswered knows its own work."
+    - says: "If the answer to its COMMIT is lost, a settlement recognizes its own writes."
       how: "`settled_by` and audit keys are unique to the command"
       by: [succeed, begin_fail, fail]
       tests: ["lost_commit::a_batch_succeeds_once_after_a_lost_commit", "lost_commit::a_batch_fails_once_after_a_lost_commit", "lost_commit::a_settlement_reports_that_another_one_was_faster"]
       mutants: [R-guard-lost-signature, R-guard-lost-resumed, S-begin-fail-was-ours]
 
-- about: "Duplicates as answers"
+- about: "Duplicate keys"
   rows:
-    - says: "An insert that conflicts reads the winner again and answers with its result."
-      how: "the transaction reads again, keys last: what stands in the way may be this very request"
+    - says: "If an insert meets a duplicate, the admission reads the existing row, and answers with its result."
+      how: "the transaction reads again, and reads the idempotency keys last, because the duplicate may be this same request"
       by: [admit]
       tests: ["admit_races::one_of_64_requests_with_the_same_key_is_admitted", "admit_races::a_request_sent_twice_simultaneously_is_replayed", "lost_commit::an_admission_after_a_lost_commit_is_not_called_a_replay"]
       mutants: [R-admit-mine, R-admit-unknown]
-    - says: "An audit record that is there is not overwritten."
-      how: "its key is the primary key, and a duplicate means: already recorded"
+    - says: "An audit record is never overwritten."
+      how: "its key is the primary key, so a duplicate means that it is already recorded"
       by: [begin_fail, withdraw]
       tests: ["locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts", "already_recorded::a_rerun_command_writes_no_second_audit_record"]
       mutants: [R-recorded-begin-fail, R-recorded-withdraw, R-recorded-close, R-recorded-late, R-recorded-command]
 
 - about: "One row per access"
   rows:
-    - says: "Only REJECTED and CLOSED are reset; every other state refuses to be overwritten, and says what holds it."
-      how: "decided on the row read, and pinned in the WHERE"
+    - says: "A new grant resets only a REJECTED or CLOSED access. In any other state, a refusal names the request that has the access."
+      how: "the admission decides on the row that it has read, and the WHERE requires that state"
       by: [admit]
       tests: ["admit_refusals::a_grant_of_an_existing_access_is_refused", "admit_refusals::a_revoke_of_an_inactive_access_is_refused"]
       mutants: [R-admit-held, R-admit-revoke-held]
     - says: "A change between the read and the write is detected."
-      how: "exact old status, operation and version"
+      how: "the WHERE names the old status, operation and version"
       by: [admit]
       tests: ["admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read", "target_races::two_simultaneous_revokes_revoke_an_access_once"]
       mutants: [S-admit-reset-all, S-admit-revoke-all, S-admit-changed]
-    - says: "Every application is kept in a history."
-      how: "append-only `binding_history`, written in the same transaction; grants of the database's users forbid changing it"
+    - says: "A history keeps every change of an access."
+      how: "the same transaction appends to `binding_history`; the database's users have no right to change its rows"
       by: [admit, succeed, fail]
       tests: ["admit::an_admission_writes_all_rows_of_a_grant", "grants::no_function_can_change_the_schema_or_the_history"]
       mutants: [S-end-outcome-once]
@@ -204,53 +205,53 @@
 
 - about: "Across tables"
   rows:
-    - says: "Operation first, binding second, on all paths."
-      how: "the house order, seen lock by lock"
+    - says: "Each transaction locks the operation before the binding."
+      how: "all transactions take their locks in one order, and the test checks each lock"
       by: [claim, succeed, fail, withdraw, recover, close_failed, reconcile_late_merge, record_render]
       tests: ["footprints::every_transaction_locks_tables_in_the_fixed_order"]
       mutants: []
-      instead: "an order of statements is no guard that could be taken away; every lock is looked at"
-    - says: "Of two concurrent paths one produces side effects."
-      how: "effects are emitted only where this call flipped the state"
+      instead: "no mutant: an order of statements has no guard to remove"
+    - says: "If two transactions make the same change at once, only one emits its effects."
+      how: "a transaction emits effects only if its own write has changed the state"
       by: [succeed, fail, withdraw]
       tests: ["stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "withdraw::the_withdrawal_of_a_batched_request_is_stored_once"]
       mutants: [S-wish-all, R-withdraw-count]
 
 - about: "Settling a failed batch"
   rows:
-    - says: "Close first, then read again; if it reads merged it is a success."
-      how: "`begin_fail` keeps slot and status; `fail` comes only after the re-read is final"
+    - says: "Muster closes the merge request first, and then reads it again. If it was merged, the batch succeeds."
+      how: "`begin_fail` keeps the slot and the status; `fail` follows only when the merge request is in a final state"
       by: [begin_fail, fail, succeed]
       tests: ["journeys::a_batch_succeeds_if_the_merge_is_faster_than_the_close", "settle::a_failing_batch_succeeds_if_its_merge_request_is_merged", "settle::a_failing_batch_keeps_the_slot_and_withdraws_its_merge_request"]
       mutants: [S-begin-fail-once, S-fail-begun, S-rearm-withdraw]
-    - says: "If it reads closed, the batch is FAILED and each member's record goes in the same transaction; history and audit stay."
-      how: "rejected rows are deleted, requeued ones reset in place; the membership's outcome is written once"
+    - says: "If it is closed, one transaction fails the batch and releases all its members. History and audit records stay."
+      how: "the waiting row of a rejected member is deleted, and that of a requeued member is reset; each member's outcome is written once"
       by: [fail]
       tests: ["settle::a_rejected_batch_rejects_its_requests_and_frees_seats", "settle::after_an_infrastructure_failure_requests_keep_their_place"]
       mutants: [S-requeue-claimed, S-delete-claimed, S-end-outcome-once, R-rows-left-count]
     - says: "One bad member is found among many, and the others land."
-      how: "suspects wait with a peer limit of half their batch; only a batch of one convicts"
+      how: "the next batch takes at most half of the suspects; a request is FAILED only after it has failed alone"
       by: [fail, claim]
       tests: ["bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
       mutants: [R-peer-limit, R-peer-limit-alone, R-convict-alone, S-requeue-suspects-limit, S-requeue-suspects-count]
 
-- about: "Results"
+- about: "Concurrent commands"
   rows:
-    - says: "Scheduled and manual triggers overlap safely: the later one gets the answer that the slot is occupied."
+    - says: "A scheduled and a manual round can overlap. The later one learns that the slot is occupied."
       how: "both run the same claim"
       by: [claim]
       tests: ["claim_races::one_of_64_simultaneous_triggers_claims_in_each_round", "claim::a_running_or_blocked_batch_occupies_the_slot"]
       mutants: [S-claim-gate-skip]
-    - says: "Concurrent commands leave every invariant whole, wherever one meets the other."
-      how: "every ordered pair, the second run at every statement of the first"
+    - says: "Two concurrent commands break no invariant, however they interleave."
+      how: "for each ordered pair of commands, the test runs the second before each statement of the first"
       by: [admit, claim, succeed, fail, withdraw]
       tests: ["interleavings::at_every_point"]
       mutants: []
-      instead: "all guards hold it together, and each has its own mutant"
+      instead: "no mutant of its own: all guards enforce it together, and each has a mutant"
 
-- about: "Next steps, taken"
+- about: "Versions, indexes and growth"
   rows:
-    - says: "A version that only grows takes the place of the state as a version."
+    - says: "Each guarded write raises a version, so a row that returns to an earlier state still counts as changed."
       how: "`version = version + 1` in every guarded write"
       by: [claim, succeed, withdraw, recover]
       tests: ["schema_keys::every_table_has_a_version_except_append_only_tables", "versions::every_guarded_write_raises_the_version"]
@@ -260,18 +261,18 @@
       by: [uk_active_slot, claim]
       tests: ["side_by_side::eight_partitions_can_claim_simultaneously", "locking_rules::a_slot_key_must_start_with_the_partition_to_avoid_waits", "claim_races::four_partitions_claim_and_settle_in_parallel_without_errors"]
       mutants: [S-claim-reads-partition]
-    - says: "Statements grow with chunks, not with members."
-      how: "sets go as JSON, 500 rows to a statement"
+    - says: "A batch needs no statement for each member."
+      how: "one statement takes up to 500 rows as JSON"
       by: [claim, succeed, fail]
       tests: ["claim::the_statements_of_a_claim_grow_with_chunks_not_requests", "settle_counts::the_statements_of_a_settlement_grow_with_chunks_not_requests"]
       mutants: [R-chunks-claim, R-chunks-settlement]
-    - says: "Every look by state and time has its index; the merge request's number is a number."
+    - says: "Each search by state and time has an index. The number of a merge request is stored as an integer."
       how: "composite indexes; the plan of each statement is reviewed"
       by: [idx_status_updated]
       tests: ["clock_and_input::the_schema_has_the_indexes_for_reads_by_state"]
       mutants: []
-      instead: "the schema holds it, and the plan of each statement is compared with the reviewed one"
-    - says: "Idempotency records expire, and are removed a bounded number at a time."
+      instead: "no mutant: the schema enforces it, and a test compares each statement's plan with `tests/plans.txt`"
+    - says: "Idempotency records expire. Each purge deletes a limited number of them."
       how: "`expires_at` has an index; a key of a request that has not ended stays"
       by: [purge, purge_dated]
       tests: ["ops::retention::purge_deletes_nothing_before_its_retention_time"]
@@ -284,58 +285,58 @@
 
 - about: "Locking rules"
   rows:
-    - says: "Claim and settlement take the gate first; a claim that finds it busy does not wait."
+    - says: "A claim and a settlement lock the gate first. A claim does not wait for a locked gate."
       how: "SELECT … FOR UPDATE on the partition's row, SKIP LOCKED in a claim"
       by: [claim, succeed, fail, begin_fail, block, unblock]
       tests: ["footprints::a_transaction_that_locks_the_gate_locks_it_first", "locking_rules::a_second_claim_would_wait_for_the_first_without_the_gate"]
       mutants: [S-claim-gate, S-claim-gate-skip, S-gate, S-gate-waits]
-    - says: "Rows that are there are written through PRIMARY."
-      how: "ids from a plain read, sorted; the index pinned; the guard in the WHERE"
+    - says: "Existing rows are written by their primary key."
+      how: "a read without locks gives the sorted ids; the write forces the primary index, and has its guard in the WHERE"
       by: [claim, succeed, fail, lease_deliveries, purge]
       tests: ["locking_rules::writes_through_a_secondary_index_can_deadlock", "footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "plans::a_history_does_not_increase_the_number_of_locked_rows", "footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "footprints::every_command_locks_as_many_rows_as_were_reviewed", "footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
       mutants: [S-end-index]
-    - says: "Tables in one order, rows ascending; the target last, in admission too."
-      how: "the house order"
+    - says: "Transactions lock tables in one order, and rows in ascending order. The target comes last, also in an admission."
+      how: "each transaction follows the order in [TRANSACTIONS.md](TRANSACTIONS.md#locks)"
       by: [admit, fail, withdraw, recover]
       tests: ["footprints::every_transaction_locks_tables_in_the_fixed_order", "footprints::seats_are_locked_last", "locking_rules::locking_targets_in_opposite_orders_causes_a_deadlock", "side_by_side::two_failing_batches_with_the_same_targets_settle_without_a_deadlock", "footprints::a_transaction_that_changes_no_seats_does_not_lock_the_target"]
       mutants: []
-      instead: "an order of statements is no guard that could be taken away; the wrong one is tried by hand"
-    - says: "A transaction that changes a seat of an uncounted target pins it; a capacity that was set meanwhile runs the transaction again."
-      how: "LOCK IN SHARE MODE at its place in the order, never an upgrade"
+      instead: "no mutant: an order of statements has no guard to remove, so the test runs the wrong order itself"
+    - says: "A transaction that changes a seat of a target without a capacity takes a shared lock on that target. If a capacity was set meanwhile, the transaction runs again."
+      how: "LOCK IN SHARE MODE, in the usual order of locks; this lock is never upgraded"
       by: [admit, fail, withdraw]
       tests: ["target_races::a_capacity_set_during_an_admission_counts_the_new_seat", "target_races::a_capacity_set_during_a_settlement_does_not_count_freed_seats", "target_races::a_request_goes_to_the_new_partition_of_a_moved_target"]
       mutants: [S-admit-pin, S-admit-pin-counted, S-admit-pin-partition, S-seats-pin, S-seats-uncounted, S-target-lock]
     - says: "A requeue resets a row in place."
-      how: "UPDATE through PRIMARY; deleting and inserting again locks the gaps of the unique key"
+      how: "it is an UPDATE by the primary key; a DELETE and an INSERT would lock gaps of the unique key"
       by: [fail]
       tests: ["locking_rules::a_requeue_by_delete_and_insert_would_block_admissions", "never_blocked::a_failed_settlement_does_not_block_an_admission"]
       mutants: [R-requeue-in-place]
-    - says: "No foreign key points at the gate or the hot row."
-      how: "there is none; the audit finds orphans"
+    - says: "No foreign key refers to the gate or to the target's row."
+      how: "the schema has no foreign keys; the audit finds orphaned rows"
       by: [admit]
       tests: ["schema_keys::the_schema_has_no_foreign_keys", "locking_rules::a_foreign_key_to_the_gate_would_block_admissions"]
       mutants: []
-      instead: "the schema holds it; the key is added by hand, and blocks"
-    - says: "A duplicate that is answered in mid-transaction is one of a primary key."
-      how: "secondary unique keys leave gap locks with the loser"
+      instead: "no mutant: the test adds such a key, and shows that it blocks admissions"
+    - says: "A transaction continues after a duplicate only if it is a duplicate of a primary key."
+      how: "a duplicate in a secondary unique key leaves gap locks with the transaction whose insert failed"
       by: [admit, withdraw]
       tests: ["locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts"]
       mutants: []
-      instead: "the schema holds it; the other key is tried by hand, and blocks"
+      instead: "no mutant: the test inserts a duplicate into a secondary key, and shows that it blocks other inserts"
 
 - about: "Crashes and lost answers"
   rows:
-    - says: "A transaction that the server undid is run again whole; any other failed statement ends it."
-      how: "1213, 1020, 3101: at most five reruns with back-off; the failed transaction takes no further statement"
+    - says: "If the server rolls a transaction back, it runs again from its start. Any other failed statement ends it."
+      how: "errors 1213, 1020 and 3101 cause at most five reruns, with growing pauses; a failed transaction accepts no further statement"
       by: [claim, admit]
       tests: ["runner::a_deadlock_victim_is_rerun_from_the_start", "runner::a_repeatedly_undone_transaction_fails_after_five_reruns", "runner::a_transaction_cannot_continue_after_an_ignored_error"]
       mutants: [R-undone-reruns, R-undone-gives-up, R-poisoned]
-    - says: "A failed transaction leaves nothing, and its connection is usable or gone."
-      how: "an awaited ROLLBACK; a broken connection is dropped"
+    - says: "A failed transaction writes nothing. Its connection stays usable, or is closed."
+      how: "Muster waits for the ROLLBACK, and drops a broken connection"
       by: [claim]
       tests: ["runner::a_lock_timeout_writes_nothing_and_keeps_the_connection", "runner::a_transaction_is_rerun_after_its_connection_is_killed", "runner::a_killed_idle_connection_is_replaced"]
       mutants: [R-error-rolls-back, R-broken-reruns, R-begin-again]
-    - says: "A transaction ends within its limit."
+    - says: "A transaction ends within its time limit."
       how: "its connection is dropped, and the server rolls it back"
       by: [claim]
       tests: ["runner::a_transaction_over_its_time_limit_loses_its_locks"]
@@ -343,17 +344,17 @@
 
 - about: "Popular rows"
   rows:
-    - says: "Operations on one row are applied in one order, without a gap, and within the bounds, whichever processes they come from."
-      how: "verdicts are a pure fold over the locked row; `sequence` is unique with the counter, and a CHECK holds the bounds"
+    - says: "Operations on one counter get consecutive numbers and keep it within its bounds, also if they come from several processes."
+      how: "a pure function computes the results in order from the locked row; `sequence` is unique for each counter, and a CHECK enforces the bounds"
       by: [uk_counter_sequence]
       tests: ["hot_row::operations_of_many_processes_form_one_ordered_chain", "admissions::parallel_processes_assign_exactly_the_free_seats", "hot_row::each_result_agrees_with_the_log_under_heavy_load"]
       mutants: [S-counter-lock, S-counter-as-read, S-counter-bounds]
-    - says: "One operation has one verdict, however often and to whomever it is sent."
-      how: "its id, or principal and key, is a primary key; another body under it is refused"
+    - says: "An operation has one result, also if it is sent many times or to several processes."
+      how: "its id, or its principal and idempotency key, is a primary key; another body with the same key is refused"
       by: [admit]
       tests: ["hot_row::an_operation_id_sent_by_eight_processes_is_applied_once", "admissions::one_key_sent_to_many_processes_admits_exactly_one_request"]
       mutants: [R-id-reused]
-    - says: "What the database refuses spoils no other operation of its group."
+    - says: "If the database refuses one operation, the others of its group still succeed."
       how: "the group is halved until that operation is alone"
       by: [admit]
       tests: ["hot_row::a_refused_operation_does_not_affect_its_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admissions::a_fault_at_any_statement_never_admits_a_request_twice"]
@@ -365,17 +366,17 @@
       by: [admit, store_rules]
       tests: ["approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch", "approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target", "approvals::guards::a_request_follows_rules_that_are_turned_on_or_changed_after_its_read"]
       mutants: [R-approvals-callers, R-approvals-subject, R-approvals-end, R-approvals-role, R-approvals-paths, R-approvals-own-revoke, R-approvals-kept-role, R-approvals-job, R-approvals-stale, R-approvals-requires, S-approvals-rules-read]
-    - says: "Only a present owner decides, once, and never as requester or subject."
-      how: "the decision is selected from the owners; proposal and person are its primary key; a CHECK refuses requester and subject"
+    - says: "Only a current owner can decide, and only once. The requester and the subject cannot decide."
+      how: "the INSERT of a decision selects its person from the owners; proposal and person are its primary key; a CHECK refuses requester and subject"
       by: [decide]
       tests: ["approvals::deciding::neither_requester_nor_subject_can_approve", "approvals::deciding::a_person_counts_once_in_any_spelling", "approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting"]
       mutants: [S-approvals-owner, S-approvals-count, R-approvals-few-approvers]
     - says: "A person with linked names counts once, and never for their own request."
-      how: "a change of a link takes the lock-out gate alone; admissions and decisions check their links under that gate"
+      how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]
       tests: ["lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read", "lockouts::links::two_earlier_approvals_of_one_person_count_once"]
       mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission]
-    - says: "A name belongs to one person, and `offboard` and `forget` miss none."
+    - says: "A name belongs to one person. `offboard` and `forget` cover all names of the person."
       how: "the name is the primary key; a link is refused for the operator's own names, and during a lock-out or `forget`"
       by: [link, unlink, set_lockout]
       tests: ["lockouts::links::races::of_two_links_of_one_name_the_first_wins", "lockouts::links::races::a_lockout_covers_a_new_name_or_its_link_is_refused"]
@@ -385,35 +386,35 @@
       by: [decide]
       tests: ["approvals::deciding::a_decision_names_the_content_that_was_shown", "approvals::ending::a_late_approval_fails_before_any_sweep", "approvals::ending::no_approval_admits_after_its_target_or_access_has_changed"]
       mutants: [S-approvals-hash, S-approvals-deadline, S-approvals-enough, R-approvals-follows, R-approvals-partition]
-    - says: "An access has one open proposal, and a proposal has one end."
-      how: "`open_slot` is generated from the status, and unique with the access; each end is a guarded UPDATE"
+    - says: "An access has at most one open proposal, and a proposal ends only once."
+      how: "`open_slot` is generated from the status, and is unique for each access; only a guarded UPDATE ends a proposal"
       by: [uk_open_access, decide, end_proposal]
       tests: ["approvals::guards::two_proposals_for_one_access_at_once_open_one", "approvals::ending::two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once", "approvals::guards::a_revoke_beside_the_last_approval_ends_the_proposal_or_its_request"]
       mutants: [S-approvals-version, S-approvals-end-open, R-approvals-slot]
 - about: "Many requests, one file"
   rows:
-    - says: "Entries of one file land together, each once, and no other entry is lost, taken back or given."
-      how: "a claim keeps apart what touches one place, and whole files from everything else of their path; all edits of a file are done together on its text at the stored start, and the result is read back"
+    - says: "Many entries of one file land together, each once. No other entry is added, changed or removed."
+      how: "a batch never has two edits of one place, or a whole file together with another change of it; all edits are applied to the file at the start commit, and the result is parsed again"
       by: [claim, record_render]
       tests: ["shared_files::crowd::a_yaml_file_gets_hundreds_of_entries_while_people_edit_it", "shared_files::edits_of_the_same_position_land_in_separate_batches", "shared_files::a_whole_file_and_its_edits_land_in_separate_batches"]
       mutants: [R-claim-same-place, R-edits-whole-after, R-edits-whole-before, R-edits-read-back]
-    - says: "A request whose edit cannot be done is refused alone, with the reason, and leaves no trace."
-      how: "its edits and files are done all or not at all; `was` and `base` name what must be there"
+    - says: "If an edit does not fit its file, only its request is refused. It gets the reason, and changes no file."
+      how: "all edits and files of a request are applied, or none; `was` and `base` name the expected content"
       by: [record_render]
       tests: ["shared_files::refused::a_file_that_cannot_be_edited_rejects_only_its_own_request", "shared_files::a_second_whole_file_with_an_outdated_base_is_refused"]
       mutants: [R-edits-was, R-edits-base, R-render-base-missing]
-    - says: "What others change in the same file stays and stops no request, and a change that is not on the branch is not MERGED."
-      how: "after the merge a change is there if doing it again would change nothing; a conflict is rendered again on the new head"
+    - says: "Other people's edits of the same file stay, and stop no request. A change that is not on the branch is not MERGED."
+      how: "after the merge, a change counts as landed if applying it again would change nothing; after a conflict, the batch is rendered again on the new head"
       by: [succeed, fail]
       tests: ["shared_files::others::a_manual_edit_of_another_line_affects_no_request", "shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict", "shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged"]
       mutants: [R-edits-landed, R-landed-missing, R-conflict-at-once]
-    - says: "A revoke takes back what its grant did and nothing else, or says what to send."
-      how: "the inverse is made of what the grant asked for and found; a file goes only as the grant wrote it"
+    - says: "A revoke undoes its grant and nothing else. If it cannot, its refusal says which request to send."
+      how: "Muster derives the revoke from the grant's edits and the content that they found; it deletes a file only if it still has the grant's content"
       by: [admit, record_render]
       tests: ["shared_files::undoing::a_revoke_removes_only_its_own_entry", "shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value", "shared_files::undoing::an_expired_access_does_not_delete_a_changed_file"]
       mutants: [R-undo-as-written, R-edits-base-written, R-edits-undo-was, R-edits-undo-create]
-    - says: "An access is changed in one commit and without a gap, and stays as it was unless that commit merges."
-      how: "the access stays ACTIVE; the request brings along what takes back the earlier grant; a revoke goes ahead of it"
+    - says: "One commit changes an access, so the person keeps access all the time. Until that commit merges, the access stays as it was."
+      how: "the access stays ACTIVE; the request includes the edits that undo the earlier grant; a revoke goes before it"
       by: [admit, succeed, fail, withdraw, recover, reconcile_late_merge]
       tests: ["changes::a_change_updates_the_role_and_expiry_in_an_entry", "changes::a_change_with_a_failed_pipeline_keeps_the_old_entry", "changes::states::a_change_in_a_failed_batch_does_not_alter_the_access", "changes::overtaken::a_revoke_after_a_batched_change_removes_the_access"]
       mutants: [S-change-active, S-change-holder, S-change-version, S-change-ends-whole, S-change-renews-older, S-overtake-unclaimed, S-overtake-version, S-overtake-batched, R-change-prolonging, R-change-behind]
@@ -441,23 +442,23 @@
       by: [record_render]
       tests: ["values::recording::only_a_merge_that_brings_news_joins_the_history", "values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back", "values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release"]
       mutants: [S-values-merged-only, S-values-own-batch, S-values-released-hold, R-values-secret, R-values-further-back]
-    - says: "A restore undoes no batch silently."
+    - says: "If a restored database lacks merged batches, Muster pauses and says so."
       how: "each token ends with bytes of its installation; a round reads the commits since the checked head, and pauses for an unknown token"
       by: [note_checked_head, pause]
       tests: ["restores::no_older_build_lands_after_a_restore_until_an_operator_resumes", "restores::two_installations_share_a_branch_without_an_alarm"]
       mutants: [R-restore-round, R-restore-own-tokens, S-restore-read-head]
     - says: "The newest good value lands."
-      how: "a guarded UPDATE links a replaced request to the one request that sends its value again"
+      how: "if a replacement fails, a guarded UPDATE links the replaced request to the one request that sends its value again"
       by: [admit, send_again]
       tests: ["values::returning::a_replaced_value_lands_if_its_replacement_does_not", "values::returning::a_value_that_is_withdrawn_after_the_read_does_not_return", "values::proposing::a_newer_build_replaces_the_proposal_of_an_older_one"]
       mutants: [R-order-returns, S-order-return-version, R-order-proposal-replaced]
-    - says: "What a job was told stays true."
+    - says: "The result that a job has reported stays true."
       how: "each place is judged alone, and only an operator lets a FAILED change wait again"
       by: [admit, record_render]
       tests: ["values::parts::a_late_job_lands_on_the_places_that_have_no_later_value", "values::returning::no_sweep_tries_a_failed_change_or_hold_again"]
       mutants: [R-order-free-places, S-order-no-retry, R-order-no-retry-after-pause]
-    - says: "A hold gets through."
-      how: "its admission ends the proposals of its place; a running batch gives way, and a claim takes holds first"
+    - says: "A hold lands before other changes."
+      how: "its admission ends the proposals of its place; Muster withdraws a running batch, and a claim takes holds first"
       by: [admit, claim]
       tests: ["values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame", "values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule"]
       mutants: [R-order-proposal-held, R-order-hold-first, R-order-hold-slot, R-order-freeze-reason]

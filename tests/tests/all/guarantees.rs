@@ -24,7 +24,9 @@ This page lists what Muster guarantees: the invariants, the rules for batches an
 - *Held by* names the guarded transactions or the keys of the schema that enforce a guarantee.
 - *Shown by* names the tests of the guarantee.
 - *Without it* names mutants in `tests/mutants.yaml`. A mutant is our own code without one guard. The tests must fail with it.
-  `make mutants` runs all of them.
+  `make mutants` runs all of them. An *equivalent* mutant behaves like the original, so no test can fail with it.
+
+[ARCHITECTURE.md](../../ARCHITECTURE.md#words) explains the words, such as slot, gate and mark.
 
 `make accept` writes this page from `tests/guarantees.yaml`. Change that file, not this page.
 ";
@@ -83,7 +85,7 @@ async fn every_name_in_the_guarantees_exists() {
             wrong.extend(row.tests.iter().filter(|name| !tests.has(name)).map(|name| format!("no test {name}: {}", row.says)));
             wrong.extend(row.mutants.iter().filter(|id| !mutants.contains(*id)).map(|id| format!("no mutant {id}: {}", row.says)));
             if row.tests.is_empty() || row.by.is_empty() {
-                wrong.push(format!("nothing holds or shows it: {}", row.says));
+                wrong.push(format!("no transaction, key or test is named: {}", row.says));
             }
             if row.mutants.is_empty() != row.instead.is_some() {
                 wrong.push(format!("give either its mutants or why it has none: {}", row.says));
@@ -98,23 +100,25 @@ fn counts(mutants: &[Mutant]) -> String {
     let of_rust = mutants.iter().filter(|one| one.id.starts_with('R')).count();
     let commands = Command::ALL.len();
     let Totals { statements, faults, faults_of_refusals, deaths, interleavings } = totals();
-    let mut text = String::from("\n## How much is tried\n\n| what | how often |\n|---|---|\n");
+    let mut text = String::from("\n## How much is tried\n\n| what | count |\n|---|---|\n");
     for (what, count) in [
-        ("commands, each in the state in which it has the most to do", commands as u32),
-        ("statements of all commands, each a point at which something fails", statements),
-        ("faults at them and at COMMIT: undone, lock not given, demoted, cut before and after the server, reset, paused", faults),
-        ("faults at the statements of those who give a command after another and are refused", faults_of_refusals),
-        ("deaths of a process by SIGKILL at them, before and after COMMIT", deaths),
+        ("commands, each tested in the state in which it does the most work", commands as u32),
+        ("SQL statements of these commands; the tests inject faults at each one", statements),
+        (
+            "faults at these statements and at COMMIT: a rollback by the server, a lock timeout, a read-only server, a lost statement, a lost answer, a reset connection, a paused process",
+            faults,
+        ),
+        ("faults in a command that is refused, because another caller has already run it", faults_of_refusals),
+        ("processes killed by SIGKILL: at each statement, before COMMIT and after COMMIT", deaths),
         ("ordered pairs of commands", (commands * commands) as u32),
-        ("their interleavings, the second run before each statement and before the COMMIT of the first", interleavings),
+        ("interleavings: the second command of a pair runs before each statement and before the COMMIT of the first", interleavings),
     ] {
         let _ = writeln!(text, "| {what} | {count} |");
     }
     let _ = writeln!(text, "| mutants of SQL and of Rust | {} and {of_rust} |", mutants.len() - of_rust);
     let killed = mutants.len() - equivalent;
-    let _ =
-        writeln!(text, "| mutants that a test must kill, and those that no test can tell from the original | {killed} and {equivalent} |");
-    text += "\n`make test` runs a fixed sample of the faults, deaths and interleavings that reaches each command. `make proof` runs all of them.\n";
+    let _ = writeln!(text, "| mutants that must fail a test, and equivalent mutants | {killed} and {equivalent} |");
+    text += "\n`make test` runs a fixed sample of the faults, kills and interleavings. The sample covers each command. `make proof` runs all of them.\n";
     text += &proof(&[
         ("mutants", mutants.len() as u32),
         ("faults", faults + faults_of_refusals),
@@ -128,7 +132,7 @@ fn counts(mutants: &[Mutant]) -> String {
 /// The last run of each part of `make proof`. `today` has the counts that a part would reach on the present code.
 fn proof(today: &[(&str, u32)]) -> String {
     let parts: BTreeMap<String, Value> = serde_json::from_str(&reviewed("tests/proof.json")).expect("the record of make proof");
-    let mut text = String::from("\n| part of `make proof` | last result | commit | count equals today's |\n|---|---|---|---|\n");
+    let mut text = String::from("\n| part of `make proof` | last result | commit | same count on the present code |\n|---|---|---|---|\n");
     for (name, run) in parts {
         let counts: Vec<&str> = run["counts"].as_array().expect("counts").iter().filter_map(Value::as_str).collect();
         let commit = run["commit"].as_str().expect("a commit");
