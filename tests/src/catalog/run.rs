@@ -75,7 +75,7 @@ impl Command {
         let batch = cast.batch;
         let own = format!("{by}{}", cast.fresh);
         let admission = |subject: &str, on: &str| admission(&own, grant(&cast.subject(subject), on));
-        let ordered = |action: &'static str| Order { token: token(&own).0, ..Order::new(action, principal(OPERATOR), "a test", false) };
+        let ordered = |action: &'static str| Order { token: token(&own).0, ..Order::new(action, principal(OPERATOR), "a test") };
         match self {
             Self::Admit | Self::AdmitAgain => spawned(store, admission("dave", "db")),
             Self::AdmitUncounted => spawned(store, admission("dave", "uncounted")),
@@ -276,7 +276,7 @@ fn end_absent(own: &str, cast: &Cast) -> EndAbsent {
 
 /// The order to forget alice, always under the same pseudonym.
 pub(super) fn forget(cast: &Cast) -> Forget {
-    let command = Order { token: cast.token().0, ..Order::new("forget", principal(OPERATOR), "a test", false) };
+    let command = Order { token: cast.token().0, ..Order::new("forget", principal(OPERATOR), "a test") };
     Forget { subject: subject(&cast.subject("alice")), goes_on: false, command }
 }
 

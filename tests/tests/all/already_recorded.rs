@@ -39,7 +39,7 @@ async fn a_rerun_command_writes_no_second_audit_record() {
 #[tokio::test]
 async fn a_command_is_recorded_once() {
     let world = World::new().await;
-    let command = Order::new("purge", principal(OPERATOR), "a test", false);
+    let command = Order::new("purge", principal(OPERATOR), "a test");
     let change = Change { before: json!(1), after: json!(2) };
     let transaction = RecordCommand { command, concerns: Concerns::default(), change };
     for _ in 0..2 {

@@ -19,7 +19,7 @@ pub fn run(load: &Load, opening_s: f64, merging_s: f64) -> Run {
         free_at = start + opening_s + PIPELINE_S + merging_s;
         batch.iter().for_each(|change| merges.add(change.path(), change.build, free_at));
         coming = later;
-        batches = batches + 1;
+        batches += 1;
     }
     let run = Run::new(load, Way::Ideal, batches, batches * CALLS_OF_A_BATCH, &merges, &load.newest());
     Run { forge_s: Some(tenths(opening_s + merging_s)), ..run }
