@@ -60,8 +60,11 @@ pub struct LeaseDeliveries {
 }
 
 /// Branches are deleted last, because requesters wait for the merge requests that are still to be opened.
+///
+/// MariaDB must copy the rows before it sorts them. When 10.11 sorts directly from an index of a virtual column, it omits rows
+/// while the index keeps old entries for an open transaction.
 const FIND_DUE_EFFECTS: &str = "/* deliveries.find_due_effects */ \
-    SELECT dedup_key FROM outbox FORCE INDEX (idx_undelivered) \
+    SELECT /*M!100600 SQL_BUFFER_RESULT */ dedup_key FROM outbox FORCE INDEX (idx_undelivered) \
     WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of = ? AND due_at <= CURRENT_TIMESTAMP(6) \
       AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6)) ORDER BY kind = 'delete_branch', due_at, dedup_key LIMIT ?";
 

@@ -1,10 +1,15 @@
 //! I9, the database's part: an effect has one holder at a time, and is recorded once.
 
+use std::time::Duration;
+
 use muster_tests::probes::{At, Pause};
 use muster_tests::sqs::Sqs;
 use muster_tests::*;
+use mysql_async::prelude::Queryable;
 use serde_json::json;
 use shared::ids::BatchId;
+use shared::read::batch::next_due;
+use shared::read::waiting::partitions_with_due_effects;
 use shared::transactions::batch_row::SettleOutcome;
 use shared::transactions::claim::ClaimOutcome;
 use shared::transactions::deliveries::{
@@ -92,6 +97,40 @@ async fn a_merge_request_is_opened_before_older_branches_are_deleted() {
     let transaction = LeaseDeliveries { most: 1, ..lease(Scope::Partition(partition_key("default")), LeaseToken::random()) };
     for kind in ["open_merge_request", "delete_branch"] {
         assert_eq!(kinds(&in_an_hour.run(&transaction).await.expect("an outcome")), [kind]);
+    }
+}
+
+/// MariaDB can omit rows when it sorts an index of a virtual column while an older transaction is open.
+#[tokio::test]
+async fn each_reader_finds_the_due_effects_while_an_older_transaction_is_open() {
+    let world = World::with_waiting(1).await;
+    let mut older = world.session().await;
+    older
+        .query_drop("START TRANSACTION; INSERT INTO spelling (kind, folded, spelled) VALUES (2, 'other', 'other')")
+        .await
+        .expect("a write");
+    let first = world.claimed("round-1").await;
+    assert_eq!(world.run(&succeed(first, "settler-1")).await, SettleOutcome::Settled);
+    world.admitted(grant("bob", "db")).await;
+    let second = world.claimed("round-2").await;
+    // Each postponed row leaves an old entry in the index, and the server keeps it for the older transaction.
+    world.sql("UPDATE outbox SET due_at = due_at + INTERVAL 1 MINUTE", ()).await;
+    let store = world.store_in(3_600).await;
+    assert_eq!(partitions_with_due_effects(&store).await.expect("a list"), [partition_key("default")]);
+    assert_eq!(next_due(&store, second).await.expect("a time"), Some(Duration::ZERO));
+    let scopes = [
+        (Scope::Partition(partition_key("default")), "kind <> 'publish'".to_owned()),
+        (Scope::Batch(second), format!("kind <> 'publish' AND batch_id = {second}")),
+        (Scope::Events, "kind = 'publish'".to_owned()),
+    ];
+    for (scope, condition) in scopes {
+        world.sql("UPDATE outbox SET lease_token = NULL, leased_until = NULL", ()).await;
+        let sql =
+            format!("SELECT dedup_key FROM outbox FORCE INDEX (PRIMARY) WHERE delivered_at IS NULL AND {condition} ORDER BY dedup_key");
+        let stored: Vec<String> = world.rows(&sql, ()).await;
+        assert!(!stored.is_empty(), "{scope:?}");
+        let leased = store.run(&lease(scope, LeaseToken::random())).await.expect("an outcome");
+        assert_eq!(leased.into_iter().map(|one| one.key).collect::<Vec<_>>(), stored);
     }
 }
 
