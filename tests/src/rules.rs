@@ -17,7 +17,7 @@ use crate::world::World;
 /// A signed-in person. The principal is opaque, as with most providers.
 pub fn person(name: &str) -> Identity {
     let opaque = principal(&format!("00u{}", &blob_id(&name.to_lowercase())[..12]));
-    Identity { kind: Kind::SignedIn, person: Some(subject(name)), ..Identity::named(opaque, false) }
+    Identity { kind: Kind::SignedIn, person: Some(subject(name)), ..Identity::named(opaque) }
 }
 
 /// This caller's request, with a new key.

@@ -102,10 +102,13 @@ fn identify(
             said.contains(&Some(rule.value.as_str()))
         });
         let principal = Principal::parse(without_session(arn)).map_err(|why| problems::no_principal(&why.to_string()))?;
-        return Ok(Identity::named(principal, is_operator));
+        return Ok(Identity { is_operator, ..Identity::named(principal) });
     }
     match dev_principal {
-        Some(principal) => Ok(Identity::named(principal.clone(), operators.is_some_and(|rule| rule.is_met_by_text(principal.as_str())))),
+        Some(principal) => {
+            let is_operator = operators.is_some_and(|rule| rule.is_met_by_text(principal.as_str()));
+            Ok(Identity { is_operator, ..Identity::named(principal.clone()) })
+        }
         None => Err(problems::no_principal("no authorizer has identified the caller")),
     }
 }

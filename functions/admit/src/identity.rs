@@ -25,7 +25,7 @@ pub fn signed_in(claims: Map<String, Value>, names: &ClaimNames, operators: Opti
     let is_operator = operators.is_some_and(|rule| rule.is_met_by(&claims));
     let person = person(&claims, names).ok();
     let claimed_names = claimed_names(&claims, names).into_iter().flatten().collect();
-    Ok(Identity { kind: Kind::SignedIn, person, claimed_names, groups, claims, ..Identity::named(principal, is_operator) })
+    Ok(Identity { kind: Kind::SignedIn, person, claimed_names, groups, claims, is_operator, ..Identity::named(principal) })
 }
 
 /// Why the caller may have fewer rights than they expect, as sentences for the caller.

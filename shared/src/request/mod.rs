@@ -116,10 +116,15 @@ impl Request {
         Self { action: Action::Revoke, ..Self::found(subject, target) }
     }
 
-    /// The revoke of an offboard. With `by_places`, it needs no stored grant, and removes only what the places find.
-    pub fn offboarding(subject: SubjectId, target: TargetKey, by_places: bool) -> Self {
-        let change = by_places.then(|| Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() }));
-        Self { change, reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
+    /// The revoke of an offboard, which undoes the stored grant.
+    pub fn offboarding(subject: SubjectId, target: TargetKey) -> Self {
+        Self { reason: Some(OFFBOARD_REASON.to_owned()), ..Self::expiry_revoke(subject, target) }
+    }
+
+    /// The revoke of an offboard that needs no stored grant, and removes only what the places find.
+    pub fn offboarding_by_places(subject: SubjectId, target: TargetKey) -> Self {
+        let change = Change::Revoke(RevokeChange { removes_entries: true, ..RevokeChange::default() });
+        Self { change: Some(change), ..Self::offboarding(subject, target) }
     }
 
     /// A caller's text as a `reason`. It must not look like that of an offboard, and must still fit with its quotes.

@@ -40,10 +40,10 @@ pub enum Kind {
 
 impl Identity {
     /// A caller of whom only the name is known.
-    pub fn named(principal: Principal, is_operator: bool) -> Self {
+    pub fn named(principal: Principal) -> Self {
         Self {
             principal,
-            is_operator,
+            is_operator: false,
             kind: Kind::Other,
             person: None,
             other_names: Vec::new(),

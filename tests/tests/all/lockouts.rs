@@ -95,7 +95,7 @@ async fn every_route_and_action_refuses_the_person_under_any_name_until_unlock()
     assert_eq!(lockout, json!({ "is_new": true, "sub": dana.principal }));
 
     let before = world.snapshot().await;
-    let token = Identity { kind: Kind::Token, ..Identity::named(principal("Dana@example.com"), true) };
+    let token = Identity { kind: Kind::Token, is_operator: true, ..Identity::named(principal("Dana@example.com")) };
     let unverified = Identity { person: None, ..dana.clone() };
     let moved = Identity { is_operator: true, ..renamed(DANA, "new@example.com") };
     let described = std::fs::read_to_string(local::places::checkout().join("docs/openapi.yaml")).expect("the description");

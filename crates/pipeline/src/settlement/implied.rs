@@ -77,7 +77,7 @@ async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Res
         let subject = SubjectId::parse(access.subject)?;
         if accesses::is_offboarded_since(store, &subject, &TargetKey::parse(access.target)?, grant).await? {
             for (number, required) in change.implied().iter().enumerate() {
-                let request = Request::offboarding(subject.clone(), required.target.clone(), true);
+                let request = Request::offboarding_by_places(subject.clone(), required.target.clone());
                 admit(store, batch, &[by_muster(format!("required:{}:{grant}:{number}", batch.token.hex()), request)?]).await;
             }
         }

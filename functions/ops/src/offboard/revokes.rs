@@ -100,11 +100,12 @@ enum Removal {
 fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Member, StoreError> {
     let operation = OperationId::new();
     let reason = Some(Request::offboard_reason(&command.reason));
-    let request = Request {
-        ordered_by: command.person.clone(),
-        reason,
-        ..Request::offboarding(access.subject.clone(), access.target.clone(), removal == Removal::ByPlaces)
+    let offboarding = if removal == Removal::ByPlaces {
+        Request::offboarding_by_places(access.subject.clone(), access.target.clone())
+    } else {
+        Request::offboarding(access.subject.clone(), access.target.clone())
     };
+    let request = Request { ordered_by: command.person.clone(), reason, ..offboarding };
     Ok(Member {
         principal: command.actor.clone(),
         key: RequestKey::parse(format!("offboard:{operation}"))?,

@@ -88,7 +88,8 @@ impl Example {
             person: self.person.clone(),
             groups: self.groups.clone(),
             claims: pairs("--claim", &self.claims)?,
-            ..Identity::named(principal.map_err(|why| why.to_string())?, self.operator)
+            is_operator: self.operator,
+            ..Identity::named(principal.map_err(|why| why.to_string())?)
         })
     }
 

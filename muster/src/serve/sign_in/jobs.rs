@@ -68,7 +68,7 @@ impl JobIssuer {
         let principal = Principal::parse(format!("{prefix}{}", utf8_percent_encode(sub, ESCAPED)))
             .or_else(|_| Principal::parse(format!("{prefix}%sha256:{}", hex::encode(Sha256::digest(sub)))))
             .map_err(|why| why.to_string())?;
-        Ok(Identity { kind: Kind::Job, claims, ..Identity::named(principal, false) })
+        Ok(Identity { kind: Kind::Job, claims, ..Identity::named(principal) })
     }
 
     fn prefix(&self) -> String {

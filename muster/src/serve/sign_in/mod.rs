@@ -168,7 +168,7 @@ pub(super) async fn warnings(store: &Store, provider: &Provider) -> Vec<String> 
 /// # Errors
 /// If the name is not valid.
 pub fn named(name: &str) -> Result<Identity, Problem> {
-    Ok(Identity::named(Principal::parse(name).map_err(|why| not_signed_in(&why.to_string()))?, false))
+    Ok(Identity::named(Principal::parse(name).map_err(|why| not_signed_in(&why.to_string()))?))
 }
 
 async fn verified(verifier: &Verifier, token: &str) -> Result<Claims, Problem> {

@@ -235,7 +235,7 @@ async fn a_job_is_named_only_by_its_claims_and_needs_a_rule() {
     let world = World::new().await;
     let job = |repository: &str| {
         let claims = json!({ "iss": "https://ci.example.com", "repository": repository }).as_object().expect("an object").clone();
-        Identity { kind: Kind::Job, claims, ..Identity::named(principal("ci"), false) }
+        Identity { kind: Kind::Job, claims, ..Identity::named(principal("ci")) }
     };
     let deploy = || set("shop", &[("tag", "v1")]);
     assert!(reason(world.ask(&job("acme/shop"), deploy()).await).contains("only in a partition with rules"));

@@ -37,7 +37,7 @@ fn person(name: &str) -> Identity {
 }
 
 fn caller(kind: Kind, principal: &str) -> Identity {
-    Identity { kind, ..Identity::named(Principal::parse(principal).expect("a principal"), false) }
+    Identity { kind, ..Identity::named(Principal::parse(principal).expect("a principal")) }
 }
 
 fn portal() -> Identity {
