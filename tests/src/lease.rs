@@ -13,6 +13,8 @@ use crate::deadline::until;
 
 /// More than the number of parallel tests on any machine; a database is created only when it is needed.
 const DATABASES: u32 = 64;
+/// A table with more rows is truncated, because deleting a long history takes minutes.
+const DELETED_MAX: u64 = 10_000;
 /// Refinery's own table.
 const HISTORY_TABLE: &str = "refinery_schema_history";
 
@@ -180,6 +182,9 @@ async fn empty(session: &mut Conn, database: &str) {
     let looks: Vec<String> = tables.iter().map(|table| format!("(SELECT '{table}' FROM {database}.{table} LIMIT 1)")).collect();
     let filled: Vec<String> = session.query(looks.join(" UNION ALL ")).await.expect("the tables can be read");
     for table in filled {
-        session.query_drop(format!("DELETE FROM {database}.{table}")).await.expect("a table can be emptied");
+        session.query_drop(format!("DELETE FROM {database}.{table} LIMIT {DELETED_MAX}")).await.expect("a table can be emptied");
+        if session.affected_rows() == DELETED_MAX {
+            session.query_drop(format!("TRUNCATE TABLE {database}.{table}")).await.expect("a large table can be emptied");
+        }
     }
 }

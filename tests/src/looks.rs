@@ -79,7 +79,10 @@ impl World {
         let mut script = "START TRANSACTION".to_owned();
         for (table, columns) in self.tables().await {
             self.sql(&format!("CREATE TEMPORARY TABLE saved_{table} SELECT * FROM {table}"), ()).await;
-            let _ = write!(script, ";DELETE FROM {table};INSERT INTO {table} ({columns}) SELECT {columns} FROM saved_{table}");
+            let _ = write!(script, ";DELETE FROM {table}");
+            if self.scalar::<u64>(&format!("SELECT COUNT(*) FROM saved_{table}"), ()).await > 0 {
+                let _ = write!(script, ";INSERT INTO {table} ({columns}) SELECT {columns} FROM saved_{table}");
+            }
         }
         Saved { script: script + ";COMMIT" }
     }
