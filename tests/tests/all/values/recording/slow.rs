@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test]
+#[ignore = "measures time, so it needs an idle machine: make bench-growth"]
 async fn the_view_answers_within_a_second_for_5000_values_with_100000_changes() {
     let world = World::new().await;
     world.add_history(0).await;
@@ -30,7 +31,7 @@ async fn the_view_answers_within_a_second_for_5000_values_with_100000_changes() 
     world.analyze().await;
     let calls = [("/values", "limit=100"), ("/values", "search=app-2499/"), ("/values/history", "path=apps/app-7/staging/values.yaml")];
     for (path, query) in calls {
-        // Other tests share the machine, so the fastest call counts.
+        // The first call reads from the disk, so the fastest call counts.
         let mut fastest = Duration::MAX;
         for _ in 0..5 {
             let start = Instant::now();
