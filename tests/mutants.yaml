@@ -2735,6 +2735,13 @@
   replacement: ""
   equivalent: "what is due comes first, and the lock that follows asks again, row by row"
 
+- id: S-status-lost-event
+  what: "the alarm for a lost event ends after a week"
+  statement: status.count_given_up_effects
+  text: " AND g.given_up_at > CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
+  replacement: ""
+  killers: [ops::retention::a_lost_event_is_reported_for_a_week]
+
 - id: S-lease-openings
   what: "a merge request is opened before branches are deleted"
   statement: deliveries.find_due_effects

@@ -74,12 +74,13 @@ const COUNT_UNDELIVERED_EFFECTS: &str = "/* status.count_undelivered_effects */ 
         GREATEST(0, COALESCE(TIMESTAMPDIFF(SECOND, MIN(due_at), CURRENT_TIMESTAMP(6)), 0)) \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL";
 
-/// Does not count effects that do not matter any more: the batch has ended, or the same effect was performed later. A lost event is always
-/// counted.
+/// Does not count effects that do not matter any more: the batch has ended, or the same effect was performed later. A lost event and an
+/// undeleted branch count for a week, because no command can mark them as handled.
 const COUNT_GIVEN_UP_EFFECTS: &str = sql!(
     "/* status.count_given_up_effects */ \
     SELECT COUNT(*) FROM outbox g FORCE INDEX (idx_due) LEFT JOIN merge_batch b ON b.id = g.batch_id \
-    WHERE g.delivered_at IS NULL AND g.given_up_at IS NOT NULL AND (g.kind IN ('publish', 'delete_branch') \
+    WHERE g.delivered_at IS NULL AND g.given_up_at IS NOT NULL \
+      AND (g.kind IN ('publish', 'delete_branch') AND g.given_up_at > CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY \
         OR b.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND NOT EXISTS (SELECT 1 FROM outbox d FORCE INDEX (idx_batch) \
             WHERE d.batch_id = g.batch_id AND d.kind = g.kind AND d.delivered_at >= g.given_up_at))"
 );

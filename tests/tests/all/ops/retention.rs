@@ -142,6 +142,15 @@ async fn purge_keeps_undelivered_and_abandoned_effects() {
     assert_eq!((purged.outbox, world.count("outbox").await), (0, 2));
 }
 
+#[tokio::test]
+async fn a_lost_event_is_reported_for_a_week() {
+    let world = World::with_waiting(1).await;
+    world.sql("UPDATE outbox SET given_up_at = CURRENT_TIMESTAMP(6) WHERE kind = 'publish'", ()).await;
+    let reported = async |seconds| shared::read::status::status(&world.store_in(seconds).await).await.expect("a status").outbox.given_up;
+    assert_eq!(reported(7 * DAY_S - 3_600).await, 1);
+    assert_eq!(reported(7 * DAY_S + 60).await, 0);
+}
+
 /// 2,050 active accesses, followed by three that have ended.
 async fn with_many_living() -> World {
     let world = World::new().await;
