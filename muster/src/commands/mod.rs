@@ -71,6 +71,7 @@ Exit codes:
   6  --timeout has passed
   7  the job is late: a higher --sequence, or a later change, has set its key
   8  the key is held
+  9  with --applied: the request is merged, but not applied
 130  Ctrl-C has ended a wait; the request goes on";
 
 /// Request accesses and changes, operate Muster, and run its server
