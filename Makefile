@@ -187,8 +187,7 @@ bench-edits: ## Time 1,000 edits of a 2 MB file, by format
 bench-growth: ## Compare rounds, sweeps, purges and audits with and without a million ended requests; an hour
 	@$(MUSTER) tools nextest
 	@rm -f .muster/growth.txt
-	@GROWTH='$(ARGS) ' $(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=growth::table::ratios) + test(/^values::recording::slow::/)'
-	@cat .muster/growth.txt
+	@GROWTH='$(ARGS) ' $(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=growth::table::ratios) + test(/^values::recording::slow::/)'; status=$$?; cat .muster/growth.txt; exit $$status
 
 forge-clients: ## Open and merge merge requests on the GitLab stand-in with python-gitlab and glab
 	@$(MUSTER) tools clients
