@@ -1,4 +1,4 @@
-//! All SQL that MySQL and MariaDB spell differently. Both servers accept all other SQL in the same form.
+//! The SQL that MySQL and MariaDB spell differently.
 //!
 //! Each spelling is in a comment that only its own server executes: `/*!80016 … */` is for MySQL from 8.0.16, and `/*M!100600 … */` for
 //! MariaDB from 10.6. So one text works on both servers, and the code does not depend on the server.
