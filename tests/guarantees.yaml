@@ -56,7 +56,7 @@
       by: [record_merge_request, begin_fail, rearm]
       tests: ["record::a_new_merge_request_is_stored_and_then_armed", "record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "scenarios::journeys::lost_responses_cause_no_second_commit_or_merge_request"]
       mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late]
-    - says: "I8. A request is MERGED if and only if its batch's commit is on the target branch, or there was nothing to change."
+    - says: "I8. A request is MERGED if and only if its batch has put its change on the target branch, or there was nothing to change."
       how: "Muster asks Git before it fails a batch, and before it lets one succeed; it also records a merge that comes after a failure"
       by: [succeed, reconcile_late_merge]
       tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
