@@ -82,6 +82,7 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
 
     shop.expect("eve", "history FILE", 4, "or you may not read this file").await;
     shop.expect("eve", &format!("rollback {bad} --yes"), 4, "or you may not read its files").await;
+    shop.expect("olga", &format!("rollback {} --yes", &bad[bad.len() - 5..]), 2, "last 8 characters").await;
     shop.expect("job", "rollback FILE --yes", 3, "hold").await;
     shop.expect("olga", "rollback FILE", 2, "FILE tag v3 → hotfix (v3 was merged ").await;
     for value in ["hotfix", "v2", "v1"] {

@@ -12,7 +12,7 @@ use super::{Options, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::ask::Sending;
-use crate::commands::ids::whole_id;
+use crate::commands::ids::id_to_change;
 use crate::commands::operate::agreed;
 use crate::commands::wording;
 use crate::screen::Screen;
@@ -55,7 +55,7 @@ impl Rollback {
         if self.only_key.is_some() || self.to.is_some() {
             return Err(wrong("the rollback of a request undoes all its values; for KEY or --to, name the file".to_owned()));
         }
-        Ok(vec![("request", whole_id(client, &self.named).await?)])
+        Ok(vec![("request", id_to_change(client, &self.named).await?)])
     }
 }
 
