@@ -126,13 +126,13 @@ pub async fn apply_up_to(url: &str, version: i32) -> Result<Vec<String>, Migrati
     apply_until(options(url, &[])?, Target::Version(version)).await
 }
 
-/// Versions of the migrations that the database of `url` does not have yet, in order. Empty if the history of migrations cannot be read,
+/// Versions of the migrations that the database does not have yet, in order. Empty if the history of migrations cannot be read,
 /// because a function's user may read only the tables of its function.
 ///
 /// # Errors
 /// If the database cannot be reached.
-pub async fn missing(url: &str, authorities: &[u8]) -> Result<Vec<i32>, MigrationError> {
-    let mut connection = Conn::new(options(url, authorities)?).await.map_err(MigrationError::Unreachable)?;
+pub async fn missing(options: Opts) -> Result<Vec<i32>, MigrationError> {
+    let mut connection = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
     let applied: Result<Vec<i32>, _> = connection.query("SELECT version FROM refinery_schema_history").await;
     let _ = connection.disconnect().await;
     let applied = match applied {
@@ -174,7 +174,11 @@ async fn apply_until(options: Opts, target: Target) -> Result<Vec<String>, Migra
     Ok(report.applied_migrations().iter().map(ToString::to_string).collect())
 }
 
-fn options(url: &str, authorities: &[u8]) -> Result<Opts, MigrationError> {
+/// Connection options for the database of `url`, with TLS only if the URL contains `require_ssl=true`.
+///
+/// # Errors
+/// If the URL is malformed.
+pub fn options(url: &str, authorities: &[u8]) -> Result<Opts, MigrationError> {
     let options = Opts::from_url(url).map_err(|_| MigrationError::Malformed)?;
     let encrypted = options.ssl_opts().cloned().map(|ssl| trusting(ssl, &[RDS_AUTHORITIES, authorities]));
     Ok(OptsBuilder::from_opts(options).ssl_opts(encrypted).into())

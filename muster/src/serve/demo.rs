@@ -54,7 +54,7 @@ pub async fn start(database: Option<&str>, forge: ForgeKind, samples: bool) -> R
         }
     };
     ensure!(
-        !samples || migrations::missing(&database_url, &[]).await? == migrations::versions(),
+        !samples || migrations::missing(migrations::options(&database_url, &[])?).await? == migrations::versions(),
         "the samples need a new database, but this one has Muster's tables; create another one, or leave out --database"
     );
     migrations::apply(&database_url).await?;

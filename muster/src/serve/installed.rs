@@ -49,7 +49,7 @@ impl Installed {
                 anyhow::Ok(())
             };
             let own = database.insert(Kept::start(&installation.folder, upgrade, prepare).await?);
-            if !migrations::missing(&own.url, &[]).await?.is_empty() {
+            if !migrations::missing(migrations::options(&own.url, &[])?).await?.is_empty() {
                 migrations::apply(&own.url).await?;
             }
             sources.or("DATABASE_URL", &own.url);

@@ -267,16 +267,16 @@ impl Server {
 /// A newer schema is accepted: this version continues to work with it.
 async fn schema(settings: &Settings) -> Result<()> {
     let url = settings.admit.database.url.expose();
-    let authorities = match &settings.admit.database.tls {
-        shared::Tls::Always { authorities } => authorities.clone(),
-        shared::Tls::AsAddressed => Vec::new(),
+    let database = match &settings.admit.database.tls {
+        shared::Tls::Always { authorities } => migrations::encrypted(url, authorities)?,
+        shared::Tls::AsAddressed => migrations::options(url, &[])?,
     };
     if settings.migrate {
-        let applied = migrations::apply_trusting(url, &authorities).await?;
+        let applied = migrations::apply_to(database).await?;
         tracing::info!(event = "migrated", applied = applied.len());
         return Ok(());
     }
-    match migrations::missing(url, &authorities).await?.as_slice() {
+    match migrations::missing(database).await?.as_slice() {
         [] => Ok(()),
         missing => bail!(
             "the database lacks {} of this version's migrations, from V{} on: start with --migrate, or run `muster migrate` first",
