@@ -47,7 +47,10 @@ pub enum StoreError {
     #[error("the transaction {transaction} did not end within {limit_ms} ms; its connection was dropped, try again")]
     TimeLimit { transaction: &'static str, limit_ms: u64 },
     /// A statement failed in a way that no rule covers: code or schema needs a correction.
-    #[error("the database refused the statement {statement} of {transaction}; nothing was written; check the code and the schema")]
+    #[error(
+        "the database refused the statement {statement} of {transaction}{}; nothing was written; check the code and the schema",
+        server_code(.source)
+    )]
     Refused {
         transaction: &'static str,
         statement: String,
@@ -57,6 +60,14 @@ pub enum StoreError {
     /// Stored data contradicts an invariant. This raises an alarm and is never retried in a loop.
     #[error("the stored state contradicts itself: {0}; nothing was written, run the audit")]
     Corrupt(String),
+}
+
+/// Only the number, because the server's message can quote stored values.
+fn server_code(error: &MysqlError) -> String {
+    match error {
+        MysqlError::Server(server) => format!(" (error {})", server.code),
+        _ => String::new(),
+    }
 }
 
 /// A stored id is not valid. Ids from callers are checked earlier, and cause other errors.

@@ -103,7 +103,10 @@ impl Store {
         };
         match &result {
             Ok(()) => tracing::info!(event = "outcome", unit = transaction, outcome, attempts, elapsed_ms),
-            Err(error) if error.is_fault() => tracing::warn!(event = "fault", unit = transaction, attempts, elapsed_ms, %error),
+            Err(error) if error.is_fault() => {
+                let cause = std::error::Error::source(error);
+                tracing::warn!(event = "fault", unit = transaction, attempts, elapsed_ms, %error, ?cause);
+            }
             Err(_) => {}
         }
         result

@@ -55,6 +55,7 @@ async fn an_unexpected_database_error_names_the_statement() {
     let world = World::new().await;
     let error = world.try_run(&Steps(vec![Step::Write(INSERT_A), Step::Write(INSERT_BAD)])).await.expect_err("a broken CHECK");
     assert!(matches!(&error, StoreError::Refused { transaction: "steps", statement, .. } if statement == "test.insert_bad"), "{error:?}");
+    assert!(error.to_string().contains("test.insert_bad of steps (error "), "{error}");
     assert!(!error.is_fault());
     assert_eq!(recorded(&world).await, Vec::<String>::new());
 }

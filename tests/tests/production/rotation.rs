@@ -1,5 +1,6 @@
 //! A password is changed on the server while functions run, and they find the new one in the secret.
 
+use muster_tests::logged::Lines;
 use muster_tests::{World, admit, grant};
 use shared::transactions::admit::AdmitOutcome;
 use shared::{Store, StoreError};
@@ -66,9 +67,13 @@ async fn a_secret_with_a_wrong_password_is_read_once() {
         options.url = wrong;
         options.source = Some(source);
     });
+    let (lines, _guard) = Lines::gathered();
     for _ in 0..3 {
         let answer = store.run(&admit(grant("nobody", "db"))).await;
         assert!(is_refused(&answer), "the error says that the password is wrong");
     }
+    let log = lines.text();
+    assert!(log.lines().any(|line| line.contains(r#""event":"fault""#) && line.contains("code: 1045")), "{log}");
+    assert!(!log.contains("wrong-3"), "{log}");
     assert_eq!(secrets.asked(), 1);
 }
