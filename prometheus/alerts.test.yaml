@@ -124,3 +124,16 @@ tests:
         eval_time: 280m
         exp_samples:
           - { labels: '{alertname="MusterWebhookSilent"}', value: 1 }
+  - name: two hourly audits end in an error
+    interval: 1m
+    input_series:
+      - { series: 'up{job="muster",instance="a"}', values: 1x200 }
+      - { series: 'muster_work_errors_total{job="muster",instance="a"}', values: 0x49 1x59 2x59 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 100m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 130m
+        exp_samples:
+          - { labels: '{alertname="MusterFunctionErrors"}', value: 1 }

@@ -101,11 +101,11 @@ groups:
           summary: "Sweeps take so long that they may miss active batches."
           runbook: docs/RUNBOOK.md#sweep-slow
       - alert: MusterFunctionErrors
-        expr: sum by (job) (increase(muster_work_errors_total[5m])) >= 3
+        expr: sum by (job) (increase(muster_work_errors_total[3h])) >= 2
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Rounds, settlements, sweeps or audits end in errors."
+          summary: "Audits end in errors."
           runbook: docs/RUNBOOK.md#function-errors
       - alert: MusterApiErrors
         expr: |

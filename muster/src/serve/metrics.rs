@@ -19,8 +19,7 @@ const LAST_OF_A_SWEEP: &str = "outbox_seen";
 const OF_A_SERVER: &[Metric] = &[
     count("Sweeps", &[("event", &[LAST_OF_A_SWEEP])]).series("muster_sweeps_total", "Sweeps that have read the state of the partitions."),
     count("Audits", &[("event", &["audited"])]).series("muster_audits_total", "Finished audits."),
-    count("WorkErrors", &[("event", &["audit_failed"])])
-        .series("muster_work_errors_total", "Rounds, settlements, sweeps and audits that ended in an error."),
+    count("WorkErrors", &[("event", &["audit_failed"])]).series("muster_work_errors_total", "Audits that ended in an error."),
 ];
 const ANSWERS: Series = series("muster_http_responses_total", "Answers of the API, by the class of their status.");
 const SWEEP_DURATION: Series = series("muster_sweep_duration_seconds", "Duration of the last sweep.");
