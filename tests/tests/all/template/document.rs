@@ -63,7 +63,7 @@ pub fn list(value: &Value) -> Vec<&Value> {
 /// Every Rust file of the deployed code.
 pub fn sources() -> Vec<String> {
     let mut folders: Vec<PathBuf> =
-        ["shared/src", "crates/pipeline/src", "crates/adapters/src", "functions", "migrations/src", "muster/src"]
+        ["shared/src", "crates/pipeline/src", "crates/adapters/src", "crates/own-mysql/src", "functions", "migrations/src", "muster/src"]
             .map(|folder| checkout().join(folder))
             .into();
     let mut texts = Vec::new();
