@@ -2,6 +2,7 @@
 
 pub mod jobs;
 pub mod oidc;
+mod public_key;
 pub mod tokens;
 
 use adapters::config::{ClaimNames, OperatorRule, Provider};

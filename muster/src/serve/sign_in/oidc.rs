@@ -4,12 +4,13 @@ use std::time::{Duration, Instant};
 
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::jwk::{Jwk, JwkSet, PublicKeyUse};
-use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header};
+use jsonwebtoken::{Algorithm, Validation, decode, decode_header};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use tokio::sync::Mutex;
 
+use super::public_key;
 use crate::serve::settings::Issuer;
 
 /// Algorithms with a private key, which only the issuer has.
@@ -83,7 +84,7 @@ impl Verifier {
             )));
         }
         let key = self.key(header.kid.as_deref()).await?;
-        let key = DecodingKey::from_jwk(&key).map_err(|why| Refusal::Issuer(format!("the issuer's key is not usable ({why})")))?;
+        let key = public_key::read(&key).map_err(|why| Refusal::Issuer(format!("the issuer's key is not usable ({why})")))?;
         let mut validation = Validation::new(header.alg);
         validation.set_issuer(&[&self.issuer.url]);
         validation.set_audience(&self.issuer.audiences);
@@ -157,7 +158,10 @@ fn pick(set: &JwkSet, name: Option<&str>) -> Option<Jwk> {
 mod tests {
     #![allow(clippy::unwrap_used)]
 
+    use base64::Engine;
+    use base64::engine::general_purpose::{URL_SAFE, URL_SAFE_NO_PAD};
     use jsonwebtoken::{EncodingKey, Header, encode, get_current_timestamp};
+    use rcgen::SigningKey;
     use serde_json::json;
 
     use super::*;
@@ -183,12 +187,12 @@ mod tests {
         }
     }
 
-    /// An issuer on this machine that publishes the keys of these signers.
-    async fn issuer(signers: &[&Signer]) -> Verifier {
+    /// An issuer on this machine that publishes this key.
+    async fn issuer(key: Value) -> Verifier {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let found = json!({ "issuer": url, "jwks_uri": format!("{url}/keys") });
-        let keys = json!({ "keys": signers.iter().map(|signer| signer.jwk()).collect::<Vec<_>>() });
+        let keys = json!({ "keys": [key] });
         let routes = axum::Router::new()
             .route("/.well-known/openid-configuration", axum::routing::get(async move || axum::Json(found)))
             .route("/keys", axum::routing::get(async move || axum::Json(keys)));
@@ -200,7 +204,7 @@ mod tests {
     async fn a_token_needs_the_right_issuer_audience_and_time() {
         let ours = Signer::new("k1");
         let foreign = Signer::new("k1");
-        let verifier = issuer(&[&ours]).await;
+        let verifier = issuer(json!(ours.jwk())).await;
         let now = get_current_timestamp();
         let claims = |change: Value| {
             let mut claims = json!({ "iss": verifier.issuer.url, "aud": "muster", "sub": "ann", "exp": now + 600, "groups": ["ops"] });
@@ -223,6 +227,40 @@ mod tests {
                 Err(Refusal::Token(reason)) => assert!(reason.contains(why), "{reason:?} instead of {why:?}"),
                 other => panic!("{other:?} instead of {why:?}"),
             }
+        }
+    }
+
+    fn claims_of_ann(verifier: &Verifier) -> Value {
+        json!({ "iss": verifier.url(), "aud": "muster", "sub": "ann", "exp": get_current_timestamp() + 600 })
+    }
+
+    #[tokio::test]
+    async fn a_key_works_if_the_issuer_omits_the_leading_zero_of_a_coordinate() {
+        for coordinate in ["x", "y"] {
+            let bytes_of = |signer: &Signer| URL_SAFE_NO_PAD.decode(json!(signer.jwk())[coordinate].as_str().unwrap()).unwrap();
+            let signer = std::iter::repeat_with(|| Signer::new("k1")).find(|signer| bytes_of(signer)[0] == 0).unwrap();
+            let mut key = json!(signer.jwk());
+            key[coordinate] = json!(URL_SAFE_NO_PAD.encode(&bytes_of(&signer)[1..]));
+            let verifier = issuer(key).await;
+            let claims = claims_of_ann(&verifier);
+            assert_eq!(verifier.claims(&signer.sign(&claims)).await.unwrap()["sub"], "ann");
+            let forged = verifier.claims(&Signer::new("k1").sign(&claims)).await;
+            assert_eq!(forged, Err(Refusal::Token("the token's signature is wrong".into())));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_key_works_if_its_modulus_has_a_leading_zero_or_base64_padding() {
+        let pair = rcgen::KeyPair::generate_rsa_for(&rcgen::PKCS_RSA_SHA256, rcgen::RsaKeySize::_2048).unwrap();
+        // In DER, the modulus follows two headers of four bytes, and begins with a zero.
+        let with_zero = &pair.public_key_raw()[8..265];
+        assert_eq!(with_zero[0], 0);
+        for modulus in [URL_SAFE_NO_PAD.encode(&with_zero[1..]), URL_SAFE_NO_PAD.encode(with_zero), URL_SAFE.encode(&with_zero[1..])] {
+            let verifier = issuer(json!({ "kty": "RSA", "n": modulus, "e": "AQAB" })).await;
+            let header = URL_SAFE_NO_PAD.encode(r#"{"alg":"RS256"}"#);
+            let signed = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims_of_ann(&verifier).to_string()));
+            let signature = URL_SAFE_NO_PAD.encode(pair.sign(signed.as_bytes()).unwrap());
+            assert_eq!(verifier.claims(&format!("{signed}.{signature}")).await.unwrap()["sub"], "ann", "{modulus}");
         }
     }
 
