@@ -108,6 +108,6 @@ pub fn only(part: &IdPart, mut found: Vec<Candidate>) -> Result<String, Failure>
     }
     found.pop().map(|one| one.id).ok_or_else(|| {
         let message = format!("you can see no request or proposal whose id begins or ends with {part}. An old one needs its whole id");
-        Failure::new(Kind::NotFound, message).then("List your requests: muster list")
+        Failure::new(Kind::NotFound, message).then("List your requests: muster list\nList the proposals that wait for you: muster inbox")
     })
 }

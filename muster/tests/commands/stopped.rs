@@ -6,7 +6,7 @@ use shared::codes::sentence;
 use shared::state::FailCause;
 use shared::transactions::block::Block;
 
-use crate::running::Server;
+use crate::running::{Server, muster, run};
 
 #[tokio::test]
 async fn a_freeze_is_set_shown_and_removed() {
@@ -27,6 +27,15 @@ async fn a_freeze_is_set_shown_and_removed() {
         let said = server.run(words).await;
         assert!(said.code == Some(0) && said.out.contains(" until ") && said.out.contains(" 00:00 UTC"), "{words:?}: {said:?}");
     }
+    let asked_at = "SELECT DATE_FORMAT(created_at, '%Y-%m-%d %H:%i') FROM operation";
+    let asked_at: String = journey.world.scalar(asked_at, ()).await;
+    let why = server.run(&["why", id]).await;
+    assert!(why.out.starts_with(&format!("WAITING since {asked_at} UTC")), "the window is older than the request: {why:?}");
+    let mut set_and_hold = muster(&["set", "access/shop.yaml", "tag=v1", "--create", "--hold", "--json", "--url", &server.url]);
+    set_and_hold.current_dir("/");
+    let hold = run(set_and_hold).await.json();
+    let why = server.run(&["why", hold["operation_id"].as_str().unwrap_or_else(|| panic!("{hold}"))]).await;
+    assert!(why.out.contains("a hold passes a freeze only with a reason") && why.out.contains("withdraw this hold"), "{why:?}");
     assert!(server.run(&["show", id]).await.out.contains("attributes\trole: reader\n"), "a grant that waits shows its role");
     assert_eq!(set(&["--no-freeze"]).await.code, Some(0));
     let merged = server.run(&["watch", id]).await;

@@ -131,6 +131,16 @@ impl<'s> Wait<'s> {
 /// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
 pub const FORGE_AWAY: &str = "forge_away";
 
+/// Why a request waits in this freeze. The sender of a hold also reads how it can pass.
+pub fn freeze_reason(situation: &Situation, frozen: &Frozen) -> String {
+    if situation.is_hold {
+        let rule = "a hold passes a freeze only with a reason, from an operator or by a rule";
+        format!("{}; {rule}; in an incident, withdraw this hold and send it again in that way", frozen.reason())
+    } else {
+        frozen.reason()
+    }
+}
+
 /// The answer contains no names and no content of other requests. `usual_s`: the usual duration of a batch in this partition.
 pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>) -> Waits {
     let wait = Wait::of_request(situation, revokes);
@@ -154,11 +164,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let who = if pause.reports_fault() { "Muster" } else { "an operator" };
             say(format!("{who} paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }
-        Wait::Freeze(frozen) if situation.is_hold => {
-            let remedy = "a hold passes a freeze only with a reason, from an operator or by a rule";
-            say(format!("{}; {remedy}", frozen.reason()), after(Some(frozen.left_s)))
-        }
-        Wait::Freeze(frozen) => say(frozen.reason(), after(Some(frozen.left_s))),
+        Wait::Freeze(frozen) => say(freeze_reason(situation, frozen), after(Some(frozen.left_s))),
         _ if situation.is_forge_away => {
             let forge = words.map_or("the forge", |words| words.name);
             let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");

@@ -7,7 +7,7 @@ use shared::answers::{Why, WhyFacts};
 use shared::decide::claim_set::Candidate;
 use shared::decide::reserved::Reserved;
 use shared::decide::settlement::PIPELINE_FAILED;
-use shared::decide::waits::Wait;
+use shared::decide::waits::{Wait, freeze_reason};
 use shared::ids::{OperationId, PartitionKey};
 use shared::read::plan::{Plan, plan};
 use shared::read::requests::{self, RequestView};
@@ -94,7 +94,7 @@ async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError
             Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
         }
         (Wait::Freeze(frozen), _) => {
-            let reason = format!("partition {partition} is frozen: {}", frozen.reason());
+            let reason = format!("partition {partition} is frozen: {}", freeze_reason(&situation, frozen));
             let next =
                 format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
             held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), reason, next)

@@ -14,7 +14,7 @@ use crate::screen::Screen;
 
 /// `id`: the request or the batch, as the user can type it. `request` is `None` for a batch, and if the API does not know the operator.
 pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Screen) {
-    let since = why.since.as_deref().map(|since| format!(" since {}", at(since))).unwrap_or_default();
+    let since = since(why, request).map(|since| format!(" since {}", at(since))).unwrap_or_default();
     let outlook = request.and_then(|request| request.details.waits.as_ref()).map(wording::outlook).unwrap_or_default();
     let reason = match request {
         Some(request) if request.has_ended() && request.status.to_string() == why.status => wording::reason(request),
@@ -35,6 +35,12 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
         screen.say(&format!("Next: {}", next(why, id, request).unwrap_or_else(|| plain(&why.next, screen))));
     }
     why.pending.iter().for_each(|effect| screen.say(&still_to_do(effect)));
+}
+
+/// A pause, a freeze or another batch can be older than the request that waits for it.
+fn since<'a>(why: &'a Why, request: Option<&'a RequestAnswer>) -> Option<&'a str> {
+    let since = why.since.as_deref()?;
+    Some(request.map_or(since, |request| since.max(&request.created_at)))
 }
 
 fn reason(why: &Why) -> Option<String> {
