@@ -905,7 +905,7 @@
   statement: folders.read_paths
   text: "WHERE p.partition_key = ?"
   replacement: "WHERE request.status <> 3 AND p.partition_key = ?"
-  killers: [ops::folders::a_change_that_failed_before_the_split_is_recovered_in_the_new_partition_and_in_order]
+  killers: [ops::folders::recovering::a_change_is_not_recovered_if_a_newer_grant_set_its_key_before_the_split]
 
 - id: S-folder-admissions
   what: "a split waits for running admissions"

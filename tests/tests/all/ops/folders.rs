@@ -1,6 +1,7 @@
 //! Several partitions on one branch: who owns a folder, where a change goes, and how a folder moves.
 
 mod races;
+mod recovering;
 mod rules;
 mod turns;
 
@@ -220,27 +221,6 @@ async fn a_hold_follows_its_folder_into_a_new_partition_and_back() {
     assert!(is_held().await);
     assert_eq!(goes_to(world, tag(&["apps/prod/bank.yaml"], "v1")).await, "default");
     refused(&journey, "split_partition", prod(), "exists already").await;
-}
-
-#[tokio::test]
-async fn a_change_that_failed_before_the_split_is_recovered_in_the_new_partition_and_in_order() {
-    for cause in [FailCause::Content, FailCause::Rejected] {
-        let journey = journey().await;
-        let world = &journey.world;
-        let mut ended = Vec::new();
-        for path in [PROD, "apps/prod/bank.yaml"] {
-            ended.push(world.admitted(tag(&[path], "v1")).await);
-            end_by(world, round(world, "default").await.0, cause).await;
-        }
-        world.admitted(Request { subject: subject("another-job"), ..tag(&[PROD], "v2") }).await;
-        let _ = world.run(&succeed(round(world, "default").await.0, "settler")).await;
-        done(&journey, "split_partition", prod()).await;
-        let outdated = order(&journey, "recover", json!({ "operation_id": ended[0], "to": "waiting" })).await;
-        assert_eq!(outdated["outcome"], "refused", "{outdated}");
-        done(&journey, "recover", json!({ "operation_id": ended[1], "to": "waiting" })).await;
-        assert_eq!(round(world, "prod").await.1, ended[1..]);
-        world.assert_invariants().await;
-    }
 }
 
 #[tokio::test]
