@@ -132,7 +132,7 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@cat .muster/soak.txt
 
 # SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories.
-histories: ## Judge random histories of deploy jobs and incidents by the promises to callers; five minutes
+histories: ## Judge random histories of deploy jobs and incidents by the promises to callers; a quarter of an hour
 	@SEED='$(SEED)' $(MUSTER) with-mysql -- cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
