@@ -61,7 +61,12 @@ function partitionCard(partition, recent) {
     element("p", {}, waits),
     paused && element("p", { class: "wait" }, `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)],
       paused.by === HIDDEN_OPERATOR ? "." : [": ", linked(paused.reason)]),
-    partition.frozen && element("p", { class: "wait" }, `Frozen until ${partition.frozen.until_local}. Only revokes and the holds of an incident are merged.`),
+    partition.frozen &&
+      element(
+        "p",
+        { class: "wait" },
+        `Frozen until ${partition.frozen.until_local}. Only revokes and the holds of an incident are merged.`,
+      ),
     partition.revokes.failed > 0
       && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),
     partition.not_applied && backlogLine(partition.not_applied),
