@@ -8,7 +8,7 @@ use shared::state::FailCause;
 use super::{PROD, done, end_by, journey, order, prod, round, tag};
 
 #[tokio::test]
-async fn a_change_that_failed_before_the_split_is_recovered_in_the_new_partition_and_in_order() {
+async fn a_failed_change_is_recovered_in_its_new_partition_and_in_order() {
     for cause in [FailCause::Content, FailCause::Rejected] {
         let journey = journey().await;
         let world = &journey.world;
