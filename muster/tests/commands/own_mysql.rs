@@ -147,7 +147,7 @@ async fn a_running_server_takes_a_new_token() {
     let sent: serde_json::Value = serde_json::from_str(&machine.done(&["set", SHOP, "tag=v2", "--json"]).await).expect("JSON");
 
     let done = machine.setup().await;
-    assert!(done.code == Some(0) && !done.out.contains("401"), "{done:?}");
+    assert!(done.code == Some(0) && done.out.contains("The new token works") && !done.out.contains("refuses Muster's token"), "{done:?}");
     machine.done(&["watch", sent["operation_id"].as_str().expect("an id")]).await;
     assert_eq!(machine.done(&["get", SHOP, "tag"]).await, "v2\n");
 }
