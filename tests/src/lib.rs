@@ -17,6 +17,7 @@ pub mod logged;
 pub mod looks;
 pub mod mutated;
 pub mod points;
+pub mod port;
 pub mod prepared;
 pub mod probes;
 pub mod process;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::within;
 use muster_tests::journey::Journey;
+use muster_tests::port::ClosedPort;
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
@@ -122,10 +123,8 @@ async fn two_servers_with_one_database_land_every_request_once() {
 
 #[tokio::test]
 async fn an_unavailable_server_and_a_wrong_profile_are_explained() {
-    // The port is reserved without a listener, so that no other program answers there.
-    let held = tokio::net::TcpSocket::new_v4().expect("a socket");
-    held.bind(([127, 0, 0, 1], 0).into()).expect("a port");
-    let url = format!("http://{}", held.local_addr().expect("its address"));
+    let closed = ClosedPort::reserve();
+    let url = format!("http://{}", closed.address());
     let down = run(muster(&["--url", &url, "--json", "status"])).await;
     assert!(down.code == Some(5) && down.err.contains("--url") && down.json()["detail"].is_string(), "{down:?}");
     let folder = tempfile::tempdir().expect("a folder");

@@ -2,6 +2,7 @@
 
 use local::gitlab::Fault;
 use muster_tests::journey::Journey;
+use muster_tests::port::ClosedPort;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -229,8 +230,8 @@ async fn adopt_and_offboard_continue_after_a_lost_answer_and_a_failing_forge() {
     journey.forge.inject(Fault::broken("GET", "repository/tree").times(2));
     expect(server.run(&["offboard", "ann", "-m", "left", "--no-wait"]).await, 0, "is revoking 2 accesses of ann");
 
-    let url = server.url.clone();
-    server.end().await;
+    let closed = ClosedPort::reserve();
+    let url = format!("http://{}", closed.address());
     let unreached = run(muster(&["--url", &url, "adopt", "-m", "too late"])).await;
     assert!(unreached.code == Some(5) && !unreached.err.contains("Trying again"), "{unreached:?}");
 }

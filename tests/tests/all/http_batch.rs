@@ -1,5 +1,6 @@
 //! `POST /requests/batch`: an answer for each item, as if it had been sent alone.
 
+use muster_tests::port::ClosedPort;
 use muster_tests::*;
 use serde_json::{Value, json};
 
@@ -126,9 +127,8 @@ async fn items_without_remaining_time_get_503_and_write_nothing() {
 
 #[tokio::test]
 async fn without_the_database_each_item_has_a_retry_time() {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let address = listener.local_addr().expect("an address");
-    drop(listener);
+    let closed = ClosedPort::reserve();
+    let address = closed.address();
     let store = shared::Store::new(shared::StoreOptions::new(format!("mysql://root@{address}/muster"))).expect("a well-formed address");
     let answer = post(&Api::on(store), &json!({ "requests": [item("a", "carol", "db"), item("b", "..", "db")] })).await;
     assert_eq!(statuses(&answer), [503, 400], "{answer:?}");

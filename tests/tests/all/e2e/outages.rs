@@ -6,18 +6,11 @@ use local::gitlab::{Fault, FaultEffect, PipelinePlan};
 use muster_tests::deadline::until;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, Published, stop_at};
+use muster_tests::port::ClosedPort;
 use pipeline::relay::Relay;
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 use shared::{Store, StoreOptions};
-
-/// A closed port of this machine.
-async fn nowhere() -> String {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let address = listener.local_addr().expect("an address");
-    drop(listener);
-    format!("mysql://root@{address}/muster")
-}
 
 fn hint(branch: &str) -> Value {
     let body = json!({ "v": 1, "project_id": 7, "mr_iid": 1, "source_branch": branch, "kind": "merge_request", "delivery_id": "d", "received_at": "2027-01-31T09:00:00Z" });
@@ -35,7 +28,8 @@ async fn failed_records(relay: &Relay, event: Value) -> Vec<String> {
 #[tokio::test]
 async fn without_the_database_sqs_redelivers_the_hints() {
     let journey = Journey::new().await;
-    let store = Store::new(StoreOptions::new(nowhere().await)).expect("a well-formed address");
+    let closed = ClosedPort::reserve();
+    let store = Store::new(StoreOptions::new(format!("mysql://root@{}/muster", closed.address()))).expect("a well-formed address");
     let down = Relay { store, ..journey.runner(|_| {}) };
     let answer = claim_round::handle(&down, json!({"partition": "default"}), stop_at()).await.expect("a round always answers");
     let answer = serde_json::to_value(answer).expect("JSON");

@@ -3,6 +3,7 @@ use std::time::Duration;
 use adapters::forge::gitlab::{BadGitLabOptions, GitLab, GitLabOptions};
 use adapters::forge::{Forge, ForgeError};
 use local::gitlab::{Fault, FaultEffect};
+use muster_tests::port::ClosedPort;
 
 use crate::gitlab::world::{TOKEN, World, adapter};
 
@@ -76,9 +77,9 @@ async fn a_call_ends_at_its_time_limit() {
 
 #[tokio::test]
 async fn connection_and_authentication_errors_hide_the_token() {
-    let free = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap().local_addr().unwrap();
+    let closed = ClosedPort::reserve();
     let world = World::new().await;
-    let error = adapter(&format!("http://{free}"), TOKEN).target_head(&world.project).await.unwrap_err();
+    let error = adapter(&format!("http://{}", closed.address()), TOKEN).target_head(&world.project).await.unwrap_err();
     assert!(matches!(error, ForgeError::Unreachable { .. }), "{error}");
     let wrong = adapter(&world.standin.url(), "glpat-wrong-token").target_head(&world.project).await.unwrap_err();
     assert!(matches!(wrong, ForgeError::Unauthorized { .. }), "{wrong}");
