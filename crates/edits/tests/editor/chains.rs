@@ -5,6 +5,7 @@ use edits::{Edit, Format, Order, apply, holds};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
+use proptest::test_runner::RngSeed;
 
 /// A member of a batch: the names that join or leave, and whether it ends with an impossible edit.
 type Member = (Vec<(bool, &'static str)>, bool);
@@ -40,7 +41,7 @@ fn follow(list: &mut Vec<String>, (changes, impossible): &Member) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn a_list_contains_the_result_of_all_edits(

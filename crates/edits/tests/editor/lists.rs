@@ -3,6 +3,7 @@
 use edits::{Action, Edit, apply, holds};
 use proptest::prelude::*;
 use proptest::sample::subsequence;
+use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 /// Sets the value at the place, with the present one as `was`. The edit must hold afterwards, and its inverse must restore the value.
@@ -149,6 +150,8 @@ fn names() -> impl Strategy<Value = Vec<&'static str>> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
     #[test]
     fn each_item_that_stays_has_its_own_comments(old in names(), new in names(), form in 0..5_usize) {
         let (path, start, item, end) = [

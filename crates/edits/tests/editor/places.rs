@@ -6,6 +6,7 @@ use edits::{Action, Cause, Edit, Format, Order, Refusal, Step, apply};
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::sample::select;
+use proptest::test_runner::RngSeed;
 use serde_json::{Map, Value, json};
 
 const KEYS: [&str; 6] = ["a", "b", "c", "name", "on", "x: y"];
@@ -222,7 +223,7 @@ fn without_empty(value: &Value, at: &mut Vec<String>, places: &BTreeSet<Vec<Stri
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn each_edit_makes_exactly_the_described_change(

@@ -2,6 +2,7 @@
 
 use edits::{Edit, apply, collide, lasting, value_at};
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 fn edit(mut written: Value) -> Edit {
@@ -80,6 +81,8 @@ fn a_stored_edit_of_a_new_kind_has_something_that_the_previous_release_refuses()
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
     #[test]
     fn any_variable_is_refused_or_read_back_and_other_lines_stay(old in "[a-c\"'$ #=\\\\é\n]{0,6}", new in "[a-c\"'$ #=\\\\é\n`]{0,6}") {
         for (format, start) in [("env", "# a\nB=1\nA="), ("dockerfile", "FROM x\nARG B=1 A="), ("text", "# a\n")] {

@@ -6,7 +6,7 @@ use muster_tests::reviewed::reviewed;
 use muster_tests::*;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{Config, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
 use shared::decide::bisect::{is_cleared, limit_of_rest, peer_limit};
 use shared::decide::claim_set::{Candidate, ClaimLimits, Suspect, Turn, choose};
 use shared::decide::job_output::Findings;
@@ -112,7 +112,7 @@ fn requests_and_bad() -> impl Strategy<Value = (u64, BTreeSet<u64>)> {
 
 #[test]
 fn all_bad_requests_are_convicted_and_all_others_land() {
-    let mut runner = TestRunner::new(Config { cases: 2_000, failure_persistence: None, ..Config::default() });
+    let mut runner = TestRunner::new(Config { cases: 2_000, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() });
     let holds = runner.run(&requests_and_bad(), |(requests, bad)| {
         let course = land_all(requests, &bad);
         let innocent: BTreeSet<u64> = (1..=requests).filter(|row| !bad.contains(row)).collect();
@@ -132,7 +132,7 @@ fn all_bad_requests_are_convicted_and_all_others_land() {
 
 #[test]
 fn whatever_the_errors_name_only_the_bad_requests_are_convicted() {
-    let mut runner = TestRunner::new(Config { cases: 300, failure_persistence: None, ..Config::default() });
+    let mut runner = TestRunner::new(Config { cases: 300, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() });
     let named = prop::collection::vec(prop_oneof![any::<u64>(), (0..64).prop_map(|bit| 1_u64 << bit)], 1..8);
     let holds = runner.run(&(requests_and_bad(), named), |((requests, bad), named)| {
         let course = land_with_errors(requests, &bad, |batch, row| named[batch as usize % named.len()] >> (row - 1) & 1 == 1);
