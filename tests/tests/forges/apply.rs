@@ -11,8 +11,13 @@ use crate::site::{Site, until};
 async fn deploy(site: &Site, runner: &Runner, (key, value): (&str, &str), result: JobResult) -> OperationId {
     let request = site.world.admitted(set("shop", &[(key, value)])).await;
     site.finish().await;
+    let head = site.repository.head("main").await.expect("a head");
     until("the job", async || {
         let Some(job) = runner.take_job().await.expect("an answer") else { return false };
+        // Gitea handles pushes in a queue, so the push before the workflow can also start a job.
+        if job.commit != head {
+            return false;
+        }
         runner.end_job(&job, result, "done").await.expect("the job ends");
         true
     })

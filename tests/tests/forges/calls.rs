@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use local::gitea::TARGET_BRANCH;
+use local::gitea::{TARGET_BRANCH, User};
 use muster_tests::request;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::day::meter::Meter;
-use crate::site::{Site, adapter, stop_at};
+use crate::site::{Site, adapter, stop_at, until};
 
 const CALLS_OF_A_BATCH: usize = 26;
 
@@ -19,6 +19,13 @@ async fn a_small_batch_costs_26_calls_and_one_for_each_file() {
         [("apps/staging/shop.yaml", "tag: v1\n"), ("apps/staging/mail.yaml", "tag: v2\n"), ("apps/production/shop.yaml", "tag: v3\n")];
     let mut site = Site::with_files(&files).await;
     site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
+    // Gitea handles pushes in a queue. A push that it handles late makes it check the open pull request again, which costs calls.
+    let head = site.repository.head(TARGET_BRANCH).await.expect("a head");
+    until("the handling of the first push", async || {
+        let activities = site.repository.call(User::Admin, "GET", "/activities/feeds", Value::Null).await.expect("an answer");
+        activities.ok().expect("the activities").to_string().contains(&head)
+    })
+    .await;
     let meter = Meter::before(site.repository.gitea().url()).await;
     site.relay.forge = Arc::new(adapter(site.repository.gitea(), &meter.url));
     for (number, (path, _)) in files.iter().enumerate() {
