@@ -59,6 +59,8 @@ def main() -> int:
             ]
             command += ["--url", url, "--header", f"Authorization:Bearer {TOKEN}", "--seed", SEED, "--max-examples", EXAMPLES]
             command += ["--phases", "examples,coverage,fuzzing", "--no-shrink", "--warnings", "off"]
+            # This health check fails on a busy machine, whatever the server answers.
+            command += ["--suppress-health-check", "too_slow"]
             return subprocess.run(command, cwd=folder, check=False).returncode
         finally:
             for process in (server, forge):

@@ -154,10 +154,7 @@ impl World {
 
     /// A store for many tasks, which opens its connections all at once.
     pub fn store_patient(&self, connections: usize) -> Store {
-        self.store_with(|options| {
-            options.connections = connections;
-            options.connect_limit = DEADLINE;
-        })
+        self.store_with(|options| options.connections = connections)
     }
 
     /// A store with this probe.
@@ -282,5 +279,5 @@ fn store_of(mut options: StoreOptions) -> Store {
 /// Options with limits so long that time does not decide a test, even if the test stops a session for a while.
 pub fn patient(url: &str) -> StoreOptions {
     let session = vec![format!("innodb_lock_wait_timeout = {}", DEADLINE.as_secs()), "wait_timeout = 600".to_owned()];
-    StoreOptions { transaction_limit: DEADLINE, session, ..StoreOptions::new(url) }
+    StoreOptions { transaction_limit: DEADLINE, connect_limit: DEADLINE, session, ..StoreOptions::new(url) }
 }

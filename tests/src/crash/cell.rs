@@ -125,7 +125,7 @@ pub fn stop_at() -> Instant {
 
 /// Limits that a slow machine keeps, and these assignments for each session.
 pub fn store_options(url: &str, session: &[String]) -> StoreOptions {
-    let mut options = StoreOptions { connect_limit: DEADLINE, ..patient(url) };
+    let mut options = patient(url);
     options.session.extend_from_slice(session);
     options
 }

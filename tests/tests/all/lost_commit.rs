@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use muster_tests::deadline::until;
 use muster_tests::proxy::{Cut, Harm, Moment};
 use muster_tests::*;
 use shared::ids::BatchId;
@@ -244,7 +245,12 @@ async fn leased_effects_are_recorded_once_after_a_lost_commit() {
         let world = World::with_waiting(1).await;
         batch(&world).await;
         let token = LeaseToken::random();
-        let leased = cut_once(&world, cut, &LeaseDeliveries { scope: Scope::Events, most: 100, token }).await;
+        let lease = LeaseDeliveries { scope: Scope::Events, most: 100, token };
+        let mut leased = cut_once(&world, cut, &lease).await;
+        if cut == Cut::BeforeServer && leased.is_empty() {
+            // The server had not yet rolled back the cut transaction, so the second attempt skipped its locked rows.
+            leased = until("free rows", async || Some(world.run(&lease).await).filter(|rows| !rows.is_empty())).await;
+        }
         assert_eq!(leased.len(), 2, "{cut:?}: leased for 90 seconds to one who does not know it");
         assert_eq!(world.count("outbox WHERE kind = 'publish' AND attempts <> 1").await, 0, "{cut:?}");
         // Two kinds of results, because a single kind is recorded without a COMMIT.

@@ -45,7 +45,8 @@ async fn a_changed_password_is_read_once_from_the_secret() {
     world.sql(&format!("ALTER USER '{user}'@'%' IDENTIFIED BY 'second-2'"), ()).await;
     secrets.hold("muster/admit", &url_of(&world, &user, "second-2"));
     // Open connections stay open. After a restart of the server or a thaw of a sandbox, a new one is made.
-    for connection in world.rows::<u64>("SELECT id FROM information_schema.processlist WHERE user = ?", (&user,)).await {
+    let connections = "SELECT processlist_id FROM performance_schema.threads WHERE processlist_user = ? AND processlist_id IS NOT NULL";
+    for connection in world.rows::<u64>(connections, (&user,)).await {
         world.kill(connection).await;
     }
     for subject in ["after", "later"] {

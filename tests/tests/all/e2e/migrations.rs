@@ -6,10 +6,10 @@ use muster_tests::lease::{connect, connect_without_database, lease};
 use muster_tests::{admit, begin_fail, claim, fail, grant, record_merge_request, record_render, succeed, withdraw};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
+use shared::Store;
 use shared::state::FailCause;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::claim::ClaimOutcome;
-use shared::{Store, StoreOptions};
 
 /// Kind, table, name, definition, and whether it may refuse a row that was valid before.
 type Part = (String, String, String, String, bool);
@@ -153,7 +153,7 @@ async fn requests_land_without_the_last_migration() {
     let beside = Beside::new().await;
     let versions = local::migrations::versions();
     local::migrations::apply_up_to(&beside.url, versions[versions.len() - 2].max(NEEDED)).await.expect("applied");
-    let store = Store::new(StoreOptions::new(&beside.url)).expect("an address");
+    let store = Store::new(muster_tests::world::patient(&beside.url)).expect("an address");
     let mut session = connect(&beside.url).await;
     let partition = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
                      VALUES ('default', 'acme/access', 'main', 'access/{target_key}/{subject_id}.json', '[\"access/\"]')";

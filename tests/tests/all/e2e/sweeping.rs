@@ -60,7 +60,7 @@ async fn the_next_sweep_continues_after_a_time_out() {
         let claimed = journey.world.run(&claim_of(&key, &key)).await;
         assert!(matches!(claimed, ClaimOutcome::Claimed { .. }), "{claimed:?}");
     }
-    journey.forge.inject(Fault::new("GET", "/merge_requests", FaultEffect::Delay { ms: 60_000 }).times(1_000));
+    journey.forge.inject(Fault::new("GET", "/api/", FaultEffect::Delay { ms: 60_000 }).times(1_000));
     let soon = Instant::now() + Duration::from_secs(1);
     let report = sweep::handle(&journey.relay, json!({}), soon).await.expect("a sweep always answers");
     assert!(report.cut_short && report.batches.looked_at < PARTITIONS as u32, "{report:?}");

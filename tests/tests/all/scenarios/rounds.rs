@@ -28,12 +28,15 @@ async fn a_project_that_does_not_respond_delays_no_other_partition() {
     journey.forge.inject(Fault::new("GET", "branches/ahead", silence).times(1_000));
     journey.world.admitted(grant("alice", "elsewhere")).await;
     journey.world.admitted(grant("alice", "db")).await;
-    let opened = until_opened(&journey);
+    let waits = "outbox WHERE partition_key = 'ahead' AND kind = 'open_merge_request' AND attempts = 1 AND lease_token IS NOT NULL";
+    let opened = async {
+        until("the call that hangs", async || (journey.world.count(waits).await == 1).then_some(())).await;
+        until_opened(&journey).await;
+    };
     tokio::select! {
         answer = claim_round::handle(&journey.relay, json!({}), stop_at()) => panic!("the round ended: {answer:?}"),
         () = opened => {}
     }
-    let waits = "outbox WHERE partition_key = 'ahead' AND kind = 'open_merge_request' AND attempts = 1 AND lease_token IS NOT NULL";
     assert_eq!(journey.world.count(waits).await, 1, "the call of the project that hangs is still under way");
 }
 

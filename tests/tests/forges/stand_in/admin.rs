@@ -1,7 +1,5 @@
 //! The admin API: the same control over HTTP, for other processes.
 
-use std::time::Duration;
-
 use local::gitlab::PipelinePlan;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -81,10 +79,13 @@ async fn the_webhook_can_be_set_and_removed() {
 async fn a_closed_connection_does_not_stop_the_merge() {
     let forge = Forge::passing().await;
     let (iid, sha) = forge.ready("round", "mergeable").await;
-    forge.standin.set_knobs(|knobs| knobs.merge_takes_ms = 60);
+    forge.standin.set_knobs(|knobs| knobs.merge_takes_ms = 5_000);
     let path = format!("/projects/:id/merge_requests/{iid}/merge");
     let call = forge.try_call(Method::PUT, &path, Some(json!({ "sha": sha })));
-    assert!(tokio::time::timeout(Duration::from_millis(25), call).await.is_err());
+    tokio::select! {
+        _ = call => panic!("the call was answered before its connection was closed"),
+        _ = forge.wait(iid, |found| state(found) == "locked") => {}
+    }
     forge.wait(iid, |found| state(found) == "merged").await;
     assert!(forge.on_target(&sha));
 }

@@ -27,11 +27,9 @@ async fn closing_a_merged_or_locked_merge_request_changes_nothing() {
     assert_eq!((answer.status, state(&answer.body)), (200, "merged"));
 
     let (locked, sha) = forge.ready("two", "mergeable").await;
-    forge.standin.set_knobs(|knobs| knobs.merge_takes_ms = 2_000);
+    forge.standin.set_knobs(|knobs| knobs.merge_takes_ms = 5_000);
     let (merge, close) = tokio::join!(forge.merge(locked, json!({ "sha": sha })), async {
-        while state(&forge.merge_request(locked).await) != "locked" {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        forge.wait(locked, |found| state(found) == "locked").await;
         forge.close(locked).await
     });
     assert_eq!((close.status, state(&close.body)), (200, "locked"));

@@ -126,7 +126,7 @@ async fn webhooks_can_be_reordered_delayed_or_sent_again() {
 
     forge.standin.set_knobs(|knobs| {
         knobs.webhooks_delayed = 1;
-        knobs.webhooks_delay_ms = 1_000;
+        knobs.webhooks_delay_ms = 5_000;
     });
     forge.close(iid).await;
     reopen().await;
