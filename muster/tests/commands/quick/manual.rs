@@ -1,5 +1,7 @@
 //! Holds every command to what docs/reference/CLI.md says about all commands.
 
+use muster_tests::port::ClosedPort;
+
 use crate::examples::listed;
 use crate::running::{muster, run};
 
@@ -20,10 +22,8 @@ fn options(text: &str) -> impl Iterator<Item = &str> {
 #[tokio::test]
 async fn every_command_keeps_the_promises_of_the_manual() {
     let manual = std::fs::read_to_string(local::places::checkout().join("docs/reference/CLI.md")).expect("the manual");
-    // The port is reserved without a listener, so that no other program answers there.
-    let held = tokio::net::TcpSocket::new_v4().expect("a socket");
-    held.bind(([127, 0, 0, 1], 0).into()).expect("a port");
-    let url = format!("http://{}", held.local_addr().expect("its address"));
+    let closed = ClosedPort::reserve();
+    let url = format!("http://{}", closed.address());
     let help = run(muster(&["--help"])).await.out;
     let mut open: Vec<(String, bool)> = listed(&help).iter().map(|name| ((*name).to_owned(), false)).collect();
     assert!(open.len() > 20, "{help}");
