@@ -4,7 +4,7 @@ use std::fs::File;
 use std::future::Future;
 use std::io::Write as _;
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use adapters::forge::gitlab::{CallProbe, Moment};
@@ -31,7 +31,10 @@ pub struct StopPoints {
 #[derive(Default)]
 struct Passed {
     boundaries: u32,
+    /// The calls of the forge that were sent.
     calls: u32,
+    /// The calls that were sent before the last answer.
+    answered: u32,
     /// The forge's client may refuse calls, because the last call failed.
     may_hold: bool,
     /// The next record of an effect may postpone it.
@@ -41,17 +44,9 @@ struct Passed {
 
 impl Passed {
     /// Whether a wait of [`RETRY_AFTER`] may have begun before this boundary.
-    fn ends_a_wait(&mut self, label: &str, failing_call: Option<u32>) -> bool {
+    fn ends_a_wait(&mut self, label: &str) -> bool {
         let is_recorded = label == "record_deliveries: after COMMIT";
-        let waits = std::mem::take(&mut self.may_hold) | (is_recorded && std::mem::take(&mut self.may_postpone));
-        if label.starts_with(FORGE) && label.ends_with(": after") {
-            self.calls += 1;
-            if Some(self.calls) == failing_call {
-                self.may_hold = true;
-                self.may_postpone = true;
-            }
-        }
-        waits
+        std::mem::take(&mut self.may_hold) | (is_recorded && std::mem::take(&mut self.may_postpone))
     }
 }
 
@@ -61,16 +56,39 @@ impl StopPoints {
         Ok(Self { halt: plan.halt, only: plan.only.clone(), failing_call: plan.failing_call, passed })
     }
 
+    fn passed(&self) -> MutexGuard<'_, Passed> {
+        self.passed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Calls that are sent together have one boundary after them, at the first answer. The process drops the other calls when one
+    /// fails, so the number of answers depends on their order.
+    fn answer(&self, call: &str) {
+        let unanswered = {
+            let passed = self.passed();
+            passed.answered + 1..=passed.calls
+        };
+        if unanswered.is_empty() {
+            return;
+        }
+        self.pass(&format!("{FORGE}{call}: after"));
+        let mut passed = self.passed();
+        passed.answered = *unanswered.end();
+        if self.failing_call.is_some_and(|failing| unanswered.contains(&failing)) {
+            passed.may_hold = true;
+            passed.may_postpone = true;
+        }
+    }
+
     /// Passes one boundary. A killed process never returns from it.
     pub fn pass(&self, label: &str) {
         let (here, waits) = {
-            let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut passed = self.passed();
             let counts = self.only.as_deref().is_none_or(|only| only == label);
             passed.boundaries += u32::from(counts);
             if let Some(log) = &mut passed.log {
                 writeln!(log, "{label}").expect("the log of boundaries can be written");
             }
-            (counts.then_some(passed.boundaries), passed.ends_a_wait(label, self.failing_call))
+            (counts.then_some(passed.boundaries), passed.ends_a_wait(label))
         };
         if let Some((at, halt)) = self.halt
             && here == Some(at)
@@ -103,10 +121,12 @@ impl Probe for StopPoints {
 
 impl CallProbe for StopPoints {
     fn reached(&self, call: &'static str, moment: Moment) {
-        let moment = match moment {
-            Moment::Before => "before",
-            Moment::After => "after",
-        };
-        self.pass(&format!("{FORGE}{call}: {moment}"));
+        match moment {
+            Moment::Before => {
+                self.passed().calls += 1;
+                self.pass(&format!("{FORGE}{call}: before"));
+            }
+            Moment::After => self.answer(call),
+        }
     }
 }

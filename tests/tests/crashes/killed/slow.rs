@@ -52,6 +52,13 @@ async fn a_repeated_offboarding_is_completed_after_a_crash() {
     is_survived(Story::Offboarded).await;
 }
 
+#[tokio::test]
+async fn calls_that_are_sent_together_have_one_boundary_after_them() {
+    let course = passed(&good(Story::Offboarded)).await;
+    let reads: Vec<&str> = course.boundaries.iter().filter_map(|label| label.strip_prefix("forge: read a file: ")).collect();
+    assert_eq!(reads, ["before", "before", "before", "after"]);
+}
+
 #[test]
 fn a_resumed_run_skips_only_passed_cells_and_forgets_no_breach() {
     let folder = tempfile::tempdir().expect("a temporary folder");
