@@ -1134,6 +1134,9 @@ Resources:
           OPERATOR_CLAIM: !Ref OperatorClaim
           OPERATOR_VALUE: !Ref OperatorValue
           STRICT_TARGETS: !Ref StrictTargets
+          # admit never calls the forge. It only names it in GET /repositories.
+          FORGE_URL: !Ref ForgeUrl
+          GITLAB_URL: !Ref GitlabUrl
           CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
           CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
           JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]

@@ -706,6 +706,7 @@ paths:
                         folders: { type: array, items: { type: string }, description: What requests may change. Empty if the partition is closed. }
                         has_accesses: { type: boolean }
                         target_key: { type: string, description: The target of changes on this branch that have no other one. }
+                  forge_url: { type: string, description: The address by which Muster reaches the forge. }
                   target:
                     type: object
                     required: [partition, is_new]

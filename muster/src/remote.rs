@@ -6,6 +6,9 @@ use std::process::{Command, Stdio};
 
 use reqwest::Url;
 
+/// Each of these forges has only one name on the web.
+const PUBLIC_FORGES: [&str; 5] = ["github.com", "gitlab.com", "codeberg.org", "gitea.com", "bitbucket.org"];
+
 pub struct Remote {
     /// The root of the checkout.
     pub root: PathBuf,
@@ -88,8 +91,54 @@ pub fn parts(address: &str) -> Option<(String, String)> {
     path.contains('/').then(|| (site, path.to_owned()))
 }
 
+/// The path of a web address without the folder in which the forge is.
+pub fn below_forge<'p>(forge_url: &str, path: &'p str) -> &'p str {
+    let folder = forge_url.trim_end_matches('/').splitn(4, '/').nth(3).unwrap_or_default();
+    path.strip_prefix(&format!("{folder}/")).filter(|rest| rest.contains('/')).unwrap_or(path)
+}
+
+/// The repository that an address names at this forge. `None`: the address is not of this forge.
+///
+/// People, runners and Muster often reach a company's forge by different names. So hosts count only if one is a public forge.
+pub fn repository_at(forge_url: Option<&str>, address: &str) -> Option<String> {
+    let (site, path) = parts(address)?;
+    let Some(forge_url) = forge_url else { return Some(path) };
+    let is_web = matches!(url_of(address)?.scheme(), "http" | "https");
+    let public = public_forge(&site);
+    let may_be_ssh_alias = !is_web && public.is_none();
+    if public != public_forge(forge_url) && !may_be_ssh_alias {
+        return None;
+    }
+    Some(if is_web { below_forge(forge_url, &path).to_owned() } else { path })
+}
+
+fn public_forge(site: &str) -> Option<&'static str> {
+    let url = Url::parse(site).ok()?;
+    let host = url.host_str()?.trim_start_matches("www.").trim_start_matches("api.");
+    PUBLIC_FORGES.into_iter().find(|name| *name == host)
+}
+
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn an_address_names_a_repository_only_at_its_forge() {
+        for (forge_url, address, repository) in [
+            ("https://git.example", "https://git.example/other/acme/infra", Some("other/acme/infra")),
+            ("https://git.example/git/", "https://git.example/git/acme/infra", Some("acme/infra")),
+            ("https://git.example/git", "https://git.example/git/git/acme/infra", Some("git/acme/infra")),
+            ("https://git.example/git", "httpd:git/acme/infra", Some("git/acme/infra")),
+            ("http://gitea:3000", "https://git.example/acme/infra", Some("acme/infra")),
+            ("https://api.github.com", "https://github.com/acme/infra", Some("acme/infra")),
+            ("https://github.com", "ssh://git@ssh.github.com:443/acme/infra", Some("acme/infra")),
+            ("https://github.com", "git@github.com-work:acme/infra", Some("acme/infra")),
+            ("https://github.com", "git@gitlab.com:acme/infra", None),
+            ("https://github.com", "https://git.example/acme/infra", None),
+            ("https://git.example", "git@github.com:acme/infra", None),
+        ] {
+            assert_eq!(super::repository_at(Some(forge_url), address).as_deref(), repository, "{address} at {forge_url}");
+        }
+    }
+
     #[test]
     fn each_form_of_a_remote_gives_its_site_and_path() {
         for (address, site, path) in [

@@ -57,6 +57,8 @@ pub struct AdmitConfig {
     pub callers: CallersConfig,
     /// `STACK_NAME` and `API_ID`. `None`: this is no stack on AWS.
     pub stack: Option<Stack>,
+    /// `FORGE_URL` or `GITLAB_URL`. `admit` never calls the forge, but a command compares its remotes with this address.
+    pub forge_url: Option<String>,
     /// `STRICT_TARGETS`: `true` refuses requests for a target that no operator has set up.
     pub strict_targets: bool,
     /// `HOT_ROW_MODE`, `HOT_ROW_GROUP_MAX` and `HOT_ROW_WAITING_MAX`: how one process merges grants of one target.
@@ -146,6 +148,7 @@ impl AdmitConfig {
                 database,
                 stack: reading.stack(callers.mode),
                 callers,
+                forge_url: reading.shown_forge_url(),
                 strict_targets: reading.switch("STRICT_TARGETS"),
                 merging: reading.merging(),
                 sign_in: reading.sign_in(),

@@ -5,6 +5,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Repositories {
     pub partitions: Vec<RepositoryPart>,
+    /// The address by which Muster reaches the forge.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub forge_url: Option<String>,
     /// The target that the query names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub target: Option<TargetHome>,

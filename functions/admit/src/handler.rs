@@ -68,6 +68,8 @@ pub struct AdmitState {
     pub bearer: Option<Arc<Bearer>>,
     /// `None`: this is no stack on AWS.
     pub stack: Option<Stack>,
+    /// For `GET /repositories`.
+    pub forge_url: Option<String>,
     /// The commit from which the program was built, if it is known.
     pub commit: Option<&'static str>,
     /// `None`: no caller is an operator.
@@ -114,6 +116,7 @@ impl AdmitState {
             rounds,
             sign_in: config.sign_in,
             stack: config.stack,
+            forge_url: config.forge_url,
             ..Self::with_claims(store, config.callers)
         })
     }
@@ -139,6 +142,7 @@ impl AdmitState {
             store,
             bearer: None,
             stack: None,
+            forge_url: None,
             commit: None,
             operators: None,
             claim_names: ClaimNames::default(),

@@ -19,10 +19,11 @@ pub(crate) async fn list(state: &AdmitState, request: &Request) -> Answered {
     let mut query = Query::of(request, &["target"]);
     let target = query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string()));
     query.end()?;
-    answer::ok(&read(&state.store, target).await.map_err(|error| problems::store(&error))?)
+    answer::ok(&read(state, target).await.map_err(|error| problems::store(&error))?)
 }
 
-async fn read(store: &Store, target: Option<TargetKey>) -> Result<Repositories, StoreError> {
+async fn read(state: &AdmitState, target: Option<TargetKey>) -> Result<Repositories, StoreError> {
+    let store = &state.store;
     let all = partitions(store).await?;
     let default = home(store, &TargetKey::parse(NO_TARGET)?).await?.partition;
     let part = |one: &Partition| {
@@ -40,7 +41,7 @@ async fn read(store: &Store, target: Option<TargetKey>) -> Result<Repositories, 
             target_key: Some(if is_default { NO_TARGET.to_owned() } else { no_target_in(first) }),
         }
     };
-    let mut answer = Repositories { partitions: all.iter().map(part).collect(), target: None };
+    let mut answer = Repositories { partitions: all.iter().map(part).collect(), forge_url: state.forge_url.clone(), target: None };
     if let Some(target) = target {
         answer.target = Some(home(store, &target).await?);
     }

@@ -99,7 +99,7 @@ async fn each_command_for_files_acts_on_the_repository_of_its_checkout() {
 
 #[tokio::test]
 async fn options_remotes_and_files_choose_the_repository() {
-    let two = Two::start().await;
+    let mut two = Two::start().await;
     let root = two.checkout.path();
     let set = "set apps/shop.yaml tag=v2";
     // The last release refuses this form, but would create the target `default-in:second` in its first repository.
@@ -120,12 +120,16 @@ async fn options_remotes_and_files_choose_the_repository() {
     without_git.current_dir(root.join("tree/apps")).env("PATH", "/nowhere");
     assert_eq!(run(without_git).await.out, "v1\n");
     std::fs::remove_file(root.join(SHOP)).expect("the file exists");
-    for (origin, repository) in [("https://ann:secret@localhost/git/acme/access/", SECOND), ("ssh://git@localhost:22/ann/shop", FIRST)] {
+    for (origin, repository) in [("https://ann:secret@localhost/acme/access/", SECOND), ("ssh://git@localhost:22/ann/shop", FIRST)] {
         git(root, &["remote", "set-url", "origin", origin]);
         two.chooses(set, repository).await;
     }
-    git(root, &["remote", "set-url", "origin", "https://localhost/ann/access"]);
-    two.inside(set, 2, "may be a fork of acme/access").await;
+    for origin in ["https://localhost/other/acme/access", "https://localhost/ann/access"] {
+        git(root, &["remote", "set-url", "origin", origin]);
+        two.inside(set, 2, "may be a fork of acme/access").await;
+        two.outside(&format!("{set} -R {origin}"), 2, "Muster has no repository").await;
+    }
+    two.outside(&format!("{set} -R github.com/{SECOND}"), 2, "Muster has no repository").await;
     git(root, &["remote", "add", "upstream", "https://localhost/acme/access"]);
     two.chooses(set, SECOND).await;
     git(root, &["remote", "add", "other", "https://localhost/acme/team/gitops"]);
@@ -136,6 +140,11 @@ async fn options_remotes_and_files_choose_the_repository() {
     two.outside("partition set old --project acme/access --branch release --allow apps/ -m new", 0, "old").await;
     two.run(&root.join("tree"), &format!("{set} --dry-run"), 0, "acme/access (branch release)").await;
     two.outside(&format!("{set} -R {SECOND}"), 2, "--target default-in:old for release").await;
+
+    let in_folder = format!("{}/git", two.journey.forge.url());
+    two.server = Server::start(&two.journey, &[("GITLAB_URL", &in_folder)]).await;
+    two.chooses(&format!("{set} -R {in_folder}/{FIRST}.git"), FIRST).await;
+    two.inside(&format!("{set} -R {in_folder}/other/{FIRST}.git"), 2, "Muster has no repository").await;
     assert_eq!(two.journey.world.count("operation").await, 0);
 }
 

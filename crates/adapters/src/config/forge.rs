@@ -2,6 +2,8 @@
 //!
 //! For GitLab, `GITLAB_URL` and `GITLAB_TOKEN` are other names of `FORGE_URL` and `FORGE_TOKEN`.
 
+use reqwest::Url;
+
 use super::Secret;
 use super::reading::Reading;
 use crate::forge::ForgeKind;
@@ -20,6 +22,12 @@ impl Reading<'_> {
         }
         let example = if forge == ForgeKind::GitHub { "github".to_owned() } else { format!("{}.example", forge.key()) };
         self.url(name, &format!("the root of your {}, such as https://{example}.com", forge.words().name))
+    }
+
+    /// Every caller may read it, so it has no user and no password.
+    pub fn shown_forge_url(&self) -> Option<String> {
+        let url = Url::parse(&self.optional("FORGE_URL").or_else(|| self.optional("GITLAB_URL"))?).ok()?;
+        Some(format!("{}{}", url.origin().ascii_serialization(), url.path().trim_end_matches('/')))
     }
 
     pub fn forge_app_id(&mut self, forge: ForgeKind) -> Option<String> {

@@ -51,30 +51,36 @@ impl Served {
             answer => return Ok(Self(answer?.typed)),
         }
         let status = client.read::<StatusView>(Call::get("/status")).await?.typed;
-        Ok(Self::without_targets(status.partitions.into_iter().map(|one| RepositoryPart {
-            partition: one.partition,
-            repository: one.project,
-            branch: one.target_branch,
-            folders: vec![String::new()],
-            ..RepositoryPart::default()
-        })))
+        Ok(Self::without_targets(
+            None,
+            status.partitions.into_iter().map(|one| RepositoryPart {
+                partition: one.partition,
+                repository: one.project,
+                branch: one.target_branch,
+                folders: vec![String::new()],
+                ..RepositoryPart::default()
+            }),
+        ))
     }
 
     /// Also works for an operator who has only AWS rights.
     pub async fn for_operator(client: &Client) -> Result<Self, Failure> {
         let listed = ask(client, &ListPartitions {}).await?.typed;
-        Ok(Self::without_targets(listed.partitions.into_iter().map(|one| RepositoryPart {
-            has_accesses: one.path_template.is_some() || one.places.is_some() || one.entry_template.is_some(),
-            folders: if one.closed_at.is_some() { Vec::new() } else { one.allowed_prefixes },
-            partition: one.partition,
-            repository: one.project,
-            branch: one.target_branch,
-            target_key: None,
-        })))
+        Ok(Self::without_targets(
+            listed.forge_url,
+            listed.partitions.into_iter().map(|one| RepositoryPart {
+                has_accesses: one.path_template.is_some() || one.places.is_some() || one.entry_template.is_some(),
+                folders: if one.closed_at.is_some() { Vec::new() } else { one.allowed_prefixes },
+                partition: one.partition,
+                repository: one.project,
+                branch: one.target_branch,
+                target_key: None,
+            }),
+        ))
     }
 
     /// Only the branch of the partition `default` is known to take changes without a target.
-    fn without_targets(parts: impl Iterator<Item = RepositoryPart>) -> Self {
+    fn without_targets(forge_url: Option<String>, parts: impl Iterator<Item = RepositoryPart>) -> Self {
         let mut partitions: Vec<RepositoryPart> = parts.collect();
         let default = partitions.iter().find(|part| part.partition == DEFAULT_PARTITION).map(branch_of);
         for part in &mut partitions {
@@ -82,7 +88,7 @@ impl Served {
                 part.target_key = Some(NO_TARGET.to_owned());
             }
         }
-        Self(Repositories { partitions, target: None })
+        Self(Repositories { partitions, forge_url, target: None })
     }
 
     pub fn has_several_branches(&self) -> bool {
@@ -114,15 +120,8 @@ impl Served {
         self.names().into_iter().find(|name| name.eq_ignore_ascii_case(path))
     }
 
-    /// The host does not count, because people, runners and Muster often reach one forge by different names.
     pub(super) fn at_address(&self, address: &str) -> Option<&str> {
-        let (_, path) = remote::parts(address)?;
-        let exact = self.with_path(&path);
-        if exact.is_some() || !address.starts_with("http") {
-            return exact;
-        }
-        // The forge may be in a folder of its site.
-        path.match_indices('/').find_map(|(at, _)| self.with_path(&path[at + 1..]))
+        self.with_path(&remote::repository_at(self.0.forge_url.as_deref(), address)?)
     }
 
     pub(super) fn part(&self, partition: &str) -> Option<&RepositoryPart> {

@@ -15,7 +15,7 @@ use super::{Setup, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{cause, http_client};
 use crate::environment::variable;
-use crate::remote::Remote;
+use crate::remote::{Remote, below_forge};
 use crate::typed::trimmed;
 
 pub struct ChosenForge {
@@ -79,8 +79,7 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
 
 /// The remote's path, without the path below which its forge lies.
 pub fn project_at(url: &str, remote: &Remote) -> String {
-    let root = url.trim_end_matches('/').splitn(4, '/').nth(3).unwrap_or_default();
-    remote.path.strip_prefix(&format!("{root}/")).filter(|rest| rest.contains('/')).unwrap_or(&remote.path).to_owned()
+    below_forge(url, &remote.path).to_owned()
 }
 
 /// Whether the checkout is from the forge at this address. A remote with SSH shows only the host of its forge.
