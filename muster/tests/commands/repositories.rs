@@ -115,6 +115,12 @@ async fn options_remotes_and_files_choose_the_repository() {
     two.inside("set apps/absent.yaml tag=v2", 2, "two repositories take that path").await;
     two.inside("submit --delete apps/absent.yaml", 2, "two repositories take that path").await;
 
+    let trace = root.join(".git/trace");
+    let mut traced = muster(&["--url", &two.server.url, "set", "docs/absent.yaml", "tag=v2", "--dry-run"]);
+    traced.current_dir(root).env("GIT_TRACE", &trace);
+    assert_eq!(run(traced).await.code, Some(0));
+    assert_eq!(std::fs::read_to_string(trace).expect("Git has run").matches("git remote --verbose").count(), 1);
+
     git(root, &["worktree", "add", "-b", "release", "tree"]);
     let mut without_git = muster(&["--url", &two.server.url, "get", "shop.yaml", "tag"]);
     without_git.current_dir(root.join("tree/apps")).env("PATH", "/nowhere");

@@ -2,6 +2,7 @@
 
 use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use super::{Served, wrong};
 use crate::client::failure::Failure;
@@ -14,8 +15,13 @@ pub(super) struct Checkout {
 }
 
 impl Checkout {
-    /// `None` also if no remote is on a forge.
-    pub fn current() -> Option<Self> {
+    /// `None` also if no remote is on a forge. A command reads it once, because that starts Git.
+    pub fn current() -> Option<&'static Self> {
+        static CURRENT: OnceLock<Option<Checkout>> = OnceLock::new();
+        CURRENT.get_or_init(Self::read).as_ref()
+    }
+
+    fn read() -> Option<Self> {
         let current = std::env::current_dir().ok()?;
         let root = current.ancestors().find(|folder| folder.join(".git").exists())?.to_owned();
         // The image of a job may have no Git, and Git refuses the checkout of another user. But only Git applies `insteadOf`.

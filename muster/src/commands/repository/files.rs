@@ -101,7 +101,7 @@ impl WhichBranch {
 
     fn among(&self, served: &Served, files: Files<'_>, screen: &Screen) -> Result<Destination, Failure> {
         let meant = self.meant(served, files)?;
-        if served.names().is_empty() && self.target.is_none() && Checkout::current().is_some_and(|checkout| files.are_in(&checkout)) {
+        if served.names().is_empty() && self.target.is_none() && Checkout::current().is_some_and(|checkout| files.are_in(checkout)) {
             screen
                 .progress("Warning: Muster lists no repository for you, so the command is for its first one. You need GET /repositories.");
         }
@@ -122,7 +122,7 @@ impl WhichBranch {
             let result = format!("so the command is for {words}. --repo names another one.");
             if let Some(here) = checkout.repository(served)? {
                 screen.progress(&format!("This checkout of {here} lacks {}, {result}", files.0.join(", ")));
-            } else if files.are_in(&checkout) {
+            } else if files.are_in(checkout) {
                 screen.progress(&format!("Muster has no repository of this checkout, {result}"));
             }
         }
@@ -140,7 +140,7 @@ impl WhichBranch {
                 && let Some((home, checkout)) = home.zip(Checkout::current())
                 && let Some(here) = checkout.repository(served)?
                 && !here.eq_ignore_ascii_case(&home.repository)
-                && files.are_in(&checkout)
+                && files.are_in(checkout)
             {
                 let why = format!("the target {target} is new, and would belong to {}, but this is a checkout of {here}", home.repository);
                 return Err(wrong(why).then("Check its spelling, or let an operator create it with `muster target set`."));
@@ -152,13 +152,13 @@ impl WhichBranch {
             return Ok(None);
         }
         let checkout = Checkout::current();
-        let repository = match (named, &checkout) {
+        let repository = match (named, checkout) {
             (None, Some(checkout)) => of_checkout(served, checkout, files)?,
             _ => named,
         };
         let Some(repository) = repository else { return Ok(None) };
         let own = checkout.filter(|checkout| checkout.repository(served) == Ok(Some(repository)));
-        let branch = own.and_then(|checkout| checkout.branch());
+        let branch = own.and_then(Checkout::branch);
         let mut parts: Vec<&RepositoryPart> = served.parts_of(repository).collect();
         prefer(&mut parts, |part| files.belong_to(part));
         prefer(&mut parts, |part| Some(&part.branch) == branch.as_ref());
