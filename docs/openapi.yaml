@@ -1085,7 +1085,7 @@ paths:
                   items: { type: string, minLength: 3 }
                 freeze_windows:
                   description: >-
-                    For `set_partition`: the parts of each week in which rounds claim only revokes and the holds of an incident, such as `Fri 16:00-Mon 08:00`,
+                    For `set_partition`: the parts of each week in which rounds claim only revokes, returns to an earlier role and the holds of an incident, such as `Fri 16:00-Mon 08:00`,
                     `Sat-Sun` or `Mon-Fri 18:00-08:00`. They replace the present windows, and null removes them.
                   type: [array, string, "null"]
                   items: { type: string }
@@ -2418,7 +2418,7 @@ components:
                       except: { const: revokes, description: Rounds still claim revokes. }
                   - type: "null"
               frozen:
-                description: The freeze that is in force, during which rounds claim only revokes and the holds of an incident. Otherwise omitted.
+                description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.
                 type: object
                 required: [since, until, until_local]
                 properties:

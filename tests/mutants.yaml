@@ -1819,6 +1819,13 @@
   replacement: "LEFT JOIN merge_partition"
   killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
+- id: R-waits-held-key
+  what: "a change of a held key has no estimate"
+  file: shared/src/read/operate/waits.rs
+  text: "held_by(&own, &all).is_some()"
+  replacement: "false"
+  killers: [values::urgent::a_waiting_change_of_a_held_key_is_promised_no_merge]
+
 - id: R-left-rename
   what: "a renamed branch keeps its history"
   file: shared/src/transactions/operate/set_partition/branch.rs

@@ -65,7 +65,7 @@ function partitionCard(partition, recent) {
       element(
         "p",
         { class: "wait" },
-        `Frozen until ${partition.frozen.until_local}. Only revokes and the holds of an incident are merged.`,
+        `Frozen until ${partition.frozen.until_local}. Only revokes, returns to an earlier role and the holds of an incident are merged.`,
       ),
     partition.revokes.failed > 0
       && element("p", { class: "bad" }, `Failed revokes: ${partition.revokes.failed}. Their accesses still exist.`),

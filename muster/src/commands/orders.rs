@@ -233,8 +233,8 @@ pub struct SetPartition {
     /// Path prefix in which requests may change files of their own; repeat the option for several prefixes
     #[arg(long = "allow", value_name = "PREFIX")]
     pub allowed_prefixes: Vec<String>,
-    /// Weekly time in which only revokes and the holds of an incident are merged: "Fri 16:00-Mon 08:00", "Sat-Sun" or
-    /// "Mon-Fri 18:00-08:00"; repeat the option for several windows, which replace the present ones
+    /// Weekly time in which only revokes, returns to an earlier role and the holds of an incident are merged: "Fri 16:00-Mon 08:00",
+    /// "Sat-Sun" or "Mon-Fri 18:00-08:00"; repeat the option for several windows, which replace the present ones
     #[arg(long, value_name = "WINDOW")]
     pub freeze: Vec<String>,
     /// Time zone of the freeze windows, such as Europe/Berlin or UTC

@@ -1,4 +1,5 @@
-//! Freeze windows: the parts of each week in which the rounds of a partition claim only revokes and the holds of an incident.
+//! Freeze windows: the parts of each week in which the rounds of a partition claim only revokes, returns to an earlier role and
+//! the holds of an incident.
 
 mod calendar;
 mod window;
@@ -44,7 +45,10 @@ pub struct Frozen {
 
 impl Frozen {
     pub fn reason(&self) -> String {
-        format!("a freeze window lasts until {}, and only revokes and the holds of an incident are merged during it", self.until_local)
+        format!(
+            "a freeze window lasts until {}, and only revokes, returns to an earlier role and the holds of an incident are merged during it",
+            self.until_local
+        )
     }
 }
 

@@ -1,6 +1,6 @@
 //! Explains to an operator what a request waits for.
 
-use api::waits::{Wait, freeze_reason};
+use api::waits::{KEY_IS_HELD, Wait, freeze_reason};
 use api::{Why, WhyFacts};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::admit::requests::{self, RequestView};
 use shared::read::claim::plan::{Plan, plan};
-use shared::read::operate::waits::situation;
+use shared::read::operate::waits::{has_held_key, situation};
 use shared::read::operate::why;
 use shared::store::Store;
 
@@ -24,6 +24,9 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
     let why = match request.status {
         OperationStatus::Waiting => {
             let mut why = waiting(relay, &request).await?;
+            if has_held_key(&relay.store, &request).await? {
+                why.reason = format!("{}; {KEY_IS_HELD}", why.reason);
+            }
             why.facts.get_or_insert_default().partition = Some(request.partition.clone());
             why
         }

@@ -2,13 +2,16 @@
 
 use api::Waits;
 use api::proposals::ProposalAnswer;
-use api::waits::{Situation, Wait, tell_requester};
+use api::waits::{KEY_IS_HELD, Situation, Wait, tell_requester};
+use model::decide::order::Mark;
+use model::decide::order::verdict::held_by;
 use model::freeze::Freeze;
 use model::ids::OperationId;
-use model::state::{OperationStatus, ProposalStatus};
+use model::state::{Action, OperationStatus, ProposalStatus};
 
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;
+use crate::read::marks;
 use crate::read::operate::status::{active_batch, active_batch_from, pause_and_freeze};
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
@@ -92,7 +95,25 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
         // A round takes holds first.
         waits.position = if situation.is_hold { Some(1) } else { position(store, &request.operation_id).await? };
     }
+    if has_held_key(store, request).await? {
+        waits.reason = format!("{}; {KEY_IS_HELD}", waits.reason);
+        waits.about_s = None;
+    }
     Ok(Some(waits))
+}
+
+/// Whether a round would now reject this request because of a hold.
+pub async fn has_held_key(store: &Store, request: &RequestView) -> Result<bool, StoreError> {
+    if request.action != Action::Change {
+        return Ok(false);
+    }
+    // Commands that wait ask each second, and holds are rare. So the marks of the files are read last.
+    if !marks::holds(store).await?.iter().any(|hold| hold.partition_key.as_str() == request.partition) {
+        return Ok(false);
+    }
+    let all = marks::beside(store, &[&request.operation_id]).await?;
+    let own: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == request.operation_id).collect();
+    Ok(held_by(&own, &all).is_some())
 }
 
 async fn position(store: &Store, operation: &OperationId) -> Result<Option<u64>, StoreError> {

@@ -6,7 +6,7 @@ use local::gitlab::PipelinePlan;
 use model::ids::OperationId;
 use model::request::Request;
 use model::state::Trigger;
-use muster_tests::journey::Journey;
+use muster_tests::journey::{Journey, stop_at};
 use muster_tests::rules::{asking, person};
 use muster_tests::*;
 use serde_json::json;
@@ -98,6 +98,27 @@ async fn a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_
         let waits = shared::read::operate::waits::waits_for(&world.store(), &view).await.expect("an answer").expect("it waits");
         assert_eq!(waits.reason.contains("a hold passes a freeze only with a reason"), !passes, "{waits:?}");
         assert_eq!(merged(&world).await, Vec::from_iter(passes.then_some(operation)), "{has_reason} {is_operator} {has_rules}");
+    }
+}
+
+#[tokio::test]
+async fn a_waiting_change_of_a_held_key_is_promised_no_merge() {
+    let journey = shop().await;
+    let first = sent(&journey, job(1, &[("tag", "v41")])).await;
+    assert_ends(&journey, &first, "MERGED").await;
+    freeze(&journey.world).await;
+    let of_held_key = sent(&journey, job(2, &[("tag", "v42")])).await;
+    let of_free_key = sent(&journey, job(3, &[("replicas", "two")])).await;
+    let rollback = sent(&journey, hold(&[("tag", "v39")])).await;
+    let store = journey.world.store();
+    for (operation, is_held) in [(of_held_key, true), (of_free_key, false), (rollback, false)] {
+        let view = shared::read::admit::requests::request(&store, &operation).await.expect("an answer").expect("a request");
+        let waits = shared::read::operate::waits::waits_for(&store, &view).await.expect("an answer").expect("it waits");
+        assert_eq!((waits.about_s.is_none(), waits.reason.contains("will reject")), (is_held, is_held), "{waits:?}");
+        assert!(waits.reason.contains("returns to an earlier role"), "{waits:?}");
+        let asked = json!({ "action": "why", "operation_id": operation });
+        let why = ops::handle(&journey.relay, asked, stop_at()).await.expect("the database answers");
+        assert_eq!(why.to_string().contains("will reject"), is_held, "{why}");
     }
 }
 
