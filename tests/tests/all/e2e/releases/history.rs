@@ -1,4 +1,4 @@
-//! The history, numbers, holds and waiting requests of release f63f5796 keep their meaning.
+//! The history, numbers, holds and waiting requests of release 0.2.0 keep their meaning.
 
 use model::rules::Identity;
 use muster_tests::forge::PROJECT_ID;
