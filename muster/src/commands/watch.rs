@@ -3,12 +3,13 @@
 //! It follows a proposal to its request, and a superseded request to the newer one. If that one does not land, it waits until Muster
 //! has sent the replaced value again.
 
+mod progress;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::pace::Awaited;
 use api::requests::RequestAnswer;
-use api::waits::FORGE_AWAY;
 use clap::Args;
 use model::decide::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use model::state::{Action, OperationStatus};
@@ -21,14 +22,12 @@ use super::ids::whole_id;
 use super::outage::{read_again, until_ctrl_c};
 use super::pace::Pace;
 use super::proposals::{self, RequestOrProposal};
-use super::{apply, lists, look, repository, wording};
+use super::{apply, look, repository, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
-use crate::moment::{ago, between, seconds_since};
+use crate::moment::{ago, between};
 use crate::screen::Screen;
-
-/// Number of earlier requests and batches for an estimate.
-const EARLIER: usize = 20;
+use progress::{estimate, state};
 
 #[derive(Debug, Args)]
 pub struct Watch {
@@ -215,17 +214,6 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
     Ok(ended)
 }
 
-/// The status of a request that has not ended, and what it waits for.
-async fn state(client: &Client, request: &RequestAnswer) -> String {
-    let status = &request.status;
-    match &request.details.waits {
-        Some(waits) if *status == OperationStatus::Waiting || waits.code == FORGE_AWAY => {
-            format!("{status}: {}", wording::waiting_for(waits, &request.partition))
-        }
-        _ => format!("{status}{}", step(client, request).await),
-    }
-}
-
 fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) {
     let took = between(&request.created_at, request.settled_at.as_deref()).map(|s| format!(" after {}", ago(s))).unwrap_or_default();
     let url = request.merge_request_url().map(|url| format!(" by {url}")).unwrap_or_default();
@@ -258,42 +246,6 @@ fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {
         _ => Kind::No,
     };
     Failure::new(kind, lines.join("\n"))
-}
-
-/// The step of the request's batch, which every caller may see.
-async fn step(client: &Client, request: &RequestAnswer) -> String {
-    let (Some(OperationStatus::InBatch), Some(id)) = (request.status.known(), &request.batch_id) else { return String::new() };
-    let url = request.merge_request_url().map(|url| format!(", {url}")).unwrap_or_default();
-    match look::batch(client, id).await {
-        Ok(batch) if batch.needs_operator() => {
-            let why = wording::reason_of_batch(&batch).map(|why| format!(": {why}")).unwrap_or_default();
-            format!(" {id}, which is BLOCKED: an operator must check it{url}{why}")
-        }
-        Ok(batch) => format!(" {id}: {}{url}", wording::step(&batch.step, wording::forge(batch.merge_request_url()))),
-        Err(_) => format!(" {id}{url}"),
-    }
-}
-
-/// The usual duration, and the remaining time.
-async fn estimate(client: &Client, request: &RequestAnswer) -> String {
-    let is_in_batch = request.status == OperationStatus::InBatch;
-    let mut took: Vec<u64> = if is_in_batch {
-        let filters = [("status", Some("SUCCEEDED".into())), ("partition", Some(request.partition.clone()))];
-        let batches = lists::batches(client, &filters, EARLIER).await.unwrap_or_default();
-        batches.iter().filter_map(|one| between(&one.created_at, one.settled_at.as_deref())).collect()
-    } else {
-        let merged = lists::requests(client, &[("status", Some("MERGED".into()))], EARLIER).await.unwrap_or_default();
-        let of_partition = merged.iter().filter(|one| one.partition == request.partition);
-        of_partition.filter_map(|one| between(&one.created_at, one.settled_at.as_deref())).collect()
-    };
-    took.sort_unstable();
-    let Some(usual) = took.get(took.len() / 2) else { return String::new() };
-    let waited_s = if is_in_batch { 0 } else { seconds_since(&request.created_at).unwrap_or(0) };
-    let of = took.len();
-    match usual.saturating_sub(waited_s) {
-        0 => format!(" (longer than usual: the last {of} took about {})", ago(*usual)),
-        left => format!(" (about {} left, estimated from the last {of})", ago(left)),
-    }
 }
 
 #[cfg(test)]
