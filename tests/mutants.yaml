@@ -1761,7 +1761,7 @@
   statement: values.mark_outdated
   text: "is_outdated = 1"
   replacement: "is_outdated = 0"
-  killers: [values::recording::the_pages_of_a_history_fit_together_and_each_key_has_two_rows_that_are_not_outdated]
+  killers: [values::recording::the_pages_of_a_history_fit_together_and_each_key_has_two_current_rows]
 
 - id: S-values-newest-stays
   what: "a purge keeps a key's newest value, also that of a commit"
@@ -4902,14 +4902,14 @@
   file: crates/adapters/src/forge/github/facts.rs
   text: "pull.objection().is_some()"
   replacement: "false"
-  killers: [github::merging::an_awaited_code_owner_prevents_each_attempt_and_an_objection_counts_in_the_queue]
+  killers: [github::merging::an_awaited_code_owner_stops_each_attempt_and_an_objection_counts_in_the_queue]
 
 - id: R-objection-owner-awaited
   what: "no merge is tried while a code owner is awaited"
   file: crates/adapters/src/forge/github/facts.rs
   text: "rules.needs_code_owners()"
   replacement: "false"
-  killers: [github::merging::an_awaited_code_owner_prevents_each_attempt_and_an_objection_counts_in_the_queue]
+  killers: [github::merging::an_awaited_code_owner_stops_each_attempt_and_an_objection_counts_in_the_queue]
 
 - id: R-objection-disarms
   what: "an objection cancels GitLab's auto-merge"

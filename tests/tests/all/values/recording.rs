@@ -217,7 +217,7 @@ async fn a_merge_request_and_its_commit_name_the_data_of_a_config_map_but_not_of
 }
 
 #[tokio::test]
-async fn the_pages_of_a_history_fit_together_and_each_key_has_two_rows_that_are_not_outdated() {
+async fn the_pages_of_a_history_fit_together_and_each_key_has_two_current_rows() {
     let journey = shop().await;
     push(&journey, &[(SHOP, "a: v0\nb: v0\nc: v0\nd: v0\ne: v0\n")]).await;
     for value in ["v1", "v2", "v3"] {

@@ -167,7 +167,7 @@ async fn muster_joins_the_queue_again_only_after_its_own_removal() {
 }
 
 #[tokio::test]
-async fn an_awaited_code_owner_prevents_each_attempt_and_an_objection_counts_in_the_queue() {
+async fn an_awaited_code_owner_stops_each_attempt_and_an_objection_counts_in_the_queue() {
     let tested = as_user().await;
     let proposal = tested.propose(1).await;
     tested.let_pipeline_pass(&proposal.head).await;
