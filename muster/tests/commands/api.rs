@@ -12,6 +12,7 @@ const UNKNOWN: &str = "01890000-0000-7000-8000-000000000000";
 
 /// The description, as the server returns it, and the operations that were called.
 struct Contract {
+    client: Client,
     document: Value,
     called: BTreeSet<(String, String)>,
 }
@@ -19,7 +20,7 @@ struct Contract {
 impl Contract {
     /// Calls an operation and compares its answer, which must have this status.
     async fn call(&mut self, server: &Server, method: Method, route: &str, path: &str, body: Option<Value>, status: u16) -> Value {
-        let mut request = Client::new().request(method.clone(), format!("{}{path}", server.url));
+        let mut request = self.client.request(method.clone(), format!("{}{path}", server.url));
         if let Some(body) = &body {
             request = request.header("idempotency-key", path.len().to_string() + &body.to_string().len().to_string()).json(body);
         }
@@ -76,7 +77,7 @@ async fn every_route_responds_as_the_api_description_says() {
     let server = Server::start(&journey, &[]).await;
     let document: Value =
         Client::new().get(format!("{}/openapi.json", server.url)).send().await.expect("it is there").json().await.expect("JSON");
-    let mut contract = Contract { document, called: BTreeSet::new() };
+    let mut contract = Contract { client: Client::new(), document, called: BTreeSet::new() };
     let get = Method::GET;
     let post = Method::POST;
     let delete = Method::DELETE;

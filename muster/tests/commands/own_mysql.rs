@@ -38,6 +38,8 @@ impl Machine {
         let path = format!("{}/bin:{}", self.home.path().display(), local::environment::variable("PATH").unwrap_or_default());
         command.current_dir(self.home.path().join("checkout")).env("HOME", self.home.path()).env("PATH", path);
         command.env("MUSTER_CACHE", local::places::muster().expect("a folder")).env("SWEEP_EVERY_S", "1");
+        // A download of MySQL needs the root certificates of the machine.
+        command.env_remove("SSL_CERT_FILE");
         command
     }
 

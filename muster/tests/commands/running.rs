@@ -15,6 +15,8 @@ use tokio::time::timeout;
 /// Far more than any step takes on a loaded machine.
 const LIMIT: Duration = Duration::from_secs(60);
 const SECRET: &str = "secret-of-the-webhook";
+/// To read the root certificates of the machine would take most of a command's time. Nobody has the key of this one.
+const ROOT_CERTIFICATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/root.pem");
 
 pub struct Server {
     pub url: String,
@@ -34,6 +36,7 @@ pub fn command_of(binary: &str, words: &[&str]) -> Command {
     command.env("PATH", local::environment::variable("PATH").unwrap_or_default()).env("MUSTER_PROFILES", "/nowhere/profiles.toml");
     // Without other credentials, the AWS SDK would call the metadata service of EC2.
     command.env("AWS_EC2_METADATA_DISABLED", "true");
+    command.env("SSL_CERT_FILE", ROOT_CERTIFICATE);
     command
 }
 

@@ -45,7 +45,7 @@ impl Gitea {
 
     fn with(access: Access) -> Result<Self> {
         // No connection is kept, because it would be dead after a restart.
-        let http = Client::builder().no_proxy().timeout(CALL_LIMIT).pool_max_idle_per_host(0).build();
+        let http = Client::builder().no_proxy().tls_certs_only([]).timeout(CALL_LIMIT).pool_max_idle_per_host(0).build();
         Ok(Self { access, http: http.context("the HTTP client cannot be built")? })
     }
 

@@ -16,7 +16,6 @@ use muster_tests::rules::person;
 use pipeline::rounds::{asked_event, follow_up_event};
 use serde_json::{Value, json};
 use shared::read::settle::batch::active_batches;
-use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
@@ -76,8 +75,6 @@ async fn answer(State(state): State<AdmitState>, request: Request) -> Response {
 pub struct Installation {
     api: Api,
     journey: Journey,
-    /// The command needs no root certificate here. To read those of the machine would take most of its time.
-    certificate: NamedTempFile,
     /// The values that the commit of each merge request writes.
     written: BTreeMap<u64, Vec<(FileIndex, String)>>,
 }
@@ -92,7 +89,7 @@ impl Installation {
         let mut files = FILES.map(|file| (file, Some(first.as_str()))).to_vec();
         files.push((model::rules::FILE, Some(RULES)));
         journey.forge.push_as("ann", "main", &files, "Add the applications").await.expect("a push");
-        let installation = Self { api: Api::start(&journey).await, journey, certificate: any_certificate(), written: BTreeMap::new() };
+        let installation = Self { api: Api::start(&journey).await, journey, written: BTreeMap::new() };
         // One failed pipeline fails a single request. No number of failures blocks a batch or pauses a partition.
         let settings = json!({
             "allowed_prefixes": ["access/", "apps/"], "gather_ms": 0, "job_retries": 0, "infra_attempts": 100, "convictions": 100,
@@ -107,7 +104,7 @@ impl Installation {
     pub async fn command(&self, caller: &str, line: &str) -> Done {
         let mut command = muster(&line.split(' ').chain(["--url", &self.api.url]).collect::<Vec<_>>());
         // Outside a checkout, a file starts at the root of the repository.
-        command.current_dir("/").env("MUSTER_TOKEN", caller).env("SSL_CERT_FILE", self.certificate.path());
+        command.current_dir("/").env("MUSTER_TOKEN", caller);
         run(command).await
     }
 
@@ -203,13 +200,6 @@ impl Installation {
     pub async fn assert_invariants(&self) {
         self.journey.world.assert_invariants().await;
     }
-}
-
-fn any_certificate() -> NamedTempFile {
-    let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
-    let file = NamedTempFile::new().expect("a file");
-    std::fs::write(&file, made.cert.pem()).expect("the file can be written");
-    file
 }
 
 fn written_by(diff: &str) -> Vec<(FileIndex, String)> {

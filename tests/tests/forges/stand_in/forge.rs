@@ -26,7 +26,7 @@ impl Forge {
             knobs.check_step_ms = 5;
             knobs.pipeline_appears_ms = 5;
         });
-        let client = reqwest::Client::builder().no_proxy().build().unwrap();
+        let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { standin, client }
     }
 
