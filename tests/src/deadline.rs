@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 
 /// Much longer than any state takes on a slow machine.
 pub const DEADLINE: Duration = Duration::from_secs(90);
-const LOOK_EVERY: Duration = Duration::from_millis(2);
+/// The pause between two looks grows with the wait, so that the looks leave the processor to the awaited work.
+const SHORTEST_PAUSE: Duration = Duration::from_millis(2);
+const LONGEST_PAUSE: Duration = Duration::from_millis(50);
 
 /// Repeats `look` until it returns a value.
 ///
@@ -18,7 +20,7 @@ pub async fn until<T>(what: &str, mut look: impl AsyncFnMut() -> Option<T>) -> T
             return found;
         }
         assert!(started.elapsed() < DEADLINE, "{what} did not happen within {} s", DEADLINE.as_secs());
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep((started.elapsed() / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
     }
 }
 

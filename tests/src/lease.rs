@@ -15,6 +15,8 @@ use crate::deadline::until;
 const DATABASES: u32 = 64;
 /// A table with more rows is truncated, because deleting a long history takes minutes.
 const DELETED_MAX: u64 = 10_000;
+/// More than the number of tables, so that a session which reads all tables again prepares nothing again.
+const KEPT_STATEMENTS: usize = 128;
 /// Refinery's own table.
 const HISTORY_TABLE: &str = "refinery_schema_history";
 
@@ -113,7 +115,7 @@ pub async fn connect_without_database(url: &str) -> Conn {
 
 fn options(url: &str) -> OptsBuilder {
     let opts = Opts::from_url(url).expect("DATABASE_URL is of the form mysql://user:password@host:port/database");
-    OptsBuilder::from_opts(opts).prefer_socket(false)
+    OptsBuilder::from_opts(opts).prefer_socket(false).stmt_cache_size(KEPT_STATEMENTS)
 }
 
 async fn open(options: OptsBuilder) -> Conn {

@@ -29,15 +29,17 @@ impl World {
              FROM information_schema.tables t JOIN information_schema.key_column_usage k \
                ON k.table_schema = t.table_schema AND k.table_name = t.table_name AND k.constraint_name = 'PRIMARY' \
              WHERE t.table_schema = DATABASE() GROUP BY t.table_name ORDER BY t.table_name";
-        let tables: Vec<(String, String)> = self.rows(TABLES, ()).await;
+        let tables = self.primary_keys.get_or_init(|| self.rows::<(String, String)>(TABLES, ())).await;
+        let reads: Vec<String> = tables.iter().map(|(table, keys)| format!("SELECT * FROM {table} ORDER BY {keys}")).collect();
         let mut conn = self.sql.lock().await;
         conn.query_drop("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ").await.expect("the isolation can be chosen");
         conn.query_drop("START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY").await.expect("a snapshot can be begun");
         let mut text = String::new();
-        for (table, keys) in tables {
-            let rows: Vec<Row> = conn.query(format!("SELECT * FROM {table} ORDER BY {keys}")).await.expect("a table can be read");
+        let mut results = conn.query_iter(reads.join(";")).await.expect("the tables can be read");
+        for (table, _) in tables {
+            let rows: Vec<Row> = results.collect().await.expect("a table can be read");
             for row in rows {
-                text.push_str(&table);
+                text.push_str(table);
                 for (at, column) in row.columns_ref().iter().enumerate() {
                     let value = row.as_ref(at).map_or_else(String::new, |value: &Value| value.as_sql(true));
                     let _ = write!(text, " {}={value}", column.name_str());
@@ -45,6 +47,7 @@ impl World {
                 text.push('\n');
             }
         }
+        results.drop_result().await.expect("the answer ends");
         conn.query_drop("ROLLBACK").await.expect("a snapshot can be ended");
         text
     }

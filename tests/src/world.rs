@@ -8,7 +8,7 @@ use shared::read::view::Page;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::claim::ClaimOutcome;
 use shared::{Guarded, Store, StoreError, StoreOptions};
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 
 use crate::commands::{admit, claim, grant};
 use crate::deadline::{DEADLINE, until};
@@ -24,6 +24,8 @@ const CONNECTIONS: usize = 4;
 pub struct World {
     store: Store,
     pub(crate) sql: Mutex<Conn>,
+    /// Each table with its primary key. It is read once, because `information_schema` is slow.
+    pub(crate) primary_keys: OnceCell<Vec<(String, String)>>,
     lease: Lease,
     /// Requests admitted by [`World::with_waiting`], oldest first.
     pub waiting: Vec<OperationId>,
@@ -58,7 +60,7 @@ impl World {
     async fn on(lease: Lease) -> Self {
         let sql = Mutex::new(connect(&lease.url).await);
         let store = store_of(StoreOptions { connections: CONNECTIONS, ..patient(&lease.url) });
-        Self { store, sql, lease, waiting: Vec::new() }
+        Self { store, sql, primary_keys: OnceCell::new(), lease, waiting: Vec::new() }
     }
 
     /// Only the partition `default`.
