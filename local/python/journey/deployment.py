@@ -55,6 +55,10 @@ class Deployment(abc.ABC):
     def log(self) -> list[str]:
         """The lines that the server or the functions have written."""
 
+    def hurry_next_look(self) -> None:
+        """Ends the pause that Muster makes between two looks at the checks that apply."""
+        self.database.rows(f"UPDATE `{self.database_name}`.apply_look SET looked_at = looked_at - INTERVAL 1 HOUR")
+
     @contextlib.contextmanager
     def without_rounds(self) -> Iterator[None]:
         """No round takes a request meanwhile."""

@@ -118,6 +118,13 @@ class OnStack(Deployment):
     def invoke(self, function: str, event: dict[str, Any]) -> Any:
         return json.load(self.aws("lambda").invoke(FunctionName=function, Payload=json.dumps(event).encode())["Payload"])
 
+    def hurry_next_look(self) -> None:
+        super().hurry_next_look()
+        # Lambda may refuse this sweep while the scheduled one runs.
+        client = self.aws("lambda")
+        with contextlib.suppress(client.exceptions.TooManyRequestsException):
+            client.invoke(FunctionName=f"{STAGING}-sweep", Payload=b"{}")
+
     def open_to_team(self, callers: str) -> str:
         self.aws("secretsmanager").put_secret_value(SecretId=self.staging.outputs["CallersSecret"], SecretString=callers)
         return self.secret(self.staging.outputs["WebhookTokenSecret"])

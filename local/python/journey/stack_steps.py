@@ -131,14 +131,18 @@ def neither_the_list_of_functions_nor_the_log_shows_a_secret(site: OnStack) -> N
 
 
 @after
+def the_schedule_starts_the_sweep(site: OnStack) -> None:
+    # The journey has started one sweep itself.
+    eventually("a second sweep", lambda: sum('"event":"sweep"' in line for line in site.log()) > 1)
+
+
+@after
 def each_function_has_its_own_database_user_with_enough_rights(site: OnStack) -> None:
     def users(database: str) -> set[str]:
         return {user for (user,) in site.database.rows("SELECT DISTINCT User FROM mysql.tables_priv WHERE Db = %s", database)}
 
     own = users(site.staging.database)
     same((len(own), own & users(site.production.database)), (5, set()))
-    # Its schedule may not have run yet.
-    site.invoke(f"{STAGING}-sweep", {})
     same(own - {user for (user,) in site.database.rows("SELECT USER FROM performance_schema.users")}, set())
     errors = "SELECT USER, ERROR_NAME FROM performance_schema.events_errors_summary_by_user_by_error WHERE SUM_ERROR_RAISED > 0"
     same([(user, error) for user, error in site.database.rows(errors) if user in own and "DENIED" in (error or "")], [])

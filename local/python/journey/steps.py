@@ -102,6 +102,7 @@ def one_rollback_passes_over_failed_deploys_and_holds_against_jobs(site: Deploym
     for tag, result in (("v2", "success"), ("v3", "failure"), ("v4", "failure")):
         request = site.job().answer(f"set {SHOP} image.tag={tag} --wait")["operation_id"]
         site.repository.report_on_head("deploy", result)
+    site.hurry_next_look()
     olga.muster(f"watch {request} --applied", exits=NOT_APPLIED)
     olga.muster(f"rollback {SHOP} -m incident --yes --wait", says="v3, which failed to apply")
     site.repository.report_on_head("deploy", "success")

@@ -127,6 +127,8 @@ def a_command_acts_on_the_repository_of_its_checkout(team: Team) -> None:
 def the_page_and_drift_cover_both_repositories(team: Team) -> None:
     olga = team.person("olga")
     olga.visit("Deploys")
+    # An open page keeps its list of repositories for a minute.
+    olga.page.reload()
     for repository, tag in ((team.repository, "v2"), (team.second_repository, "v31")):
         row = olga.main.locator("li, tr").filter(has=olga.page.get_by_text(tag, exact=True))
         expect(row).to_contain_text(re.compile(f"{repository.project}(?!-)"))
