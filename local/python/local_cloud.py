@@ -41,7 +41,6 @@ def start(folder: pathlib.Path) -> tuple[subprocess.Popen[bytes], str]:
         "IOT_MTLS_ENABLED": "0",
         "SFTP_ENABLED": "0",
         "LOG_LEVEL": "ERROR",
-        "PYTHONDONTWRITEBYTECODE": "1",
     }
     log = (folder / "log").open("w")
     cloud = subprocess.Popen([sys.executable, HERE / "launcher.py"], env=environment(endpoint) | settings, stdout=log, stderr=log)

@@ -83,7 +83,6 @@ impl Cloud {
             "SFTP_ENABLED=0".to_owned(),
             format!("AUTH={}", roles == Roles::Enforced),
             "LOG_LEVEL=WARNING".to_owned(),
-            "PYTHONDONTWRITEBYTECODE=1".to_owned(),
         ]);
         command.arg(python).arg(places::checkout().join("local/python/launcher.py"));
         let mut server = Supervised::start(&command, folder.path(), &scratch)?;
