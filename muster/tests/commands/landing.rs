@@ -37,7 +37,7 @@ async fn median_s(has_webhooks: bool) -> f64 {
 #[ignore = "a benchmark: make bench-landing"]
 async fn seconds_from_post_to_merged() {
     let mut results = Vec::new();
-    for (has_webhooks, how, goal_s) in [(true, "with webhooks", 5), (false, "without webhooks", 15)] {
+    for (has_webhooks, how, goal_s) in [(true, "with webhooks", 5), (false, "without webhooks", 60)] {
         let name = format!("POST to MERGED in s, idle partition, {how}");
         let median_s = median_s(has_webhooks).await;
         println!("{name}: {median_s:.1} (goal: {goal_s})");

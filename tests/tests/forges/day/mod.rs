@@ -5,6 +5,7 @@
 mod batched;
 mod ci;
 mod clock;
+mod goals;
 mod ideal;
 mod load;
 pub mod meter;
@@ -56,6 +57,7 @@ async fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBu
     write(&folder.join("day.md"), &page);
     write(&folder.join("day.svg"), &plot::svg(&results));
     println!("{page}");
+    goals::report(&results);
     // A slow run is a result. A refused request, a bad value on the branch, or a lost value, is a defect.
     for run in results.runs.iter().filter(|run| run.way.is_muster()) {
         assert!(run.refused + run.bad_merged + run.old_values == 0, "Muster has a defect: {run:?}");

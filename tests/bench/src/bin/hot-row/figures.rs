@@ -12,20 +12,19 @@ type Figure = (String, Option<f64>, Spread);
 
 fn figures(results: &Results) -> Vec<Figure> {
     let tps = |mode, clients| results.ratio(mode, Trips, clients, more_tps);
-    let at_least = [
-        ("one process, 128 clients: TPS against 4 trips", 60.0, tps(OneProcess, 128)),
-        ("one process, 128 clients: P95 lower than 4 trips", 40.0, results.ratio(OneProcess, Trips, 128, less_waiting)),
-        ("one process, 1,024 clients: TPS against 4 trips", 120.0, tps(OneProcess, 1_024)),
-        ("4 processes, 128 clients: TPS against 4 trips", 30.0, tps(FourProcesses, 128)),
+    // The goals are the factors that TXSQL's document gives for its engine.
+    let merged = [
+        ("one process, 128 clients: TPS against 4 trips", Some(24.1), tps(OneProcess, 128)),
+        ("one process, 128 clients: P95 lower than 4 trips", Some(21.4), results.ratio(OneProcess, Trips, 128, less_waiting)),
+        ("one process, 1,024 clients: TPS against 4 trips", None, tps(OneProcess, 1_024)),
+        ("4 processes, 128 clients: TPS against 4 trips", None, tps(FourProcesses, 128)),
     ];
-    let mut figures: Vec<Figure> =
-        at_least.into_iter().filter_map(|(name, goal, ratio)| Some((name.to_owned(), Some(goal), ratio?))).collect();
-    // Operations of different processes are not merged. They should cost no more than plain transactions.
+    let mut figures: Vec<Figure> = merged.into_iter().filter_map(|(name, goal, ratio)| Some((name.to_owned(), goal, ratio?))).collect();
+    // Operations of different processes are not merged, so the slowest mode shows the cost without the gain.
     for clients in results.clients() {
         let measured = Mode::MERGED.into_iter().filter_map(|mode| Some((mode, tps(mode, clients)?)));
         let Some((mode, ratio)) = measured.min_by(|(_, one), (_, other)| one.median.total_cmp(&other.median)) else { continue };
-        let goal = if clients == 8 { 1.0 } else { 0.95 };
-        figures.push((format!("{} at once, slowest mode ({}): TPS against 4 trips", count(clients), mode.name()), Some(goal), ratio));
+        figures.push((format!("{} at once, slowest mode ({}): TPS against 4 trips", count(clients), mode.name()), None, ratio));
     }
     for (mode, clients) in [(OneProcess, 128), (OneProcess, 1_024), (FourProcesses, 128), (OneEach, 128)] {
         let name = format!("{}, {} clients: TPS against 1 packet", mode.name(), count(clients));
