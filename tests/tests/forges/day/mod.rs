@@ -96,3 +96,13 @@ async fn the_busy_day_and_a_burst() {
         parts.iter().for_each(|part| std::fs::remove_file(file_of(part)).expect("the report contains the part now"));
     }
 }
+
+#[test]
+fn the_page_and_the_plot_show_the_stored_runs() {
+    let folder = local::places::checkout().join("docs/benchmarks");
+    let results = read(&folder.join("day.json")).expect("the stored runs");
+    assert!(results.runs.iter().all(|run| run.version.is_some() == run.way.is_muster()), "each run of Muster names its version");
+    for (name, text) in [("day.md", page::markdown(&results)), ("day.svg", plot::svg(&results))] {
+        assert_eq!(std::fs::read_to_string(folder.join(name)).expect("a file"), text, "run `make bench-day ARGS=--report`");
+    }
+}

@@ -6,7 +6,7 @@ use std::fmt::Write;
 use super::ci::{FLAKY_SHARE, NAMING_SHARE};
 use super::load::{BAD_PERCENT, COPIES_WITHIN_S, Kind};
 use super::parts::SEEDS;
-use super::results::{BUSY_PER_CORE, Figure, Results, Reviews, Run, Way, time};
+use super::results::{BUSY_PER_CORE, Figure, NO_VERSION, Results, Reviews, Run, Way, time};
 use super::reviewed::{FIRST_PUSH_S, REVIEW_EVERY_S};
 
 /// Only a rough day has the last two.
@@ -49,6 +49,9 @@ pub fn markdown(results: &Results) -> String {
 `make bench-day` writes this page, [day.json](day.json) and the plot. Each change sets the image tag in one file of a protected branch on a real
 Gitea {}. A pipeline takes {}.
 
+Each row of Muster names the version that it shows. The rows with a dash do not use Muster.
+Rows of different versions were measured at different times, and the machines can differ.
+
 ![Pipelines, time to merge and old values, for Muster and for one pull request for each change](day.svg)
 ",
         results.gitea,
@@ -79,15 +82,17 @@ fn totals(results: &Results) -> String {
 fn table(results: &Results, load: Kind) -> String {
     let counts = if load == Kind::RoughDay { &COUNTS[..] } else { &COUNTS[..2] };
     let headings: Vec<&str> = counts.iter().map(|(heading, _)| *heading).collect();
-    let mut table = format!("| | pipelines | forge calls | median time to merge | P95 | longest | {} |\n", headings.join(" | "));
-    let _ = writeln!(table, "|---|{}", "--:|".repeat(5 + counts.len()));
+    let mut table = format!("| | version | pipelines | forge calls | median time to merge | P95 | longest | {} |\n", headings.join(" | "));
+    let _ = writeln!(table, "|---|---|{}", "--:|".repeat(5 + counts.len()));
     for way in results.ways(load) {
         let mean = |figure: Figure| results.mean(load, way, figure).expect("the way has a run");
         let pipelines = mean(|run| run.pipelines as f64);
         let calls = mean(|run| run.forge_calls as f64);
         let times = [mean(|run| run.median_s), mean(|run| run.p95_s), mean(|run| run.longest_s)].map(time).join(" | ");
         let sums: Vec<String> = counts.iter().map(|(_, figure)| results.runs_of(load, way).map(figure).sum::<f64>().to_string()).collect();
-        let _ = writeln!(table, "| {} | {pipelines:.0} | {calls:.0} | {times} | {} |", results.name(load, way), sums.join(" | "));
+        let versions = results.versions(load, way);
+        let _ =
+            writeln!(table, "| {} | {versions} | {pipelines:.0} | {calls:.0} | {times} | {} |", results.name(load, way), sums.join(" | "));
     }
     table
 }
@@ -96,12 +101,13 @@ fn notes(results: &Results, load: Kind) -> String {
     let mut text = String::new();
     if load == Kind::RoughDay {
         text += "\nThe last four columns are sums over the simulated days, and the others are means. Each seed gives one day:\n\n";
-        text += "| | seed | pipelines | median | P95 |\n|---|--:|--:|--:|--:|\n";
+        text += "| | version | seed | pipelines | median | P95 |\n|---|---|--:|--:|--:|--:|\n";
         for run in results.runs.iter().filter(|run| run.load == load) {
             let name = if run.is_calculated { format!("{}, calculated", run.way.name(load)) } else { run.way.name(load).to_owned() };
             let median = time(run.median_s);
             let p95 = time(run.p95_s);
-            let _ = writeln!(text, "| {name} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
+            let version = run.version.as_deref().unwrap_or(NO_VERSION);
+            let _ = writeln!(text, "| {name} | {version} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
         }
         for way in [Way::ThreePartitions, Way::Muster].into_iter().filter(|way| results.runs_of(load, *way).count() < SEEDS.len()) {
             let _ = writeln!(
@@ -141,7 +147,9 @@ fn routes(results: &Results) -> String {
             rows.entry(route).or_default()[column] += *calls as f64 / batches as f64;
         }
     }
-    let mut text = "\n## Forge calls for each batch\n\n| route | clean day | rough day, three partitions |\n|---|--:|--:|\n".to_owned();
+    let [of_clean, of_rough] = columns.map(|(load, way)| results.versions(load, way));
+    let mut text = "\n## Forge calls for each batch\n\n".to_owned();
+    let _ = writeln!(text, "| route | clean day ({of_clean}) | rough day, three partitions ({of_rough}) |\n|---|--:|--:|");
     for (route, [clean, rough]) in rows.into_iter().filter(|(_, calls)| calls.iter().any(|calls| *calls >= 0.05)) {
         let _ = writeln!(text, "| `{route}` | {clean:.1} | {rough:.1} |");
     }

@@ -64,7 +64,8 @@ fn panel(svg: &mut String, results: &Results, load: Kind, top: f64, title: &str)
     let emphasis = |way: Way| if way.is_muster() { format!(" font-weight=\"600\" fill=\"{}\"", colour(way)) } else { String::new() };
     let _ = writeln!(svg, "<text x=\"10\" y=\"{}\" font-size=\"16\" font-weight=\"600\">{title}</text>", top + 24.0);
     for (row, way) in ways.iter().enumerate() {
-        let _ = writeln!(svg, "<text x=\"10\" y=\"{}\"{}>{}</text>", baseline(row), emphasis(*way), results.name(load, *way));
+        let versions = if way.is_muster() { format!(" ({})", results.versions(load, *way)) } else { String::new() };
+        let _ = writeln!(svg, "<text x=\"10\" y=\"{}\"{}>{}{versions}</text>", baseline(row), emphasis(*way), results.name(load, *way));
     }
     for (column, (heading, figure, label)) in COLUMNS.into_iter().enumerate() {
         let value = |way: &Way| results.mean(load, *way, figure).expect("the way has a run");

@@ -10,6 +10,9 @@ use super::load::{Builds, Change, Kind, Load};
 /// With a higher mean load for each core, the machine was too busy.
 pub const BUSY_PER_CORE: f64 = 2.0;
 
+/// The version in a row without Muster.
+pub const NO_VERSION: &str = "—";
+
 pub type Figure = fn(&Run) -> f64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -69,6 +72,9 @@ pub struct Run {
     pub way: Way,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
+    /// Only for Muster: the version that was measured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
     /// It ran without Gitea.
     #[serde(default)]
     pub is_calculated: bool,
@@ -129,6 +135,7 @@ impl Run {
             load: load.kind,
             way,
             seed: load.seed,
+            version: way.is_muster().then(|| env!("CARGO_PKG_VERSION").to_owned()),
             is_calculated: false,
             changes: load.changes.len(),
             files: load.changes.iter().map(Change::path).collect::<BTreeSet<_>>().len(),
@@ -195,6 +202,12 @@ impl Results {
             days if days == self.runs_of(load, way).count() => format!("{}, calculated", way.name(load)),
             _ => format!("{}, partly calculated", way.name(load)),
         }
+    }
+
+    /// The versions of Muster in these runs, which differ if only some seeds were measured again.
+    pub fn versions(&self, load: Kind, way: Way) -> String {
+        let versions: BTreeSet<&str> = self.runs_of(load, way).filter_map(|run| run.version.as_deref()).collect();
+        if versions.is_empty() { NO_VERSION.to_owned() } else { Vec::from_iter(versions).join(", ") }
     }
 
     pub fn is_too_busy(&self, run: &Run) -> bool {
