@@ -125,7 +125,7 @@ fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -
         duplicate: status == StatusCode::OK,
         created_at: admission.created_at.clone(),
         target_is_new: admission.target_is_new,
-        subject_is_offboarded: false,
+        subject_is_offboarded: admission.subject_is_offboarded,
         notice: notice.map(str::to_owned),
     };
     Accepted { status, location: format!("/requests/{}", admission.operation), body: Admitted::Request(request) }

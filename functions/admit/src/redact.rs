@@ -31,6 +31,7 @@ pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, 
             status: first.status,
             created_at: first.created_at,
             target_is_new: false,
+            subject_is_offboarded: false,
             asks_round: None,
         }));
     }

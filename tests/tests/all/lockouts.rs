@@ -8,6 +8,7 @@ mod races;
 use model::ids::ProposalId;
 use model::rules::{Identity, Kind};
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::proxy::{Harm, Moment};
 use muster_tests::rules::person;
 use muster_tests::*;
 use serde_json::{Value, json};
@@ -140,6 +141,21 @@ async fn only_an_operator_can_ask_for_the_person_but_others_can_revoke() {
     let proposal = journey.world.proposed(&operator(CY), grant(DANA, "db")).await;
     assert!(matches!(journey.world.approve(&proposal, BOB).await, DecideOutcome::Approved(_)));
     assert_eq!(ask(&api, &person(ANN), "revoke", DANA, "wiki").await.status, 201);
+}
+
+#[tokio::test]
+async fn an_operator_is_warned_of_a_lockout_without_a_third_trip() {
+    let world = with_rules().await;
+    let _ = world.run(&locking(DANA)).await;
+    let (store, network) = world.store_harmed(Moment::Commit, Harm::Reset, 0, |_| {}).await;
+    let api = Api::on(store);
+    let program = Identity { kind: Kind::Token, is_operator: true, ..Identity::named(principal("importer")) };
+    assert_eq!(ask(&api, &program, "grant", BOB, "wiki").await.status, 201);
+    for (name, is_warned) in [(ANN, false), (DANA, true)] {
+        let before = network.trips();
+        let answer = ask(&api, &program, "grant", name, "wiki").await;
+        assert_eq!((answer.status, answer.body["subject_is_offboarded"] == true, network.trips() - before), (201, is_warned, 2));
+    }
 }
 
 #[tokio::test]

@@ -19,8 +19,30 @@ fn subject(member: &Member) -> Option<Party> {
 }
 
 /// The parties whose lock-outs refuse a member. Muster's own requests have none.
-pub(super) fn parties(members: &[Member]) -> BTreeSet<Party> {
+fn parties(members: &[Member]) -> BTreeSet<Party> {
     members.iter().flat_map(|member| caller(member).into_iter().chain(subject(member))).collect()
+}
+
+/// The subject of an operator's grant. Its lock-out gives only a warning, so it needs no guard.
+fn warned_subject(member: &Member) -> Option<Party> {
+    let is_warned = member.caller.is_some() && member.is_operator && member.request.action == Action::Grant;
+    is_warned.then(|| Party::named(member.request.subject.as_str()))
+}
+
+/// The parties whose lock-outs give a refusal or a warning.
+pub(super) fn to_read(members: &[Member]) -> BTreeSet<Party> {
+    let mut all = parties(members);
+    all.extend(members.iter().filter_map(warned_subject));
+    all
+}
+
+/// Tells operators which of their grants are for a person who is locked out.
+pub(super) fn warn(members: &[Member], answers: &mut [AdmitOutcome], state: &StoredState) {
+    for (member, answer) in members.iter().zip(answers) {
+        if let AdmitOutcome::Admitted(admission) | AdmitOutcome::Replayed(admission) = answer {
+            admission.subject_is_offboarded = warned_subject(member).is_some_and(|party| state.locked.contains(&party));
+        }
+    }
 }
 
 pub(super) fn check(member: &Member, state: &StoredState) -> Result<(), AdmitOutcome> {

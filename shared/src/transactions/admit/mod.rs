@@ -92,6 +92,9 @@ pub struct Admission {
     /// This admission created the target: no operator has set it up, and no request has named it before.
     #[serde(default)]
     pub target_is_new: bool,
+    /// An operator has sent this grant for a person who is locked out.
+    #[serde(skip)]
+    pub subject_is_offboarded: bool,
     /// The partition for which this admission asked for a round, or in which a round must note the head for a change. The caller of the transaction starts the round.
     #[serde(skip)]
     pub asks_round: Option<PartitionKey>,
@@ -100,7 +103,7 @@ pub struct Admission {
 impl Admission {
     /// An admission that has created no target, and asks for no round.
     pub(crate) fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
-        Self { operation, status, created_at, target_is_new: false, asks_round: None }
+        Self { operation, status, created_at, target_is_new: false, subject_is_offboarded: false, asks_round: None }
     }
 }
 

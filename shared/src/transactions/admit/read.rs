@@ -136,7 +136,7 @@ async fn look_around(
     mut reads: Vec<Statement>,
     state: &mut StoredState,
 ) -> Result<Vec<Vec<Row>>, StoreError> {
-    let parties = super::lockouts::parties(members);
+    let parties = super::lockouts::to_read(members);
     let count = reads.len();
     reads.extend((!parties.is_empty()).then(|| standing::read_locked(&parties)));
     reads.extend((!parties.is_empty()).then(|| super::linked::parties(members).statement()));

@@ -69,6 +69,7 @@ impl Guarded for Admit<'_> {
         linked::read_approvers(tx, &renamed.members, &mut state).await?;
         let members = completed(&renamed.members, &state)?;
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
+        lockouts::warn(&members, &mut answers, &state);
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
