@@ -129,6 +129,8 @@ async fn prepare(source: &mut Conn) -> Result<()> {
     for statement in [
         "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
          VALUES ('default', 'acme/access', 'main', 'access/{target_key}/{subject_id}.json', '[\"access/\"]')",
+        // One principal sends all grants, and no round takes them. A whole run can pass the default limit.
+        "UPDATE merge_partition SET waiting_max = 10000000, version = version + 1",
         "INSERT INTO target (target_key, partition_key, capacity) VALUES ('popular', 'default', 1000000000)",
         "CREATE TABLE bench_row (operation_id VARCHAR(36) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY)",
     ] {
