@@ -24,7 +24,7 @@ impl Mode {
             Self::One => "one process",
             Self::Four => "four processes",
             Self::Batch => "one call with all",
-            Self::Release => "release 858aef2",
+            Self::Release => "0.1.0 (858aef2)",
             Self::Plain => "plain transaction",
             Self::Insert => "one-row INSERT",
         }

@@ -18,7 +18,7 @@ A proxy adds a delay to each round trip to the database. The *source* is the pri
 - *one request a process*: each caller has a process, as with sandboxes that serve one request at a time
 - *one process*, *four processes*: the callers share them
 - *one call with all*: `POST /requests/batch` with as many requests as there are callers
-- *release 858aef2*: the statements of that version for one grant, one after another; 17 trips
+- *0.1.0 (858aef2)*: the statements of that version for one grant, one after another; 17 trips
 - *plain transaction*: takes the seat, then writes the same rows, with one statement in each trip; 13 trips
 - *one-row INSERT*: one row of one column on autocommit, without the target
 
