@@ -26,6 +26,8 @@ use crate::world::patient;
 
 /// Time between two steps of the recovery, on the database's clock: longer than a lease and than every back-off.
 const STEP_S: i64 = 100;
+/// At rest, the sweep searches for merge requests without a batch once in this time.
+const ORPHAN_SEARCH_S: i64 = 15 * 60;
 /// Most steps of the recovery. A request that has not ended by then never ends.
 const LOOKS: i64 = 80;
 /// A pause after a 429 that outlasts the process, and that is over at the first step of the recovery.
@@ -167,9 +169,9 @@ impl Recovery<'_> {
                 break;
             }
         }
-        // A merge request that is left on the forge now belongs to no batch: one more sweep must find and close it.
+        // A merge request that is left on the forge now belongs to no batch: the next search must find and close it.
         if self.journey.forge.merge_requests().iter().any(|found| found.state == MrState::Opened) {
-            at += STEP_S;
+            at += ORPHAN_SEARCH_S;
             step(self.journey).await;
             let _ = sweep::handle(&self.runner(at).await, json!({}), stop_at()).await.expect("a sweep always answers");
         }

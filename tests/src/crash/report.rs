@@ -101,6 +101,7 @@ The clock of the stand-in is stopped, so a function passes the same boundaries o
 process passed exactly the expected boundaries. Otherwise the last line reports it as *not met*, and the run fails.
 
 The recovery moves the clock of the database forward in steps of 100 s. In each step, the pipelines end, and the sweep and the scheduled round run.
+If a merge request is open after the last step, one more sweep runs 15 minutes later.
 In every second cell, the recovery also repeats the killed invocation. It always repeats a request and an offboarding. Afterwards
 
 - *stuck* counts cells with a request, a batch or an effect that has not ended, or with an open merge request.
