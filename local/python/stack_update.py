@@ -102,6 +102,14 @@ class Stack:
         except urllib.error.HTTPError as refusal:
             return refusal.code, refusal.read()
 
+    def migrate_ahead_of(self, template: Json) -> None:
+        """Runs the template's `migrate` before the deployment, as docs/reference/STACK.md says for a stack with your own secrets."""
+        code = template["Resources"]["MigrateFunction"]["Properties"]["Code"]
+        client = boto3.client("lambda")
+        client.update_function_code(FunctionName=f"{self.name}-migrate", S3Bucket=CODE_BUCKET, S3Key=code["S3Key"])
+        client.get_waiter("function_updated").wait(FunctionName=f"{self.name}-migrate")
+        same(self.invoke("migrate", {})["version"], int(template["Resources"]["Migration"]["Properties"]["Schema"]))
+
     def set_partition(self) -> None:
         place = {"project": PROJECT, "target_branch": "main", "path_template": "access/{target_key}/{subject_id}.json"}
         order = {"action": "set_partition", "partition": "default", "allowed_prefixes": ["access/"]}
@@ -156,6 +164,8 @@ def released_stack_goes_on_working(site: Stack, database: Database, released: Js
     site.lands("on the release")
     assert all(visible())
 
+    site.migrate_ahead_of(today)
+    site.lands("on the release with the new schema")
     site.deploy(today)
     site.lands("after the update")
     assert not any(visible()) and site.accepts_webhook(WEBHOOK_TOKEN)
