@@ -3,6 +3,7 @@
 //! Creating a database takes a second, emptying one a millisecond. The lease is a GET_LOCK on its own connection, so
 //! it ends with the test, even if the test crashes.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use local::migrations;
@@ -19,6 +20,10 @@ const DELETED_MAX: u64 = 10_000;
 const KEPT_STATEMENTS: usize = 128;
 /// Refinery's own table.
 const HISTORY_TABLE: &str = "refinery_schema_history";
+
+/// Names this run of the tests. Without nextest, a run is one process.
+static RUN: LazyLock<String> =
+    LazyLock::new(|| local::environment::variable("NEXTEST_RUN_ID").unwrap_or_else(|| rand::random::<u64>().to_string()));
 
 /// The right to use one database, until this is dropped.
 pub struct Lease {
@@ -60,9 +65,8 @@ pub async fn lease() -> Lease {
     let database = until("a free test database", async || take_free(&mut session).await).await;
     let url = server.url_of(&database);
     end_leftovers(&mut session, &database).await;
-    let run = local::environment::variable("NEXTEST_RUN_ID");
-    if run.is_none() || run != last_migrating_run(&mut session, &database).await {
-        migrate(&mut session, &database, &url, &run.unwrap_or_default()).await;
+    if last_migrating_run(&mut session, &database).await.as_deref() != Some(RUN.as_str()) {
+        migrate(&mut session, &database, &url, RUN.as_str()).await;
     }
     empty(&mut session, &database).await;
     migrations::set_fence(&url, &[], migrations::Fence::Off).await.expect("the fence of an earlier test can be lifted");

@@ -16,6 +16,7 @@ pub use weave::into as woven_into;
 
 use std::collections::BTreeSet;
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use anyhow::{Result, bail};
 
@@ -38,27 +39,36 @@ pub async fn run(wanted: &[&str]) -> Result<ExitCode> {
     }
     let tests = build::tests(&all()?)?;
     refuse_dead_killers(&tests, &mutants).await?;
-    let mut survivors = 0;
-    let mut killed = 0;
-    let mut equivalent = 0;
-    for mutant in &mutants {
-        match trial::of(&tests, mutant).await? {
-            TrialResult::Equivalent(why) => {
-                equivalent += 1;
-                progress::say(format!("{}: equivalent: {why}", mutant.id));
-            }
-            TrialResult::Killed => {
-                killed += 1;
-                progress::say(format!("{}: killed by {}", mutant.id, mutant.killers.join(" and ")));
-            }
-            TrialResult::Lives { past } => {
-                survivors += 1;
-                progress::say(format!("{}: LIVES past {}: {}", mutant.id, past.join(" and "), mutant.what));
-            }
-        }
-    }
+    // A trial often waits, so four run at once even on two cores.
+    let next = AtomicUsize::new(0);
+    let work = || try_remaining(&tests, &mutants, &next);
+    let (a, b, c, d) = tokio::try_join!(work(), work(), work(), work())?;
+    let survivors = [a, b, c, d].concat();
+    let equivalent = mutants.iter().filter(|one| one.equivalent.is_some()).count();
+    let killed = mutants.len() - equivalent - survivors.len();
     println!("mutants: {}, killed {killed}, equivalent {equivalent}", mutants.len());
-    Ok(if survivors == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    if survivors.is_empty() {
+        return Ok(ExitCode::SUCCESS);
+    }
+    progress::say(format!("to try the survivors again: make mutants ARGS='{}'", survivors.join(" ")));
+    Ok(ExitCode::FAILURE)
+}
+
+/// Tries the next mutant until none is left, and returns the ids of the survivors.
+async fn try_remaining(tests: &Tests, mutants: &[Mutant], next: &AtomicUsize) -> Result<Vec<String>> {
+    let mut survivors = Vec::new();
+    while let Some(mutant) = mutants.get(next.fetch_add(1, Ordering::Relaxed)) {
+        let result = match trial::of(tests, mutant).await? {
+            TrialResult::Equivalent(why) => format!("equivalent: {why}"),
+            TrialResult::Killed => format!("killed by {}", mutant.killers.join(" and ")),
+            TrialResult::Lives { past } => {
+                survivors.push(mutant.id.clone());
+                format!("LIVES past {}: {}", past.join(" and "), mutant.what)
+            }
+        };
+        progress::say(format!("{}: {result}", mutant.id));
+    }
+    Ok(survivors)
 }
 
 /// A killer that fails without a mutant would seem to kill every mutant.

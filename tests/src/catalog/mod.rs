@@ -1,6 +1,9 @@
 //! Every command, with the state in which it does the most work.
 
+use std::panic::AssertUnwindSafe;
 use std::sync::Mutex;
+
+use futures_util::FutureExt as _;
 
 mod cast;
 mod prepare;
@@ -167,17 +170,25 @@ impl Command {
 }
 
 /// Runs `run` for every command, and returns the sum of the results. Four run at a time, because the server does the work.
+///
+/// # Panics
+/// If `run` has panicked for a command. The other commands still run, so one long run finds all that fail.
 pub async fn on_each(run: impl AsyncFn(Command) -> u32) -> u32 {
     let left = Mutex::new(Command::ALL.iter().copied());
+    let failed = Mutex::new(Vec::<Command>::new());
     let work = async || {
         let mut sum = 0;
         loop {
             let next = left.lock().expect("no holder panics").next();
             let Some(command) = next else { return sum };
-            sum += run(command).await;
+            match AssertUnwindSafe(Box::pin(run(command))).catch_unwind().await {
+                Ok(count) => sum += count,
+                Err(_) => failed.lock().expect("no holder panics").push(command),
+            }
         }
     };
     let (a, b, c, d) = tokio::join!(work(), work(), work(), work());
+    assert_eq!(*failed.lock().expect("no holder panics"), Vec::<Command>::new(), "these commands have failed; see above");
     a + b + c + d
 }
 

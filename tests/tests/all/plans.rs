@@ -170,13 +170,11 @@ async fn locks_no_more_behind(history: u32, commands: &[Command]) {
     let mut compared = 0;
     for &command in commands {
         let bare = locks(command, 0, Statistics::Old).await;
-        for statistics in [Statistics::Old, Statistics::Analyzed] {
-            assert_eq!(
-                locks(command, history, statistics).await,
-                bare,
-                "{command:?} behind {history} requests, statistics: {statistics:?}"
-            );
-        }
+        // The server writes one history with only one core.
+        let (old, analyzed) =
+            tokio::join!(Box::pin(locks(command, history, Statistics::Old)), Box::pin(locks(command, history, Statistics::Analyzed)));
+        assert_eq!(old, bare, "{command:?} behind {history} requests, with old statistics");
+        assert_eq!(analyzed, bare, "{command:?} behind {history} requests, with new statistics");
         compared += bare.values().sum::<u64>();
     }
     assert!(compared >= 2 * commands.len() as u64, "{compared} locks of {} commands were compared", commands.len());

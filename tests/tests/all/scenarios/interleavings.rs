@@ -4,30 +4,59 @@
 //! Both must have an outcome, and the invariants must hold. The interleavings are computed, so none can be forgotten.
 //! `make sweeps` runs all of them, and `make test` a fixed sample in which each command is the first and the second.
 
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
 use muster_tests::catalog::{Command, State, on_each};
 use muster_tests::commands;
 use muster_tests::looks::Saved;
 use muster_tests::points::{points, tell_verdict, totals};
 use muster_tests::probes::{At, Pause};
+use shared::tx::{Point, Probe};
+use shared::{BoxFuture, Store, StoreError};
 
 /// In `make test`, each command is the first in this many interleavings, and as often the second.
 const SAMPLES: usize = 4;
+/// Most commands end within this time. The look for a lock wait begins after it, because it needs its own connection.
+const LOOK_AFTER: Duration = Duration::from_millis(20);
+
+/// The pause of the interleaving that runs now.
+#[derive(Default)]
+struct CurrentPause(Mutex<Option<Arc<Pause>>>);
+
+impl Probe for CurrentPause {
+    fn reached<'a>(&'a self, point: Point<'a>) -> BoxFuture<'a, Result<(), StoreError>> {
+        let pause = self.0.lock().expect("no holder panics").clone().expect("each interleaving sets its pause");
+        Box::pin(async move { Probe::reached(pause.as_ref(), point).await })
+    }
+}
+
+/// All interleavings of one command share their connections, and so their prepared statements.
+struct Stores {
+    first: Store,
+    second: Store,
+    pause: Arc<CurrentPause>,
+}
 
 /// Runs `first` up to the point, then `second`, then the rest of `first`.
-async fn interleave(state: &State, saved: &Saved, (first, at): (Command, At), second: Command) {
+async fn interleave(state: &State, saved: &Saved, stores: &Stores, (first, at): (Command, At), second: Command) {
     let here = format!("{first:?} stopped at {at:?}, {second:?} meanwhile");
     state.world.restore(saved).await;
     let pause = Pause::new(first.transaction_name(), at);
-    let stopped_store = state.world.store_with(|options| options.probe = Some(pause.clone()));
-    let mut running = first.run(stopped_store, state, "first");
+    *stores.pause.0.lock().expect("no holder panics") = Some(pause.clone());
+    let mut running = first.run(stores.first.clone(), state, "first");
     tokio::select! {
         () = pause.reached() => {}
         outcome = &mut running => panic!("{here}: the first came to {outcome:?} without reaching the point"),
     }
-    let mut other = second.run(state.world.store_patient(1), state, "second");
+    let mut other = second.run(stores.second.clone(), state, "second");
+    let blocked = async {
+        tokio::time::sleep(LOOK_AFTER).await;
+        state.world.until_a_lock_is_awaited().await;
+    };
     let outcome = tokio::select! {
         outcome = &mut other => Some(outcome),
-        () = state.world.until_a_lock_is_awaited() => None,
+        () = blocked => None,
     };
     pause.release();
     running.await.unwrap_or_else(|error| panic!("{here}: the first failed: {error} ({error:?})"));
@@ -50,9 +79,11 @@ fn stops(command: Command) -> Vec<At> {
 async fn interleave_all(first: Command, others: impl Iterator<Item = (At, Command)>) -> u32 {
     let state = first.prepare().await;
     let saved = state.world.save().await;
+    let pause = Arc::new(CurrentPause::default());
+    let stores = Stores { first: state.world.store_probed(pause.clone()), second: state.world.store_patient(1), pause };
     let mut count = 0;
     for (at, second) in others {
-        interleave(&state, &saved, (first, at), second).await;
+        interleave(&state, &saved, &stores, (first, at), second).await;
         count += 1;
     }
     count
@@ -75,11 +106,17 @@ async fn a_progress_note_during_the_last_expulsion_causes_no_corruption() {
     interleave_all(Command::RenderEmptying, stops(Command::RenderEmptying).into_iter().map(|at| (at, Command::NoteProgress))).await;
 }
 
+/// A second command takes all points in a row, so that its statements stay prepared.
+async fn interleave_whole(first: Command) -> u32 {
+    let stops = stops(first);
+    let others = Command::ALL.iter().flat_map(|&second| stops.iter().map(move |&at| (at, second)));
+    interleave_all(first, others).await
+}
+
 #[tokio::test]
 #[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
-    let at_each = |at: At| Command::ALL.iter().map(move |second| (at, *second));
-    let count = on_each(async |first| interleave_all(first, stops(first).into_iter().flat_map(at_each)).await).await;
+    let count = on_each(interleave_whole).await;
     assert_eq!(count, totals().interleavings);
     tell_verdict("interleavings", &format!("{count} interleavings of {} commands; no error, and no broken invariant", Command::ALL.len()));
 }
