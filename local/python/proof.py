@@ -18,16 +18,25 @@ from typing import TypedDict
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 RECORD = CHECKOUT / "tests/proof.json"
-# The proof writes these files, so a change of them is no change of the code.
-CODE = [".", ":!tests/proof.json", ":!docs/internals/GUARANTEES.md", ":!docs/internals/CRASH_MATRIX.md"]
+# A change of the results of the proof or of a benchmark, or of a picture, is no change of the code.
+CODE = [
+    ".",
+    ":!tests/proof.json",
+    ":!docs/internals/GUARANTEES.md",
+    ":!docs/internals/CRASH_MATRIX.md",
+    ":!docs/benchmarks",
+    ":!docs/images",
+]
 # `make proof ARGS=PART` would pass its ARGS on to the parts.
 MAKE = ["make", "--no-print-directory", "ARGS="]
 # The arguments of `make` for each part, the short parts first.
 PARTS = {
     "close-races": ["close-races"],
+    "tutorial": ["test-tutorial"],
+    "oldest-mysql": ["test-oldest-mysql"],
     "local": ["test-local"],
     "stack-update": ["stack-update"],
-    "slow": ["test-slow", "test-tutorial"],
+    "slow": ["test-slow"],
     "storm": ["storm"],
     "deaths": ["sweeps", "SWEEPS=killed"],
     "faults": ["sweeps", "SWEEPS=fault_sweep"],
@@ -45,9 +54,7 @@ PARTS = {
     "crash-matrix": ["crash-matrix"],
 }
 # A line with a result, such as `storm: 64 triggers, 500 rounds`, or the test runner's summary.
-COUNT = re.compile(
-    rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents|tutorial): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)"
-)
+COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)")
 
 
 class Run(TypedDict):
