@@ -7,7 +7,7 @@ use super::named::Named;
 use crate::MergeRequestView;
 use crate::lists::Listed;
 
-/// A batch as one caller sees it. `BatchView` describes the members that are stored.
+/// A batch as one caller sees it. Times are RFC 3339, in UTC, with microseconds.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BatchAnswer {
@@ -17,12 +17,15 @@ pub struct BatchAnswer {
     pub trigger: Named<Trigger>,
     pub requested_by: String,
     pub branch: String,
+    /// The last step, or the last known pipeline status.
     pub step: String,
     pub start_sha: Option<String>,
     pub head_sha: Option<String>,
     pub merge_sha: Option<String>,
+    /// Set when it is decided that the batch fails, before it has failed.
     pub fail_code: Option<String>,
     pub fail_cause: Option<Named<FailCause>>,
+    /// Why it ended or is BLOCKED.
     pub code: Option<String>,
     /// What [`Self::cause`] means.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -41,7 +44,7 @@ pub struct BatchAnswer {
     pub members: Option<Vec<Member>>,
 }
 
-/// One claim of a request. [`MemberView`] describes its members.
+/// One claim of a request. `MemberView` describes its members.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Member {

@@ -24,7 +24,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let listed = read::batches(&state.store, partition.as_ref(), status, &page).await;
     let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
     let sight = Sight::of(state, caller).await?;
-    let batches: Vec<BatchAnswer> = items.into_iter().map(|batch| redact::batch(&sight, batch).into()).collect();
+    let batches: Vec<BatchAnswer> = items.into_iter().map(|batch| redact::batch(&sight, batch)).collect();
     answer::ok(&BatchPage { batches, next_cursor })
 }
 
@@ -36,7 +36,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let mut members = read::members(&state.store, id).await.map_err(|error| problems::store(&error))?;
     members.retain(|member| sight.sees(&member.about(&batch)));
     let members = Some(members.into_iter().map(Member::from).collect());
-    answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch).into() })
+    answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch) })
 }
 
 pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Answered {

@@ -1,6 +1,7 @@
 //! Removes from an answer what the table of rights does not let its caller read.
 
 use adapters::problem::Problem;
+use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::proposals::ProposalAnswer;
 use api::requests::{Details, RequestAnswer};
@@ -10,7 +11,6 @@ use model::request::Change;
 use model::state::{AccessStatus, Action};
 use shared::read::access::access_list::{AccessView, EarlierGrants};
 use shared::read::admit::requests::{self, RequestView};
-use shared::read::settle::batches::BatchView;
 use shared::transactions::admit::{Admission, AdmitOutcome};
 use shared::transactions::settle::fail::FORGE_CODES;
 
@@ -40,7 +40,7 @@ pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, 
 }
 
 /// The forge's message about a commit may contain a path, and so the name of a person, of any request in the batch.
-pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchView) -> BatchView {
+pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
     let codes = [&batch.code, &batch.fail_code];
     if !sight.reads_all_of(&batch.partition) && codes.into_iter().flatten().any(|code| FORGE_CODES.contains(&code.as_str())) {
         batch.message = batch.message.map(|_| "the forge refused this batch; operators can read the reason".to_owned());

@@ -1,5 +1,6 @@
 //! Explains to an operator what a batch waits for.
 
+use api::batches::BatchAnswer;
 use api::waits::{BatchDetails, Wait};
 use api::{ActiveBatch, PendingEffect, Why, WhyFacts};
 use model::forge_words::ForgeWords;
@@ -11,7 +12,7 @@ use shared::StoreError;
 use shared::outbox::kind;
 use shared::read::operate::waits::situation;
 use shared::read::operate::why::pending;
-use shared::read::settle::batches::{self, BatchView};
+use shared::read::settle::batches;
 
 use super::{cause_of, ended, held};
 
@@ -39,8 +40,8 @@ pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, Store
     Ok(Some(Why { status: batch.status.to_string(), facts: Some(facts), pending: pending(store, id).await?, ..why }))
 }
 
-fn outcome(batch: &BatchView) -> String {
-    let id = batch.batch_id;
+fn outcome(batch: &BatchAnswer) -> String {
+    let id = &batch.batch_id;
     let cause = batch.code.as_deref();
     if batch.status == BatchStatus::Succeeded {
         return format!("batch {id} has succeeded{}", cause.map_or(String::new(), |_| format!(", {}", cause_of(cause, None))));

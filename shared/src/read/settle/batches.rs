@@ -1,6 +1,5 @@
 //! Batches and their members.
 
-use api::MergeRequestView;
 use api::batches::{BatchAnswer, Member};
 use api::lists::Listed;
 use api::named::Named;
@@ -16,40 +15,20 @@ use crate::read::view::{Page, from_json, from_optional_json};
 use crate::sql::sql;
 use crate::store::Store;
 
-/// One batch in its current state. Times are RFC 3339, in UTC, with microseconds.
-#[derive(Debug, Clone, PartialEq, Deserialize)]
-pub struct BatchView {
-    pub batch_id: BatchId,
-    pub partition: String,
+#[doc(hidden)]
+pub type BatchView = BatchAnswer;
+
+/// The database has numbers where the answer has names.
+#[derive(Deserialize)]
+struct StoredBatch {
     #[serde(deserialize_with = "by_code")]
-    pub status: BatchStatus,
+    status: BatchStatus,
     #[serde(deserialize_with = "by_code")]
-    pub trigger: Trigger,
-    pub requested_by: String,
-    /// The branch that carries its commit.
-    pub branch: String,
-    /// The last step, or the last known pipeline status.
-    pub step: String,
-    pub start_sha: Option<String>,
-    pub head_sha: Option<String>,
-    pub merge_sha: Option<String>,
-    /// Set when it is decided that the batch fails, before it has failed.
-    pub fail_code: Option<String>,
+    trigger: Trigger,
     #[serde(deserialize_with = "by_code")]
-    pub fail_cause: Option<FailCause>,
-    /// Why it ended or is BLOCKED.
-    pub code: Option<String>,
-    pub message: Option<String>,
-    pub created_at: String,
-    pub updated_at: String,
-    pub progress_at: String,
-    pub settled_at: Option<String>,
-    pub settled_by: Option<String>,
-    pub late_merged_at: Option<String>,
-    /// Number of requests that it claimed.
-    pub member_count: u64,
-    #[serde(default)]
-    pub merge_request: Option<MergeRequestView>,
+    fail_cause: Option<FailCause>,
+    #[serde(flatten)]
+    rest: BatchAnswer,
 }
 
 /// One claim of a request.
@@ -73,7 +52,7 @@ pub struct MemberView {
 }
 
 impl MemberView {
-    pub fn about<'r>(&'r self, batch: &'r BatchView) -> About<'r> {
+    pub fn about<'r>(&'r self, batch: &'r BatchAnswer) -> About<'r> {
         About::sent(&batch.partition, &self.target_key, &self.subject_id, &self.requested_by)
     }
 }
@@ -130,7 +109,7 @@ const LIST_MEMBERS: &str = "/* batches.list_members */ \
 
 type Columns = (String, Option<String>);
 
-pub async fn batch(store: &Store, id: BatchId) -> Result<Option<BatchView>, StoreError> {
+pub async fn batch(store: &Store, id: BatchId) -> Result<Option<BatchAnswer>, StoreError> {
     store.first::<Columns>(READ_BATCH, (id,)).await?.map(view_from).transpose()
 }
 
@@ -140,7 +119,7 @@ pub async fn batches(
     partition: Option<&PartitionKey>,
     status: Option<BatchStatus>,
     page: &Page<BatchId>,
-) -> Result<Listed<BatchView>, StoreError> {
+) -> Result<Listed<BatchAnswer>, StoreError> {
     let before = page.after.unwrap_or(BatchId(u64::MAX));
     let limit = page.limit + 1;
     let rows: Vec<Columns> = match (partition, status) {
@@ -149,7 +128,7 @@ pub async fn batches(
         (None, None) => store.rows(LIST_OF_ALL, (before, limit)).await?,
     };
     let items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
-    Ok(Listed::cut(items, page.limit, |one| one.batch_id.to_string()))
+    Ok(Listed::cut(items, page.limit, |one| one.batch_id.clone()))
 }
 
 /// The members of a batch in their order.
@@ -158,42 +137,16 @@ pub async fn members(store: &Store, id: BatchId) -> Result<Vec<MemberView>, Stor
     rows.into_iter().map(|(member,)| from_json("batches.list_members", &member)).collect()
 }
 
-fn view_from((batch, merge_request): Columns) -> Result<BatchView, StoreError> {
-    let batch: BatchView = from_json("batches.read", &batch)?;
-    Ok(BatchView { merge_request: from_optional_json("batches.read", merge_request)?, ..batch })
-}
-
-impl From<BatchView> for BatchAnswer {
-    fn from(view: BatchView) -> Self {
-        let mut batch = Self {
-            batch_id: view.batch_id.to_string(),
-            partition: view.partition,
-            status: view.status.into(),
-            trigger: view.trigger.into(),
-            requested_by: view.requested_by,
-            branch: view.branch,
-            step: view.step,
-            start_sha: view.start_sha,
-            head_sha: view.head_sha,
-            merge_sha: view.merge_sha,
-            fail_code: view.fail_code,
-            fail_cause: view.fail_cause.map(Named::Known),
-            code: view.code,
-            explanation: None,
-            message: view.message,
-            created_at: view.created_at,
-            updated_at: view.updated_at,
-            progress_at: view.progress_at,
-            settled_at: view.settled_at,
-            settled_by: view.settled_by,
-            late_merged_at: view.late_merged_at,
-            member_count: view.member_count,
-            merge_request: view.merge_request,
-            members: None,
-        };
-        batch.explanation = codes::sentence(batch.cause()).map(str::to_owned);
-        batch
-    }
+fn view_from((batch, merge_request): Columns) -> Result<BatchAnswer, StoreError> {
+    let stored: StoredBatch = from_json("batches.read", &batch)?;
+    Ok(BatchAnswer {
+        status: stored.status.into(),
+        trigger: stored.trigger.into(),
+        fail_cause: stored.fail_cause.map(Named::Known),
+        explanation: codes::sentence(stored.rest.cause()).map(str::to_owned),
+        merge_request: from_optional_json("batches.read", merge_request)?,
+        ..stored.rest
+    })
 }
 
 impl From<MemberView> for Member {
