@@ -1,15 +1,15 @@
 //! The SQL of the lists: one statement for each index by which a list can be read, for now and for an earlier moment.
 //!
-//! In both macros, `$bindings` and `$where` choose the rows of `binding`, and `listed` is one page of them. The outer joins read one row
+//! In the macros, `$bindings` and `$where` choose the rows of `binding`, and `listed` is one page of them. The outer joins read one row
 //! each by a unique key. A content of more than 16 KiB is not read, because it contains more than attributes.
 
 use crate::access::in_force;
 use crate::sql::sql;
 
-/// The accesses in force now.
-macro_rules! listed_now {
-    ($name:literal, $bindings:literal, $where:literal) => {
-        sql!(
+/// One page. `$rows` has the columns `status` and `expires_at`, the tables, and the first conditions.
+macro_rules! listed {
+    ($name:literal, $rows:expr) => {
+        concat!(
             "/* ",
             $name,
             " */ SELECT JSON_OBJECT('subject_id', listed.subject_id, 'target_key', listed.target_key, 'partition', listed.partition_key, \
@@ -21,15 +21,9 @@ macro_rules! listed_now {
                 CASE WHEN LENGTH(content.content) <= 16384 THEN content.content END, grant_role.role \
             FROM (SELECT binding.subject_id, binding.target_key, granted.operation_id, granted.partition_key, granted.requested_by, \
                     granted.approval_ref, granted.settled_at, granted.batch_id, granted.changes, granted.requester, granted.reason, \
-                    granted.clearance, binding.status, binding.expires_at \
-                FROM ",
-            $bindings,
-            " STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id WHERE ",
-            $where,
-            " AND ",
-            in_force!("binding", "granted"),
-            " AND (? IS NULL OR binding.status = ?) AND (? IS NULL OR binding.expires_at < ?) \
-                    AND (? IS NULL OR granted.partition_key = ?) \
+                    granted.clearance, ",
+            $rows,
+            " AND (? IS NULL OR granted.partition_key = ?) \
                     AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ? \
                         OR FIND_IN_SET(granted.partition_key, ?)) \
                 ORDER BY binding.subject_id, binding.target_key LIMIT ?) listed \
@@ -42,28 +36,38 @@ macro_rules! listed_now {
     };
 }
 
+/// The accesses in force now.
+macro_rules! listed_now {
+    ($name:literal, $bindings:literal, $where:literal) => {
+        sql!(listed!(
+            $name,
+            concat!(
+                "binding.status, binding.expires_at \
+                FROM ",
+                $bindings,
+                " STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id WHERE ",
+                $where,
+                " AND ",
+                in_force!("binding", "granted"),
+                " AND (? IS NULL OR binding.status = ?) AND (? IS NULL OR binding.expires_at < ?)"
+            )
+        ))
+    };
+}
+
 /// The accesses that were in force at a moment. The last history row at that moment, `moved`, gives the state. An access that was being
 /// changed counts as ACTIVE. The last grant that was merged by then gives all other data. It counts only if the access has neither ended
 /// nor started again since its merge.
 macro_rules! listed_at {
     ($name:literal, $bindings:literal, $where:literal) => {
-        sql!(
-            "/* ",
+        sql!(listed!(
             $name,
-            " */ SELECT JSON_OBJECT('subject_id', listed.subject_id, 'target_key', listed.target_key, 'partition', listed.partition_key, \
-                'status', listed.status, 'requested_by', listed.requested_by, 'approval_ref', listed.approval_ref, \
-                'since', DATE_FORMAT(listed.settled_at, {RFC_3339}), 'expires_at', DATE_FORMAT(listed.expires_at, {RFC_3339}), \
-                'operation_id', listed.operation_id, 'changes_access', listed.changes, 'requester', listed.requester, \
-                'reason', listed.reason, 'clearance', listed.clearance, 'proposal_id', proposal.proposal_id), \
-                CASE WHEN batch.mr_iid IS NOT NULL THEN JSON_OBJECT('iid', CAST(batch.mr_iid AS CHAR), 'url', batch.mr_url) END, \
-                CASE WHEN LENGTH(content.content) <= 16384 THEN content.content END, grant_role.role \
-            FROM (SELECT binding.subject_id, binding.target_key, granted.operation_id, granted.partition_key, granted.requested_by, \
-                    granted.approval_ref, granted.settled_at, granted.batch_id, granted.changes, granted.requester, granted.reason, \
-                    granted.clearance, IF(moved.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, moved.to_status) AS status, \
+            concat!(
+                "IF(moved.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, moved.to_status) AS status, \
                     granted.expires_at \
                 FROM ",
-            $bindings,
-            " STRAIGHT_JOIN binding_history moved FORCE INDEX (PRIMARY) ON moved.id = (SELECT earlier.id \
+                $bindings,
+                " STRAIGHT_JOIN binding_history moved FORCE INDEX (PRIMARY) ON moved.id = (SELECT earlier.id \
                     FROM binding_history earlier FORCE INDEX (idx_relationship) \
                     WHERE earlier.subject_id = binding.subject_id AND earlier.target_key = binding.target_key AND earlier.at <= ? \
                     ORDER BY earlier.id DESC LIMIT 1) \
@@ -73,24 +77,16 @@ macro_rules! listed_at {
                         AND merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} AND merged.settled_at <= ? \
                     ORDER BY merged.operation_id DESC LIMIT 1) \
                 WHERE ",
-            $where,
-            " AND binding.created_at <= ? \
+                $where,
+                " AND binding.created_at <= ? \
                     AND moved.to_status NOT IN ({AccessStatus::Applying}, {AccessStatus::Rejected}, {AccessStatus::Closed}) \
                     AND NOT EXISTS (SELECT 1 FROM binding_history ended FORCE INDEX (idx_relationship) \
                         WHERE ended.subject_id = binding.subject_id AND ended.target_key = binding.target_key AND ended.id < moved.id \
                         AND ended.at > granted.settled_at AND ended.to_status IN ({AccessStatus::Applying}, {AccessStatus::Closed})) \
                     AND (? IS NULL OR IF(moved.to_status = {AccessStatus::Changing}, {AccessStatus::Active}, moved.to_status) = ?) \
-                    AND (? IS NULL OR granted.expires_at < ?) \
-                    AND (? IS NULL OR granted.partition_key = ?) \
-                    AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ? \
-                        OR FIND_IN_SET(granted.partition_key, ?)) \
-                ORDER BY binding.subject_id, binding.target_key LIMIT ?) listed \
-            LEFT JOIN merge_batch batch ON batch.id = listed.batch_id \
-            LEFT JOIN operation_content content ON content.operation_id = listed.operation_id \
-            LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = listed.operation_id \
-            LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = listed.operation_id \
-            ORDER BY listed.subject_id, listed.target_key"
-        )
+                    AND (? IS NULL OR granted.expires_at < ?)"
+            )
+        ))
     };
 }
 
