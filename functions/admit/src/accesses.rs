@@ -46,7 +46,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let sight = Sight::of(state, caller).await?;
     filter.scope = sight.scope_of_accesses(filter.target.as_ref());
     if let Some(at) = filter.at
-        && read::is_to_come(&state.store, at).await.map_err(|error| problems::store(&error))?
+        && read::is_to_come(&state.store, at).await.map_err(problems::store)?
     {
         let why = "the query parameter at: the time is in the future; expires_before lists the accesses that end before a time";
         return Err(problems::invalid(vec![why.to_owned()]));
@@ -73,7 +73,7 @@ async fn page(
     } else {
         read::accesses(&state.store, filter, &page).await
     };
-    let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
+    let Listed { items, next_cursor } = listed.map_err(problems::store)?;
     Ok(Listed { items: items.into_iter().map(|access| redact::access(sight, access).into()).collect(), next_cursor })
 }
 

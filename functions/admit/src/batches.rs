@@ -22,7 +22,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let page = Page { after, limit: query.limit() };
     query.end()?;
     let listed = read::batches(&state.store, partition.as_ref(), status, &page).await;
-    let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
+    let Listed { items, next_cursor } = listed.map_err(problems::store)?;
     let sight = Sight::of(state, caller).await?;
     let batches: Vec<BatchAnswer> = items.into_iter().map(|batch| redact::batch(&sight, batch)).collect();
     answer::ok(&BatchPage { batches, next_cursor })
@@ -31,16 +31,16 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let missing = || problems::not_found(&format!("batch {:?}", id.chars().take(80).collect::<String>()));
     let id = parse(id).ok_or_else(missing)?;
-    let batch = read::batch(&state.store, id).await.map_err(|error| problems::store(&error))?.ok_or_else(missing)?;
+    let batch = read::batch(&state.store, id).await.map_err(problems::store)?.ok_or_else(missing)?;
     let sight = Sight::of(state, caller).await?;
-    let mut members = read::members(&state.store, id).await.map_err(|error| problems::store(&error))?;
+    let mut members = read::members(&state.store, id).await.map_err(problems::store)?;
     members.retain(|member| sight.sees(&member.about(&batch)));
     let members = Some(members.into_iter().map(Member::from).collect());
     answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch) })
 }
 
 pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Answered {
-    let status = shared::read::operate::status::status(&state.store).await.map_err(|error| problems::store(&error))?;
+    let status = shared::read::operate::status::status(&state.store).await.map_err(problems::store)?;
     answer::ok(&redact::pauses(&Sight::of(state, caller).await?, status))
 }
 

@@ -65,7 +65,7 @@ impl Caller {
 
     /// Runs a transaction that commits only if this caller is still not locked out.
     pub async fn run<G: Guarded>(&self, state: &AdmitState, transaction: &G) -> Result<G::Outcome, Problem> {
-        let outcome = state.store.run(&Called { transaction, caller: &self.identity }).await.map_err(|error| problems::store(&error))?;
+        let outcome = state.store.run(&Called { transaction, caller: &self.identity }).await.map_err(problems::store)?;
         outcome.ok_or_else(|| problems::refused(LOCKED_OUT))
     }
 

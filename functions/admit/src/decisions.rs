@@ -38,7 +38,7 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     let terms = state.admissions.terms();
     let groups = caller.identity.groups.clone();
     let transaction = Decide { proposal, actor, person, groups, verdict, hash, comment, operation: OperationId::new(), terms };
-    match state.store.run(&transaction).await.map_err(|error| problems::store(&error))? {
+    match state.store.run(&transaction).await.map_err(problems::store)? {
         DecideOutcome::Approved(admission) => {
             let outcome = AdmitOutcome::Admitted(admission);
             crate::post_request::note(&outcome, crate::post_request::api_request_of(request).as_deref());

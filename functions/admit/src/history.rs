@@ -17,5 +17,5 @@ pub(crate) async fn show(state: &AdmitState, request: &Request) -> Answered {
     let days = query.number("days", DAYS_MAX);
     query.end()?;
     let history = read::history(&state.store, partition.as_ref(), days.unwrap_or(DAYS_DEFAULT)).await;
-    answer::ok(&history.map_err(|error| problems::store(&error))?)
+    answer::ok(&history.map_err(problems::store)?)
 }

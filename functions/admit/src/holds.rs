@@ -29,7 +29,7 @@ fn listed(holds: &[Mark]) -> Result<Response<String>, Problem> {
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<String>, Problem> {
     let sight = Sight::of(state, caller).await?;
-    let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
+    let mut holds = marks::holds(&state.store).await.map_err(problems::store)?;
     holds.retain(|hold| sight.may(Act::ReadHold, &About::hold(hold)));
     listed(&holds)
 }
@@ -39,7 +39,7 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     let reason = query.optional("reason", |text| check_reason("it", text).map(|()| text.to_owned()));
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    let mut holds = marks::holds(&state.store).await.map_err(|error| problems::store(&error))?;
+    let mut holds = marks::holds(&state.store).await.map_err(problems::store)?;
     holds.retain(|hold| hold.operation_id.as_str() == id);
     let first = match holds.first() {
         Some(first) if holds.iter().all(|hold| sight.may(Act::ReadHold, &About::hold(hold))) => first,

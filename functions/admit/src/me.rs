@@ -14,10 +14,10 @@ use crate::{AdmitState, problems};
 pub(crate) async fn show(state: &AdmitState, caller: &Caller) -> Answered {
     let sight = Sight::of(state, caller).await?;
     let waiting_for_me = match &caller.identity.person {
-        Some(_) => count_to_decide(&state.store, &caller.identity).await.map_err(|error| problems::store(&error))?,
+        Some(_) => count_to_decide(&state.store, &caller.identity).await.map_err(problems::store)?,
         None => 0,
     };
-    let partitions = partitions(&state.store).await.map_err(|error| problems::store(&error))?;
+    let partitions = partitions(&state.store).await.map_err(problems::store)?;
     let open = partitions.iter().filter(|partition| partition.closed_at.is_none());
     let of_rules = open.filter_map(|partition| warning(state, &sight, &partition.key));
     let warnings: Vec<String> = caller.warnings().iter().cloned().chain(of_rules).collect();

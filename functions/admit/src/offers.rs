@@ -39,23 +39,23 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let subject = query.optional("subject", |text| SubjectId::parse(text).map_err(|why| why.to_string()));
     let page = Page { after: query.optional("cursor", read::parse_cursor), limit: query.limit() };
     query.end()?;
-    let partitions = partitions(&state.store).await.map_err(|error| problems::store(&error))?;
+    let partitions = partitions(&state.store).await.map_err(problems::store)?;
     let open_partitions = partitions.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let sight = Sight::with_subject(state, caller, subject.as_ref()).await?;
     let asking = Asking { sight, subject, open_partitions, is_for_one_target: target.is_some(), is_for_review };
     let creates_targets = !state.admissions.terms().strict_targets;
     let Listed { mut items, next_cursor } = if let Some(target) = target {
-        let stored = read::stored(&state.store, &target).await.map_err(|error| problems::store(&error))?;
+        let stored = read::stored(&state.store, &target).await.map_err(problems::store)?;
         let candidate = stored.or_else(|| creates_targets.then(|| Candidate::unstored(target)));
         Listed { items: candidate.iter().filter_map(|candidate| asking.offer(candidate)).collect(), next_cursor: None }
     } else {
         let named = if creates_targets { asking.named_targets() } else { Vec::new() };
         let listed = read::scan(&state.store, &search.unwrap_or_default(), named, &page, |candidate| asking.offer(candidate)).await;
-        listed.map_err(|error| problems::store(&error))?
+        listed.map_err(problems::store)?
     };
     if is_for_review {
         let targets: Vec<&TargetKey> = items.iter().map(|offer| &offer.target_key).collect();
-        let counts = read::access_counts(&state.store, &targets).await.map_err(|error| problems::store(&error))?;
+        let counts = read::access_counts(&state.store, &targets).await.map_err(problems::store)?;
         for offer in &mut items {
             offer.access_count = counts.get(&offer.target_key).copied();
         }

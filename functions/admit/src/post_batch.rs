@@ -148,7 +148,7 @@ fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
 }
 
 async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, action: Action) -> ItemAnswer {
-    let outcome = outcome.map_err(|error| problems::store(&error))?;
+    let outcome = outcome.map_err(problems::store)?;
     let outcome = redact::holder(state, caller, action, outcome).await?;
     answer_for(outcome, action, None)
 }

@@ -63,7 +63,7 @@ async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Prob
 
 fn unanswered(why: &Unanswered<StoreError>) -> Problem {
     match why {
-        Unanswered::Failed(error) => problems::store(error),
+        Unanswered::Failed(error) => problems::store(&**error),
         Unanswered::Unknown => problems::cut_off(),
         Unanswered::Expelled => problems::internal(why),
         Unanswered::Full => problems::try_again("too many requests for this target wait already"),

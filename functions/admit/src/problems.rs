@@ -1,5 +1,6 @@
 //! Every problem that the API answers: `docs/openapi.yaml` lists them for clients.
 
+use std::borrow::Borrow;
 use std::fmt::Display;
 
 use adapters::problem::{Problem, ProblemType};
@@ -146,8 +147,8 @@ pub(crate) fn partition_not_configured() -> Problem {
 }
 
 /// The problem for an error of the database.
-pub(crate) fn store(error: &StoreError) -> Problem {
-    match error {
+pub(crate) fn store(error: impl Borrow<StoreError>) -> Problem {
+    match error.borrow() {
         error if !error.is_fault() => internal(error),
         StoreError::CommitUnknown(_) => unanswered(),
         error => UNAVAILABLE.because(error.to_string()).retry_after(RETRY_OUTAGE_S),

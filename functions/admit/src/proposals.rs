@@ -36,9 +36,9 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let sight = Sight::of(state, caller).await?;
     let ids = match &part {
         Some(part) => matching(state, &sight, part, page.limit).await?,
-        None => find(state, &sight, view, status, &page).await.map_err(|error| problems::store(&error))?,
+        None => find(state, &sight, view, status, &page).await.map_err(problems::store)?,
     };
-    let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(|error| problems::store(&error))?;
+    let Listed { items, next_cursor } = proposal_view::page(&state.store, ids).await.map_err(problems::store)?;
     let proposals = with_values(state, &sight, items).await?;
     answer::ok(&ProposalPage { proposals, next_cursor })
 }
@@ -49,7 +49,7 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
         proposal.row.operation_id.as_ref().map_or(proposal.row.proposal_id.as_str(), |operation| operation.as_str())
     }
     let changes = proposals.iter().filter(|one| one.row.action == Action::Change).map(id).collect();
-    let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
+    let mut found = values::of_requests(&state.store, &changes).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let values = found.remove(id(&proposal)).unwrap_or_default();
         let mut answer = shown(sight, proposal, values);
@@ -66,7 +66,7 @@ async fn one_with_values(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Res
 
 /// The newest proposals that the caller may see, and whose ids begin or end with `part`.
 async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u32) -> Result<Listed<ProposalId>, Problem> {
-    let found = id_parts::proposals(&state.store, part).await.map_err(|error| problems::store(&error))?;
+    let found = id_parts::proposals(&state.store, part).await.map_err(problems::store)?;
     let seen = found.ok_or_else(problems::too_many_ids)?.into_iter().filter(|parties| sight.sees(&parties.about()));
     Ok(Listed { items: seen.take(limit as usize).map(|parties| parties.proposal_id).collect(), next_cursor: None })
 }
@@ -95,8 +95,8 @@ async fn find(
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let sight = Sight::of(state, caller).await?;
     let mut proposal = one_with_values(state, &sight, id).await?;
-    proposal.default_role = default_role(state, &proposal).await.map_err(|error| problems::store(&error))?;
-    proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(|error| problems::store(&error))?;
+    proposal.default_role = default_role(state, &proposal).await.map_err(problems::store)?;
+    proposal.waits = proposal_waits_for(&state.store, &proposal).await.map_err(problems::store)?;
     answer::ok(&proposal)
 }
 
@@ -133,7 +133,7 @@ pub(crate) async fn current(state: &AdmitState, sight: &Sight<'_>, id: &str) -> 
 /// A proposal that this caller may see. Any other proposal is answered as not found.
 pub(crate) async fn seen(state: &AdmitState, sight: &Sight<'_>, id: &str) -> Result<ProposalView, Problem> {
     let parsed = ProposalId::parse(id).map_err(|_| missing(id))?;
-    let proposal = proposal_view::proposal(&state.store, &parsed).await.map_err(|error| problems::store(&error))?;
+    let proposal = proposal_view::proposal(&state.store, &parsed).await.map_err(problems::store)?;
     proposal.filter(|proposal| sight.sees(&proposal.row.about())).ok_or_else(|| missing(id))
 }
 

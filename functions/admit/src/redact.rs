@@ -23,7 +23,7 @@ use crate::{AdmitState, problems};
 /// or an operator.
 pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
     let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &outcome else { return Ok(outcome) };
-    let Some(first) = requests::request(&state.store, holder).await.map_err(|error| problems::store(&error))? else { return Ok(outcome) };
+    let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)? else { return Ok(outcome) };
     let is_under_way = matches!(status, Some(AccessStatus::Revoking | AccessStatus::Failed));
     if action == Action::Revoke && first.action == Action::Revoke && is_under_way {
         return Ok(AdmitOutcome::Replayed(Admission {

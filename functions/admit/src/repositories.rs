@@ -19,7 +19,7 @@ pub(crate) async fn list(state: &AdmitState, request: &Request) -> Answered {
     let mut query = Query::of(request, &["target"]);
     let target = query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string()));
     query.end()?;
-    answer::ok(&read(state, target).await.map_err(|error| problems::store(&error))?)
+    answer::ok(&read(state, target).await.map_err(problems::store)?)
 }
 
 async fn read(state: &AdmitState, target: Option<TargetKey>) -> Result<Repositories, StoreError> {

@@ -34,7 +34,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     if let Some(part) = &query.id_part {
         return page_of(state, &sight, matching(state, &sight, part, query.limit()).await?, None).await;
     }
-    let Listed { items, next_cursor } = query.find(&state.store, &sight).await.map_err(|error| problems::store(&error))?;
+    let Listed { items, next_cursor } = query.find(&state.store, &sight).await.map_err(problems::store)?;
     page_of(state, &sight, items, next_cursor).await
 }
 
@@ -46,7 +46,7 @@ async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>,
 
 async fn add_values(state: &AdmitState, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), Problem> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut found = values::of_requests(&state.store, &changes).await.map_err(|error| problems::store(&error))?;
+    let mut found = values::of_requests(&state.store, &changes).await.map_err(problems::store)?;
     for request in requests {
         request.values = found.remove(&request.operation_id).unwrap_or_default();
         redact::values_of_request(sight, request);
@@ -56,12 +56,12 @@ async fn add_values(state: &AdmitState, sight: &Sight<'_>, requests: &mut [Reque
 
 /// The newest requests that the caller may see, and whose ids begin or end with `part`.
 async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u32) -> Result<Vec<RequestView>, Problem> {
-    let found = id_parts::requests(&state.store, part).await.map_err(|error| problems::store(&error))?;
+    let found = id_parts::requests(&state.store, part).await.map_err(problems::store)?;
     let mut found = found.ok_or_else(problems::too_many_ids)?;
     found.retain(|parties| sight.sees(&parties.about()));
     let mut requests = Vec::new();
     for parties in found.into_iter().take(limit as usize) {
-        requests.extend(read::request(&state.store, &parties.operation_id).await.map_err(|error| problems::store(&error))?);
+        requests.extend(read::request(&state.store, &parties.operation_id).await.map_err(problems::store)?);
     }
     Ok(requests)
 }
@@ -70,7 +70,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let request = stored(state, id).await?;
     let sight = Sight::of(state, caller).await?;
     if !sight.sees(&request.about())
-        && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(|error| problems::store(&error))?
+        && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(problems::store)?
     {
         return Err(missing(id));
     }
@@ -137,15 +137,15 @@ fn missing(id: &str) -> Problem {
 
 async fn stored(state: &AdmitState, id: &str) -> Result<RequestView, Problem> {
     let operation = OperationId::parse(id).map_err(|_| missing(id))?;
-    read::request(&state.store, &operation).await.map_err(|error| problems::store(&error))?.ok_or_else(|| missing(id))
+    read::request(&state.store, &operation).await.map_err(problems::store)?.ok_or_else(|| missing(id))
 }
 
 async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -> Result<Details, Problem> {
     let operation = &request.operation_id;
-    let change = changes(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.pop().map(|(_, change)| change);
+    let change = changes(&state.store, &[operation]).await.map_err(problems::store)?.pop().map(|(_, change)| change);
     let mut kept = Vec::new();
     if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
-        let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(|error| problems::store(&error))?;
+        let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
         kept.extend(found.into_values().flatten());
     }
     let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept));
@@ -155,17 +155,17 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
         && request.status == OperationStatus::Merged
     {
         details.added = model::decide::words::added(change);
-        details.skipped = skipped(&state.store, operation, change).await.map_err(|error| problems::store(&error))?;
+        details.skipped = skipped(&state.store, operation, change).await.map_err(problems::store)?;
     }
     let granted = change.as_ref().and_then(Change::as_grant);
     details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
-    details.failed_job = failed_job(&state.store, request).await.map_err(|error| problems::store(&error))?;
+    details.failed_job = failed_job(&state.store, request).await.map_err(problems::store)?;
     if request.status == OperationStatus::Merged {
-        details.apply = apply::of_requests(&state.store, &[operation]).await.map_err(|error| problems::store(&error))?.remove(operation);
+        details.apply = apply::of_requests(&state.store, &[operation]).await.map_err(problems::store)?.remove(operation);
     }
     if change.as_ref().is_some_and(|change| redact::hides_change(sight, request.about(), change)) {
         details = Details { apply: details.apply, ..Details::default() };
     }
-    details.waits = waits_for(&state.store, request).await.map_err(|error| problems::store(&error))?;
+    details.waits = waits_for(&state.store, request).await.map_err(problems::store)?;
     Ok(details)
 }

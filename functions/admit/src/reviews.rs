@@ -50,11 +50,11 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let sight = Sight::of(state, caller).await?;
     let reviewer = reviewer(caller);
     let targets = read::reviewed_targets(&state.store, &sight.rule_sets, only.as_ref(), page.after.as_ref()).await;
-    let mut targets = targets.map_err(|error| problems::store(&error))?;
+    let mut targets = targets.map_err(problems::store)?;
     let lacks_target = only.is_some() && !targets.iter().any(|of| is_seen(&sight, &of.partition, &of.target));
     targets.retain(|of| is_seen(&sight, &of.partition, &of.target) && (shows_all || reviewer.is_some()));
     let persons = match &reviewer {
-        Some(reviewer) => Reviewers::read(&state.store, reviewer, &targets).await.map_err(|error| problems::store(&error))?,
+        Some(reviewer) => Reviewers::read(&state.store, reviewer, &targets).await.map_err(problems::store)?,
         None => Reviewers::default(),
     };
     let may_decide =
@@ -64,7 +64,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         _ => Subjects::All,
     };
     let listed = read::due(&state.store, &targets, &page, subjects, |of, row| shows_all || may_decide(of, row)).await;
-    let Listed { items, next_cursor } = listed.map_err(|error| problems::store(&error))?;
+    let Listed { items, next_cursor } = listed.map_err(problems::store)?;
     let shown = |Due { of, row, access }: Due<'_>| {
         let due_at = row.due_at(of.every);
         let deadline = due_at.plus(of.within);
@@ -106,7 +106,7 @@ async fn decided(
         return Ok(Listed { items: Vec::new(), next_cursor: None });
     }
     let listed = read::decisions::decisions(&state.store, only, &page, |partition, target| is_seen(sight, partition, target)).await;
-    listed.map_err(|error| problems::store(&error))
+    listed.map_err(problems::store)
 }
 
 /// As many decisions as fit into one answer. If there are more, the last line says so.

@@ -30,10 +30,10 @@ impl<'c> Sight<'c> {
 
     /// Also knows the linked names of this subject.
     pub async fn with_subject(state: &AdmitState, caller: &'c Caller, subject: Option<&SubjectId>) -> Result<Self, Problem> {
-        let rule_sets = rule_sets(&state.store).await.map_err(|error| problems::store(&error))?;
+        let rule_sets = rule_sets(&state.store).await.map_err(problems::store)?;
         let parties = caller.identity.person.iter().chain(subject).map(SubjectId::as_str);
         let names = AskedNames::of(rule_sets.iter().flat_map(|set| set.rules.approvers()).chain(parties));
-        let persons = with_lockouts(&state.store, &names).await.map_err(|error| problems::store(&error))?;
+        let persons = with_lockouts(&state.store, &names).await.map_err(problems::store)?;
         Ok(Self(Rights { identity: &caller.identity, rule_sets, persons }))
     }
 

@@ -22,9 +22,9 @@ pub async fn check(store: &Store, identity: &mut Identity) -> Result<Option<Stri
     let mut account = Account::new(identity.claims.get("iss").and_then(Value::as_str).unwrap_or_default(), identity.principal.clone());
     account.login = identity.claims.get("preferred_username").and_then(|login| SubjectId::parse(login.as_str()?).ok());
     let name = identity.name().to_owned();
-    identity.other_names = other_names(store, identity).await.map_err(|error| problems::store(&error))?;
-    let why = match bound(store, identity, &account).await.map_err(|error| problems::store(&error))? {
-        Standing::Good | Standing::NewLogin => return link_claimed(store, identity).await.map_err(|error| problems::store(&error)),
+    identity.other_names = other_names(store, identity).await.map_err(problems::store)?;
+    let why = match bound(store, identity, &account).await.map_err(problems::store)? {
+        Standing::Good | Standing::NewLogin => return link_claimed(store, identity).await.map_err(problems::store),
         Standing::LockedOut => return Err(problems::refused(LOCKED_OUT)),
         Standing::Unbound => return Err(problems::try_again("another call changed your account first")),
         Standing::OtherAccount => format!("{name} is bound to another account of the sign-in service"),

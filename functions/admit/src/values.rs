@@ -36,7 +36,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let limit = query.limit() as usize;
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    answer::ok(&page(&state.store, &sight, search.as_deref(), skipped, limit).await.map_err(|error| problems::store(&error))?)
+    answer::ok(&page(&state.store, &sight, search.as_deref(), skipped, limit).await.map_err(problems::store)?)
 }
 
 /// The number of entries on the pages before.

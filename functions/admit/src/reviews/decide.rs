@@ -25,7 +25,7 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, request: &Reques
         return Err(problems::refused("only a signed-in person can review, and Muster knows no person behind this caller"));
     };
     let review = Review { accesses, verdict, reviewer, actor: caller.principal.clone(), comment, terms: state.admissions.terms() };
-    let outcomes = state.store.run(&review).await.map_err(|error| problems::store(&error))?;
+    let outcomes = state.store.run(&review).await.map_err(problems::store)?;
     let mut results = Vec::new();
     for (seen, outcome) in review.accesses.iter().zip(outcomes) {
         let mut result = DecidedAccess {

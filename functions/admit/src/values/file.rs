@@ -66,7 +66,7 @@ impl NamedFile {
 
     /// As [`Self::history`], with at most `limit` changes.
     pub async fn newest(&self, store: &Store, sight: &Sight<'_>, branches: &Branches, limit: u32) -> Result<History, Problem> {
-        let history = self.read(store, sight, branches, limit).await.map_err(|error| problems::store(&error))?;
+        let history = self.read(store, sight, branches, limit).await.map_err(problems::store)?;
         if history.changes.is_empty() {
             let name = self.in_words();
             return Err(problems::NOT_FOUND.because(format!("Muster has merged no change of {name}, or you may not read this file")));

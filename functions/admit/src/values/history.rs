@@ -32,11 +32,11 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
     let file = file.ok_or_else(|| problems::invalid(vec!["the query parameter path is missing".to_owned()]))?;
     let store = &state.store;
     let sight = Sight::of(state, caller).await?;
-    let branches = Branches::read(store).await.map_err(|error| problems::store(&error))?;
+    let branches = Branches::read(store).await.map_err(problems::store)?;
     // One more change shows whether there is a next page.
     let wanted = u32::try_from(skipped + limit + 1).unwrap_or(HISTORY_MAX).min(HISTORY_MAX);
     let history = file.newest(store, &sight, &branches, wanted).await?;
-    let mut page = whole_page(store, &sight, &branches, &history).await.map_err(|error| problems::store(&error))?;
+    let mut page = whole_page(store, &sight, &branches, &history).await.map_err(problems::store)?;
     page.next_cursor = next_cursor(skipped + limit, page.changes.len());
     page.changes = page.changes.into_iter().skip(skipped).take(limit).collect();
     answer::ok(&page)

@@ -27,9 +27,9 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
     query.end()?;
     let store = &state.store;
     let sight = Sight::of(state, caller).await?;
-    let branches = Branches::read(store).await.map_err(|error| problems::store(&error))?;
+    let branches = Branches::read(store).await.map_err(problems::store)?;
     let sent = match key {
-        Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(|error| problems::store(&error))?,
+        Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?,
         None => None,
     };
     match (file, operation) {
@@ -44,7 +44,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             planned(&steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &file.target)
         }
         (None, Some(operation)) if to.is_none() => {
-            let own = read::of_merged(store, &operation).await.map_err(|error| problems::store(&error))?;
+            let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
             if own.is_empty() || !own.iter().all(|one| sight.reads_values(&one.partition_key, &one.target_key, &one.path)) {
                 return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
             }
@@ -57,7 +57,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
                 return repeated(&sent, &own[0].target_key);
             }
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
-            let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(|error| problems::store(&error))?;
+            let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
             planned(&steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &own[0].target_key)
         }
