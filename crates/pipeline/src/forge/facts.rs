@@ -1,12 +1,11 @@
 //! What a forge reports about a merge request and its pipelines.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ArmAnswer, ForgeWords};
 
 /// State of a merge request, as the forge reports it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MrState {
     Opened,
     /// A merge is in flight, or stuck: wait, never close, never re-create.
@@ -17,7 +16,7 @@ pub enum MrState {
     Unknown,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PipelineState {
     /// No pipeline is known for this head yet.
@@ -42,7 +41,7 @@ impl PipelineState {
 }
 
 /// Whether the forge can merge the merge request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Mergeability {
     /// Not checked yet: until then the forge refuses every request to merge. Reading the merge request starts the check.
@@ -62,7 +61,7 @@ pub enum Mergeability {
 }
 
 /// Why the forge holds a merge request.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Hold {
     /// The forge's own word for it.
     pub word: String,
@@ -84,7 +83,7 @@ impl Mergeability {
 }
 
 /// One merge request, read by itself (never from a list, which may be hours old).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MrFacts {
     pub iid: u64,
     pub url: String,
@@ -162,7 +161,7 @@ impl MrFacts {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Approvals {
     pub given: u64,
     /// Such as `1 of ana, ben (rule Security)`.
@@ -193,15 +192,4 @@ pub enum Rerun {
     Started,
     /// Only a new commit gets a new pipeline.
     Impossible,
-}
-
-/// State of the target branch by its own pipelines.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum TargetHealth {
-    /// It was not red at the commit in question.
-    Green,
-    /// It was red there, and still is.
-    Red,
-    /// It was red there, and a later commit has passed.
-    Recovered,
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 pub use error::ForgeError;
-pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun, TargetHealth};
+pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
 pub use merging::{
     ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
@@ -23,10 +23,10 @@ pub use merging::{
 pub use model::decide::apply::{BranchCheck, CheckResult};
 pub use model::decide::job_output::JobOutput;
 pub use model::decide::render::Kind;
+pub use model::decide::settlement::Target as TargetHealth;
 pub use model::forge_words::ForgeWords;
 use model::moment::Moment;
 use model::settings::Settings;
-use serde::Serialize;
 
 /// One project and target branch on the forge.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -94,7 +94,7 @@ pub struct Commit {
 pub const LISTED_COMMITS_MAX: usize = 1_000;
 
 /// Result of a preflight.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Preflight {
     pub project_id: u64,
     /// Settings that prevent merges or replace our commit, in full sentences. No partition is set up with them.

@@ -9,7 +9,7 @@ use shared::transactions::settle::record_render::Expelled;
 use super::look::{Observed, ask_target, report};
 use super::pause;
 use super::{convictions, head};
-use crate::forge::{ForgeError, JobFailure, TargetHealth};
+use crate::forge::{ForgeError, JobFailure};
 use crate::relay::{EffectError, Relay, project_of};
 
 pub(super) struct Decided {
@@ -84,9 +84,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 // Nothing was rendered, so our content cannot have turned the pipeline red.
                 None => asked.target = Some(Target::Recovered),
                 Some(start) => match relay.forge.target_health(&project_of(batch), start).await {
-                    Ok(TargetHealth::Green) => asked.target = Some(Target::Green),
-                    Ok(TargetHealth::Red) => asked.target = Some(Target::Red),
-                    Ok(TargetHealth::Recovered) => asked.target = Some(Target::Recovered),
+                    Ok(health) => asked.target = Some(health),
                     Err(error) => return Ok(unanswered(&error, batch)),
                 },
             },
