@@ -1300,6 +1300,13 @@
   replacement: "false"
   killers: [no_connection::a_full_disk_is_named_to_the_caller_and_by_doctor]
 
+- id: R-mistake-unclear
+  what: "an unclear name of an attribute gives no field"
+  file: crates/api/src/problems.rs
+  text: "ends.len() == 1"
+  replacement: "true"
+  killers: [http_requests::the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake]
+
 - id: R-pace-people
   what: "jobs behind a review read seldom"
   file: crates/api/src/pace.rs

@@ -46,25 +46,42 @@ pub enum MistakeCode {
 /// The fields whose names have neither `_` nor a dot.
 const SHORT_FIELDS: &str = "action actor after capacity change issuer limit newest partition priority project reason sequence since";
 
+/// What can follow the name of an attribute that the caller has chosen. Such a name can contain spaces.
+const AFTER_ATTRIBUTE: [&str; 5] = [" has no place in ", " appears twice;", " has the member ", " has more than ", " contains the number "];
+
+/// The length of the name with which the text begins. `None`: the caller's own words make that unclear.
+fn name_length(text: &str) -> Option<usize> {
+    let ends: Vec<usize> = AFTER_ATTRIBUTE.into_iter().flat_map(|words| text.match_indices(words)).map(|(at, _)| at).collect();
+    if ends.is_empty() || !text.starts_with("attributes.") {
+        return text.find([' ', ':']);
+    }
+    (ends.len() == 1).then_some(ends[0])
+}
+
 impl<'m> Mistake<'m> {
     /// A sentence about a field begins with its name. So this also reads the errors of an older server.
     pub fn of(sentence: &'m str) -> Self {
+        // The caller has chosen this name, so only the end of the sentence is certain. After a quoted value, a quote would follow.
+        if let Some((name, members)) = sentence.rsplit_once(" is not a member of a request; the members are ")
+            && !members.contains(['"', ';'])
+        {
+            return Self { code: MistakeCode::Unknown, field: Some(name), says: &sentence[name.len()..] };
+        }
         if let Some(name) = sentence.strip_prefix("the action has no field ") {
             return Self { code: MistakeCode::Unknown, field: Some(name.trim_matches('"')), says: " is no field of the action" };
         }
         let of_query = sentence.strip_prefix("the query parameter ");
         let text = of_query.unwrap_or(sentence);
-        let (name, says) = text.split_at(text.find([' ', ':']).unwrap_or(text.len()));
+        let (name, says) = text.split_at(name_length(text).unwrap_or(text.len()));
         let is_member = name.contains('_') && !name.contains(['/', '.']) || SHORT_FIELDS.split(' ').any(|known| known == name);
         // The path of a file is followed by a colon.
         let is_field = of_query.is_some()
             || name.starts_with("change.edits")
             || says.starts_with(' ') && (is_member || name.starts_with("attributes."));
-        if !is_field || name.starts_with('"') {
+        if !is_field || name.contains('"') {
             return Self { code: MistakeCode::Invalid, field: None, says: sentence };
         }
-        let codes =
-            [(" is missing", MistakeCode::Missing), (" is not a member", MistakeCode::Unknown), (" has no place", MistakeCode::NotStored)];
+        let codes = [(" is missing", MistakeCode::Missing), (" has no place", MistakeCode::NotStored)];
         let code = codes.into_iter().find(|(start, _)| says.starts_with(start)).map_or(MistakeCode::Invalid, |(_, code)| code);
         Self { code, field: Some(name), says }
     }

@@ -63,7 +63,8 @@ pub fn mistakes(errors: &[String], names: &Names) -> String {
 fn with_option(Mistake { code, field, says }: Mistake<'_>, names: &Names) -> Option<String> {
     let field = field?;
     Some(match names.iter().chain(USUAL).find(|(known, _)| *known == field) {
-        _ if code == MistakeCode::Unknown => format!("this server does not know {field:?}"),
+        // The user has written the members of a change, and needs the list of the known ones.
+        _ if code == MistakeCode::Unknown && !field.starts_with("change.") => format!("this server does not know {field:?}"),
         Some((_, name)) => format!("{name}{says}"),
         None if OPTIONS.split(' ').any(|option| option == field) => format!("--{}{says}", field.replace('_', "-")),
         None => format!("the attribute {}{says}", field.strip_prefix("attributes.")?),

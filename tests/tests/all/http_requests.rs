@@ -216,3 +216,21 @@ async fn the_withdrawal_of_a_batched_request_is_accepted_for_later() {
     }
     world.assert_invariants().await;
 }
+
+#[test]
+fn the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake() {
+    use api::problems::Mistake;
+    use api::problems::MistakeCode::{Invalid, Unknown};
+
+    for (member, code, field) in [
+        (r#""approvalRef":1"#, Unknown, Some("approvalRef")),
+        (r#""subject_id is missing":1"#, Unknown, Some("subject_id is missing")),
+        (r#""attributes":{"role is missing":1,"role is missing":2}"#, Invalid, Some("attributes.role is missing")),
+        (r#""attributes":{"role has no place in x":1,"role has no place in x":2}"#, Invalid, None),
+    ] {
+        let body = format!(r#"{{"subject_id":"ann","target_key":"db","action":"grant",{member}}}"#);
+        let errors = model::request::Request::parse(body.as_bytes()).expect_err("a mistake");
+        let mistake = Mistake::of(&errors[0]);
+        assert_eq!((mistake.code, mistake.field), (code, field), "{errors:?}");
+    }
+}
