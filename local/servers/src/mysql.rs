@@ -53,7 +53,7 @@ impl Server {
 /// # Errors
 /// If no server can be found or fetched, or if it does not start: the message ends with its log.
 pub async fn start(brand: Brand) -> Result<Server> {
-    Ok(start_any(brand, &FOR_TESTS).await?.1)
+    Ok(start_any(brand, &[FOR_TESTS, NOT_DURABLE].concat()).await?.1)
 }
 
 /// As [`start`], with the oldest MySQL that Muster supports.
@@ -61,7 +61,7 @@ pub async fn start(brand: Brand) -> Result<Server> {
 /// # Errors
 /// As [`start`].
 pub async fn start_oldest() -> Result<Server> {
-    start_with(&oldest().await?, &FOR_TESTS).await
+    start_with(&oldest().await?, &[FOR_TESTS, NOT_DURABLE].concat()).await
 }
 
 /// The program of [`start_oldest`]. The first call fetches it.
@@ -81,9 +81,7 @@ pub async fn oldest() -> Result<Program> {
 /// # Errors
 /// As [`start`].
 pub async fn start_durable(brand: Brand) -> Result<Server> {
-    // If an option is repeated, the server uses its last value.
-    let options = [&FOR_TESTS[..], &["--innodb-flush-log-at-trx-commit=1"]].concat();
-    Ok(start_any(brand, &options).await?.1)
+    Ok(start_any(brand, FOR_TESTS).await?.1)
 }
 
 /// Starts a server from the first source that can.
@@ -100,7 +98,7 @@ async fn start_any(brand: Brand, options: &[&str]) -> Result<(Program, Server)> 
 
 /// The first program that can start a server, for a caller that starts several.
 async fn find(brand: Brand) -> Result<Program> {
-    let (program, server) = start_any(brand, &FOR_TESTS).await?;
+    let (program, server) = start_any(brand, FOR_TESTS).await?;
     server.stop().await?;
     Ok(program)
 }
@@ -150,9 +148,18 @@ async fn start_on_free_port(program: &Program, options: &[&str]) -> Result<Optio
     Ok(Some(Server { url, version: program.version.to_string(), server, folder }))
 }
 
-/// Data survive a crash of the server, but not of the machine. That is enough for tests. `performance_schema` stays on, because tests read
-/// locks there.
-const FOR_TESTS: [&str; 10] = [
+/// The server never waits for the disk, so a crash loses data. This is as fast as a folder in memory, which not each machine has.
+const NOT_DURABLE: &[&str] = &[
+    "--innodb-flush-log-at-trx-commit=0",
+    "--innodb-flush-method=nosync",
+    "--innodb-doublewrite=OFF",
+    "--innodb-use-native-aio=OFF",
+    // These threads use the processor while they wait.
+    "--loose-innodb-log-writer-threads=OFF",
+];
+
+/// `performance_schema` stays on, because tests read locks there.
+const FOR_TESTS: &[&str] = &[
     "--skip-log-bin",
     // With a file for each table, the migrations of a new database take much longer.
     "--loose-innodb-file-per-table=OFF",
@@ -162,7 +169,6 @@ const FOR_TESTS: [&str; 10] = [
     "--performance-schema-consumer-statements-digest=OFF",
     "--max-connections=500",
     "--innodb-buffer-pool-size=256M",
-    "--innodb-flush-log-at-trx-commit=2",
     "--innodb-fast-shutdown=2",
     "--loose-innodb-redo-log-capacity=128M",
 ];
