@@ -8,6 +8,10 @@ MUSTER := cargo run --quiet --bin local --
 MUSTER_WITH_PROGRESS := cargo run --bin local --
 # Last on PATH, so that your own tools have priority.
 export PATH := $(PATH):$(CURDIR)/.muster/venv/bin
+# Python's packages are installed without compiled modules. With this variable, each start would compile them again.
+unexport PYTHONDONTWRITEBYTECODE
+# With RUST_BACKTRACE, only panics get a backtrace. The tests cause many errors on purpose, and each backtrace takes time.
+export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
@@ -280,7 +284,7 @@ api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its ans
 page-test: ## Test the page in headless Chromium with mouse, keyboard and a telephone's screen; a minute
 	@$(MUSTER) tools nextest browser sql
 	@.muster/venv/bin/python local/python/chromium.py
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^quick::page::a_person_/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --success-output immediate -E 'test(/^quick::page::a_person_/)'
 
 # MUSTER_SCREENSHOTS=FOLDER keeps a picture of each view.
 test-sign-in: ## Run only the journey's team on `muster serve`: sign in at Gitea, then ask and approve in Chromium; a minute or two
