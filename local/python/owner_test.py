@@ -146,7 +146,7 @@ class Story:
         page = self.open("bob", "")
         expect(page.get_by_role("region", name="Break-glass to review")).to_contain_text("Payments fail.")
         look(page, "overview with break-glass")
-        page.get_by_role("link", name="Review").click()
+        page.get_by_role("link", name="Decide").click()
         expect(page.locator("main")).to_contain_text("An approval shortens the access")
         look(page, "decision that shortens")
         page = self.open("bob", "targets/prod-db")

@@ -36,7 +36,7 @@ export function inboxRow(proposal) {
   const address = `#/proposals/${proposal.proposal_id}`;
   const title = titleOf(proposal);
   return row(link(address, title), [askedTerms(proposal), ["asked ", ago(proposal.created_at)], proposal.reason && quoted(proposal.reason)],
-    proposal.may_decide && link(address, "Review", { class: "button", "aria-label": `Review: ${title}` }));
+    proposal.may_decide && link(address, "Decide", { class: "button", "aria-label": `Decide: ${title}` }));
 }
 
 /** A person's text in a list. A long text is cut, and then has no links, because its last one could be cut too. @param {string} text */
