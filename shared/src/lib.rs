@@ -10,6 +10,8 @@
 //! 3. `transactions/claim.rs`: a round takes the partition's slot, and the oldest waiting requests.
 //! 4. `transactions/settle/succeed.rs`: a merged batch ends its requests, and frees the slot.
 //! 5. `outbox.rs`: the effects of these transactions, which a sweep performs if no other process has.
+//!
+//! `functions/sweep/src/handler.rs` lists the steps of a sweep.
 
 pub mod access;
 pub mod audit;
