@@ -17,7 +17,7 @@ const BATCH: &str = " 17 ";
 const ON_TERMINAL: &str = "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(['sh', '-c', sys.argv[1] + ' </dev/null'])))";
 
 /// What differs between two runs.
-const CHANGING: [(&str, &str); 16] = [
+const CHANGING: [(&str, &str); 17] = [
     (r"\r", ""),
     // The steps of a batch that a waiting command happens to see.
     (r"(?m)^(WAITING|IN_BATCH)[: ].*\n", ""),
@@ -27,6 +27,7 @@ const CHANGING: [(&str, &str); 16] = [
     (r"\b[0-9a-f]{32,64}\b", "HASH"),
     (r"\b[0-9a-f]{8,12}\b", "ID"),
     (r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d)?( ?(UTC|Z))?", "TIME"),
+    (r"(?m)  \d{4}-\d\d-\d\d *$", "  DAY"),
     (r"\b\d+ (s|min|h|d)( \d+ (s|min|h))?\b", "DURATION"),
     (r"(merge_requests|pipelines|jobs)/\d+", "$1/N"),
     (r"([Bb]atch:?) +\d+", "$1 N"),
