@@ -46,11 +46,16 @@ pub async fn passed(tests: &Tests, names: &[String], mutant: Option<&str>) -> Re
         let limit = LIMIT * u32::try_from(names.len())?;
         let mut command = Command::new(binary);
         command.arg("--exact").args(names).current_dir(folder).stdin(Stdio::null()).stderr(Stdio::null()).kill_on_drop(true);
+        // The killers must first pass without a mutant, under the load of four trials.
+        command.arg("--test-threads=4");
         match mutant {
             Some(id) => command.env(VARIABLE, id),
             None => command.env_remove(VARIABLE),
         };
-        let Ok(ended) = tokio::time::timeout(limit, command.output()).await else { continue };
+        let Ok(ended) = tokio::time::timeout(limit, command.output()).await else {
+            crate::progress::say(format!("{}: the tests did not end within {limit:?}", mutant.unwrap_or("no mutant")));
+            continue;
+        };
         let ended = ended.with_context(|| format!("{} cannot be started", binary.display()))?;
         let output = String::from_utf8_lossy(&ended.stdout).into_owned();
         passed.extend(output.lines().filter_map(passed_test).map(str::to_owned));
