@@ -87,8 +87,17 @@ pub fn parts(address: &str) -> Option<(String, String)> {
     let url = url_of(address)?;
     let host = url.host_str()?;
     let site = if matches!(url.scheme(), "http" | "https") { url.origin().ascii_serialization() } else { site_of_ssh_host(host) };
-    let path = url.path().trim_matches('/').trim_end_matches(".git");
+    let path = bare_path(url.path());
     path.contains('/').then(|| (site, path.to_owned()))
+}
+
+/// Without slashes around it, and without `.git` in any letter case.
+pub fn bare_path(path: &str) -> &str {
+    let path = path.trim_matches('/');
+    match path.rsplit_once('.') {
+        Some((name, ending)) if ending.eq_ignore_ascii_case("git") => bare_path(name),
+        _ => path,
+    }
 }
 
 /// The path of a web address without the folder in which the forge is.
@@ -144,6 +153,7 @@ mod tests {
         for (address, site, path) in [
             ("git@GitHub.com:acme/access.git", "https://github.com", "acme/access"),
             ("ssh://git@ssh.github.com:443/acme/access.git", "https://github.com", "acme/access"),
+            ("https://git.example/acme/access.js.GIT", "https://git.example", "acme/access.js"),
             ("git.example:/acme/access", "https://git.example", "acme/access"),
             ("ssh://git@git.example:2222/acme/team/access.git/", "https://git.example", "acme/team/access"),
             ("https://ann:secret@git.example:443/acme/access", "https://git.example", "acme/access"),

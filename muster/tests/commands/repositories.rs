@@ -106,6 +106,7 @@ async fn options_remotes_and_files_choose_the_repository() {
     two.inside(&format!("{set} --dry-run --json"), 0, r#""partition": "second""#).await;
     two.chooses(&format!("{set} --target default"), FIRST).await;
     two.chooses(&format!("{set} -R localhost:3000/ACME/team/gitops.git"), FIRST).await;
+    two.chooses(&format!("{set} -R ACME/ACCESS.GIT"), SECOND).await;
     two.inside(&format!("{set} -R {FIRST} --dry-run"), 0, "the diff shows the local files").await;
     two.inside(&format!("{set} -R team/gitops"), 2, "--repo takes acme/access or acme/team/gitops").await;
     two.inside(&format!("{set} -R {SECOND} --target default"), 2, "belongs to acme/team/gitops").await;
@@ -135,6 +136,13 @@ async fn options_remotes_and_files_choose_the_repository() {
         two.inside(set, 2, "may be a fork of acme/access").await;
         two.outside(&format!("{set} -R {origin}"), 2, "Muster has no repository").await;
     }
+    let orders = ["pause -m now", "resume -m now", "rules off -m now", "adopt -m now", "target set lab -m new"];
+    for line in orders.into_iter().chain(["grant ann lab", "revoke ann lab", "set apps/shop.yaml tag=v2 --target typo"]) {
+        two.inside(line, 2, "may be a fork of acme/access").await;
+    }
+    two.inside("pause second -m now --dry-run", 0, "Repository: acme/access").await;
+    git(root, &["remote", "set-url", "origin", "https://localhost/ann/gitops"]);
+    two.inside("resume -m now --dry-run", 0, "Repository: acme/team/gitops").await;
     two.outside(&format!("{set} -R github.com/{SECOND}"), 2, "Muster has no repository").await;
     git(root, &["remote", "add", "upstream", "https://localhost/acme/access"]);
     two.chooses(set, SECOND).await;

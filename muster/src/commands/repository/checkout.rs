@@ -4,6 +4,7 @@ use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use super::files::is_default;
 use super::{Served, wrong};
 use crate::client::failure::Failure;
 use crate::remote::{git, parts};
@@ -51,8 +52,24 @@ impl Checkout {
         Ok(found.pop())
     }
 
+    /// As [`Self::repository`], for a command that would else act on the first repository.
+    /// It is an error if the checkout may be a fork of a further repository that `matters`. `what`: what the user must name then.
+    pub fn meant<'s>(&self, served: &'s Served, what: &str, matters: impl Fn(&str) -> bool) -> Result<Option<&'s str>, Failure> {
+        let here = self.repository(served)?;
+        let names = served.names();
+        if here.is_some() || names.len() == 1 {
+            return Ok(here);
+        }
+        for name in names {
+            if !served.parts_of(name).any(is_default) && self.may_be_fork_of(name) && matters(name) {
+                return Err(wrong(format!("this checkout may be a fork of {name}; name {what}, or add {name} as a remote")));
+            }
+        }
+        Ok(None)
+    }
+
     /// Whether a remote has the name of this repository, with any owner.
-    pub fn may_be_fork_of(&self, repository: &str) -> bool {
+    fn may_be_fork_of(&self, repository: &str) -> bool {
         let name = |path: &str| path.rsplit('/').next().map(str::to_lowercase);
         self.remotes.iter().filter_map(|(_, address)| parts(address)).any(|(_, path)| name(&path) == name(repository))
     }

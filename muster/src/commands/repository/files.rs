@@ -8,7 +8,7 @@ use model::decide::route::{NO_TARGET, is_no_target};
 use model::paths::is_allowed;
 
 use super::served::branch_of;
-use super::{Checkout, Label, Served, WhichRepository, prefer, wrong};
+use super::{BY_REPO, Checkout, Label, Served, WhichRepository, prefer, wrong};
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
 use crate::screen::Screen;
@@ -63,7 +63,7 @@ impl Destination {
     }
 }
 
-fn is_default(part: &RepositoryPart) -> bool {
+pub(super) fn is_default(part: &RepositoryPart) -> bool {
     part.target_key.as_deref() == Some(NO_TARGET)
 }
 
@@ -135,11 +135,12 @@ impl WhichBranch {
             self.repository.check(served, &format!("the target {target}"), served.home())?;
             let home = served.home().and_then(|key| served.part(key));
             let is_new = !is_no_target(target) && served.target().is_some_and(|home| home.is_new);
+            let is_other = |name: &str| home.is_some_and(|home| !name.eq_ignore_ascii_case(&home.repository));
             if is_new
                 && self.repository.repo.is_none()
                 && let Some((home, checkout)) = home.zip(Checkout::current())
-                && let Some(here) = checkout.repository(served)?
-                && !here.eq_ignore_ascii_case(&home.repository)
+                && let Some(here) = checkout.meant(served, BY_REPO, |name| is_other(name) && files.are_in(checkout))?
+                && is_other(here)
                 && files.are_in(checkout)
             {
                 let why = format!("the target {target} is new, and would belong to {}, but this is a checkout of {here}", home.repository);
@@ -185,17 +186,7 @@ fn on_one_branch<'s>(parts: &[&'s RepositoryPart]) -> Option<&'s RepositoryPart>
 
 /// The repository of the checkout, if the files are its own. A job in one repository may also deploy through another one.
 fn of_checkout<'s>(served: &'s Served, checkout: &Checkout, files: Files<'_>) -> Result<Option<&'s str>, Failure> {
-    let Some(here) = checkout.repository(served)? else {
-        let further = served.names().into_iter().filter(|name| !served.parts_of(name).any(is_default));
-        for name in further {
-            if checkout.may_be_fork_of(name) && files.are_in(checkout) {
-                return Err(wrong(format!(
-                    "this checkout may be a fork of {name}; name the repository with --repo, or add it as a remote"
-                )));
-            }
-        }
-        return Ok(None);
-    };
+    let Some(here) = checkout.meant(served, BY_REPO, |_| files.are_in(checkout))? else { return Ok(None) };
     if files.are_in(checkout) || served.parts_of(here).any(is_default) {
         return Ok(Some(here));
     }

@@ -17,6 +17,8 @@ pub use files::{Destination, Files, WhichBranch};
 pub use served::Served;
 
 const DEFAULT_PARTITION: &str = "default";
+const BY_REPO: &str = "the repository with --repo";
+const BY_PARTITION: &str = "the partition";
 
 #[derive(Debug, Args)]
 pub struct WhichRepository {
@@ -66,14 +68,14 @@ impl WhichRepository {
         let label = served.label(served.home());
         let home = served.target().zip(label.repository.as_deref());
         let adopt = "An operator records the targets of a repository with `muster adopt`, or one target with `muster target set`.";
+        let competes = |here: &str, owner: &str| !here.eq_ignore_ascii_case(owner) && served.parts_of(here).any(keeps_accesses);
         if self.repo.is_some() {
             let checked = self.check(&served, &format!("the target {target}"), served.home());
             checked.map_err(|failure| if home.is_some_and(|(home, _)| home.is_new) { failure.then(adopt) } else { failure })?;
         } else if let Some((home, owner)) = home
             && let Some(checkout) = Checkout::current()
-            && let Some(here) = checkout.repository(&served)?
-            && !here.eq_ignore_ascii_case(owner)
-            && served.parts_of(here).any(keeps_accesses)
+            && let Some(here) = checkout.meant(&served, BY_REPO, |name| competes(name, owner))?
+            && competes(here, owner)
         {
             let belongs = if home.is_new { "is new, and would belong" } else { "belongs" };
             let advice = if home.is_new { adopt } else { "`muster accesses` shows the targets of each repository." };
@@ -98,7 +100,7 @@ impl WhichRepository {
     /// The partition with the accesses of `--repo`, else of the checkout.
     pub fn to_adopt(&self, served: &Served) -> Result<String, Failure> {
         let meant = match (self.named(served)?, Checkout::current()) {
-            (None, Some(checkout)) => checkout.repository(served)?,
+            (None, Some(checkout)) => checkout.meant(served, BY_REPO, |_| true)?,
             (named, _) => named,
         };
         only_partition(served, meant, keeps_accesses)
@@ -125,7 +127,7 @@ pub async fn partition(client: &Client, given: Option<&str>) -> Result<String, F
     }
     let Some(checkout) = Checkout::current() else { return Ok(DEFAULT_PARTITION.to_owned()) };
     let served = Served::for_operator(client).await?;
-    only_partition(&served, checkout.repository(&served)?, is_open)
+    only_partition(&served, checkout.meant(&served, BY_PARTITION, |_| true)?, is_open)
 }
 
 /// The partition of the checkout, if this target does not exist yet.
@@ -135,7 +137,7 @@ pub async fn of_new_target(client: &Client, target: &str) -> Result<Option<Strin
     if is_no_target(target) || !served.target().is_some_and(|home| home.is_new) {
         return Ok(None);
     }
-    only_partition(&served, checkout.repository(&served)?, keeps_accesses).map(Some)
+    only_partition(&served, checkout.meant(&served, BY_PARTITION, |_| true)?, keeps_accesses).map(Some)
 }
 
 fn only_partition(served: &Served, repository: Option<&str>, fits: fn(&RepositoryPart) -> bool) -> Result<String, Failure> {

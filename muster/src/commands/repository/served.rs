@@ -104,7 +104,7 @@ impl Served {
 
     /// The repository for `OWNER/NAME`, `HOST/OWNER/NAME` or an address.
     pub(super) fn find(&self, typed: &str) -> Result<&str, Failure> {
-        let path = typed.trim_matches('/').trim_end_matches(".git");
+        let path = remote::bare_path(typed);
         let has_host = path.split_once('/').is_some_and(|(first, _)| first.contains(['.', ':']));
         let mut found = self.with_path(path);
         if found.is_none() && has_host {
@@ -117,7 +117,7 @@ impl Served {
     }
 
     fn with_path(&self, path: &str) -> Option<&str> {
-        self.names().into_iter().find(|name| name.eq_ignore_ascii_case(path))
+        self.names().into_iter().find(|name| remote::bare_path(name).eq_ignore_ascii_case(path))
     }
 
     pub(super) fn at_address(&self, address: &str) -> Option<&str> {
