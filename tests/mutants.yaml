@@ -1833,6 +1833,13 @@
   replacement: "false"
   killers: [values::urgent::a_waiting_change_of_a_held_key_is_promised_no_merge]
 
+- id: R-held-in-batch
+  what: "only a waiting change reads that Muster will reject it"
+  file: shared/src/read/operate/waits.rs
+  text: "matches!(request.status, OperationStatus::Waiting)"
+  replacement: "true"
+  killers: [values::urgent::a_waiting_change_of_a_held_key_is_promised_no_merge]
+
 - id: R-left-rename
   what: "a renamed branch keeps its history"
   file: shared/src/transactions/operate/set_partition/branch.rs

@@ -136,7 +136,7 @@ const CHECKS_APPEAR_S: u64 = 30;
 /// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
 pub const FORGE_AWAY: &str = "forge_away";
 
-/// Follows the reason for which a change of a held key waits.
+/// Follows the reason for which a change of a held key waits. The command and the page look for these words.
 pub const KEY_IS_HELD: &str = "a key of this change is held, so Muster will reject the change unless the hold ends first";
 
 /// Why a request waits in this freeze. The sender of a hold also reads how it can pass.

@@ -64,6 +64,8 @@ export function pauseInWords({ paused_by, pause_reason, paused_until }) {
 export function waitingNotice(waits) {
   const { position, about_s } = waits;
   const queue = position && (position === 1 ? " It is next in the queue." : ` It is number ${position} in the queue.`);
-  return element("p", { class: "notice" }, pauseInWords(waits) ?? sentence(waits.reason), queue,
+  const pause = pauseInWords(waits);
+  const held = waits.reason.match(/a key of this change is held.*/);
+  return element("p", { class: "notice" }, pause ?? sentence(waits.reason), pause && held && ` ${sentence(held[0])}`, queue,
     about_s !== null && ` It merges in about ${duration(about_s)}.`);
 }

@@ -5,6 +5,7 @@ use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::named::Named;
 use api::requests::RequestAnswer;
+use api::waits::KEY_IS_HELD;
 use model::codes;
 use model::decide::route::is_no_target;
 use model::decide::settlement::{TARGET_RED, VALUE_REPLACED};
@@ -125,7 +126,12 @@ pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
 
 /// What a request waits for.
 pub fn waiting_for(waits: &Waits, partition: &str) -> String {
-    pause(waits, partition).unwrap_or_else(|| waits.reason.clone())
+    pause(waits, partition).map_or_else(|| waits.reason.clone(), |pause| with_held_key(pause, &waits.reason))
+}
+
+/// Words that replace the server's reason keep its warning about a held key.
+pub fn with_held_key(words: String, reason: &str) -> String {
+    if reason.ends_with(KEY_IS_HELD) { format!("{words}; {KEY_IS_HELD}") } else { words }
 }
 
 /// The position and the server's estimate, to follow a sentence; empty if there is neither.
@@ -172,6 +178,15 @@ pub fn step(step: &str, forge: ForgeWords) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pause_does_not_hide_that_a_key_is_held() {
+        for held in [String::new(), format!("; {KEY_IS_HELD}")] {
+            let waits = Waits::new("paused", format!("an operator paused the partition{held}"), None);
+            let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
+            assert_eq!(waiting_for(&waits, "default"), format!("olga has paused `default` until an operator resumes it: a test{held}"));
+        }
+    }
 
     #[test]
     fn a_step_is_explained_in_the_words_of_its_forge() {

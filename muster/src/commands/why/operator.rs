@@ -18,7 +18,7 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
     let outlook = request.and_then(|request| request.details.waits.as_ref()).map(wording::outlook).unwrap_or_default();
     let reason = match request {
         Some(request) if request.has_ended() && request.status.to_string() == why.status => wording::reason(request),
-        _ => Some(reason(why).unwrap_or_else(|| plain(&why.reason, screen))),
+        _ => Some(reason(why).map_or_else(|| plain(&why.reason, screen), |words| wording::with_held_key(words, &why.reason))),
     };
     screen.state(&format!("{}{since}{}{outlook}", why.status, after_colon(reason)));
     if let Some(changes) = wording::joined(&why.changes, "; ") {

@@ -96,8 +96,11 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
         waits.position = if situation.is_hold { Some(1) } else { position(store, &request.operation_id).await? };
     }
     if has_held_key(store, request).await? {
-        waits.reason = format!("{}; {KEY_IS_HELD}", waits.reason);
         waits.about_s = None;
+        // The batch of a request may already have merged.
+        if matches!(request.status, OperationStatus::Waiting) {
+            waits.reason = format!("{}; {KEY_IS_HELD}", waits.reason);
+        }
     }
     Ok(Some(waits))
 }

@@ -119,6 +119,9 @@ async fn a_waiting_change_of_a_held_key_is_promised_no_merge() {
         let asked = json!({ "action": "why", "operation_id": operation });
         let why = ops::handle(&journey.relay, asked, stop_at()).await.expect("the database answers");
         assert_eq!(why.to_string().contains("will reject"), is_held, "{why}");
+        let claimed = shared::read::admit::requests::RequestView { status: model::state::OperationStatus::InBatch, ..view };
+        let waits = shared::read::operate::waits::waits_for(&store, &claimed).await.expect("an answer").expect("it waits");
+        assert_eq!((waits.about_s.is_none(), waits.reason.contains("will reject")), (is_held, false), "{waits:?}");
     }
 }
 
