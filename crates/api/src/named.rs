@@ -46,16 +46,3 @@ impl<T: fmt::Display> fmt::Display for Named<T> {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::Named;
-    use model::state::OperationStatus;
-
-    #[test]
-    fn a_state_of_a_newer_server_keeps_its_name() {
-        let read: [Named<OperationStatus>; 2] = serde_json::from_str(r#"["IN_BATCH", "QUEUED"]"#).expect("two states");
-        assert_eq!(read[0], OperationStatus::InBatch);
-        assert_eq!((read[1].known(), read[1].to_string().as_str()), (None, "QUEUED"));
-    }
-}

@@ -17,14 +17,3 @@ pub fn stop_at(deadline_ms: u64) -> Instant {
     let left = Duration::from_millis(deadline_ms).checked_sub(now).filter(|left| !left.is_zero());
     Instant::now() + left.map_or(UNKNOWN, |left| left.saturating_sub(MARGIN))
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_deadline_in_the_past_leaves_time_to_work() {
-        assert!(stop_at(600_000) > Instant::now() + Duration::from_secs(30));
-        assert!(stop_at(0) > Instant::now() + Duration::from_secs(30));
-    }
-}

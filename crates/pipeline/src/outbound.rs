@@ -52,19 +52,3 @@ pub fn reminder(project_id: Option<u64>, branch: &str) -> String {
 pub fn admitted(partition: &PartitionKey) -> String {
     serde_json::json!({ "v": 1, "project_id": 0, "partition": partition, "kind": ADMITTED }).to_string()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_receiver_gets_only_events_that_the_queue_has_accepted() {
-        let events = ["a", "b", "c", "d"].map(|id| (id.to_owned(), "{}".to_owned()));
-        let no = |why: &str| Err(why.to_owned());
-        let results = vec![Ok(()), no("full"), Ok(()), Ok(())];
-        assert_eq!(taken(&events, &results), [events[0].clone(), events[2].clone(), events[3].clone()]);
-        let all = with_notices(results, vec![Ok(()), no("away")]);
-        assert_eq!(all[..3], [Ok(()), no("full"), no("away")]);
-        assert!(all[3].is_err(), "it has no result, so it may not have arrived");
-    }
-}

@@ -10,7 +10,7 @@ mod branch;
 mod budget;
 mod circuit;
 mod comment;
-mod description;
+pub mod description;
 mod mentions;
 mod merge;
 mod message;

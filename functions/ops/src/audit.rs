@@ -51,7 +51,7 @@ enum Extent {
 }
 
 /// Ids of breaches by the position of their invariant; invariants of the forge come after those of the database.
-type Breaches = BTreeMap<usize, BTreeSet<String>>;
+pub type Breaches = BTreeMap<usize, BTreeSet<String>>;
 
 pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("audit");
@@ -146,7 +146,8 @@ fn invariant(at: usize) -> (&'static str, &'static str) {
     INVARIANTS.get(at).map_or_else(|| forge::HALF[at - INVARIANTS.len()], |one| (one.id, one.sentence))
 }
 
-fn seen_twice(first: &Breaches, second: &Breaches) -> Breaches {
+/// The breaches that both reads have found.
+pub fn seen_twice(first: &Breaches, second: &Breaches) -> Breaches {
     let both = |(at, ids): (&usize, &BTreeSet<String>)| {
         let again: BTreeSet<String> = ids.intersection(second.get(at)?).cloned().collect();
         (!again.is_empty()).then_some((*at, again))
@@ -206,20 +207,4 @@ fn shown(breaches: &Breaches, words: ForgeWords) -> Vec<Breach> {
         Breach { invariant: id.to_owned(), sentence, ids: texts(ids.iter().take(IDS_MAX)), more: ids.len() > IDS_MAX }
     };
     breaches.iter().map(breach).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn breaches(of: &[(usize, &[&str])]) -> Breaches {
-        of.iter().map(|(at, ids)| (*at, ids.iter().map(|id| (*id).to_owned()).collect())).collect()
-    }
-
-    #[test]
-    fn a_breach_counts_only_if_two_reads_find_the_same_row() {
-        let first = breaches(&[(0, &["a", "b"]), (1, &["c"]), (2, &["d"])]);
-        let second = breaches(&[(0, &["b", "x"]), (2, &["e"]), (3, &["f"])]);
-        assert_eq!(seen_twice(&first, &second), breaches(&[(0, &["b"])]));
-    }
 }

@@ -176,39 +176,3 @@ impl Fields {
         self.checked(Some(()))
     }
 }
-
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
-    use model::ids::PartitionKey;
-    use serde_json::json;
-
-    fn fields(event: Value) -> Fields {
-        Fields::new(event.as_object().unwrap().clone())
-    }
-
-    #[test]
-    fn every_wrong_field_is_named() {
-        let mut event = fields(json!({
-            "actor": "a b", "reason": "  ", "dry_run": "yes", "partition": 7, "max_bytes": -1, "allowed_prefixes": ["a/", 1], "capactiy": 3,
-        }));
-        assert!(event.command("x").is_none());
-        assert_eq!(event.needed_id("partition", PartitionKey::parse), None);
-        assert_eq!((event.number("max_bytes"), event.texts("allowed_prefixes")), (None, None));
-        assert_eq!(event.needed_batch(), None);
-        let problems = event.end(vec!["one more".into()]);
-        assert_eq!(problems.len(), 9, "{problems:#?}");
-    }
-
-    #[test]
-    fn null_counts_as_missing_except_in_capacity() {
-        let mut event = fields(json!({ "actor": "ann", "reason": " why ", "dry_run": null, "capacity": null, "batch_id": "12" }));
-        let command = event.command("x").unwrap();
-        assert_eq!((command.dry_run, command.reason.as_str()), (false, "why"));
-        assert_eq!(event.number_or_null("capacity"), Some(None));
-        assert_eq!(event.number_or_null("capacity"), None);
-        assert_eq!(event.batch(), Some(BatchId(12)));
-        assert_eq!(event.end(Vec::new()), Vec::<String>::new());
-    }
-}

@@ -50,9 +50,10 @@ use shared::BoxFuture;
 use shared::StoreError;
 
 use answer::{Answered, Halt, OpsAnswer};
+pub use audit::{Breaches, seen_twice};
 pub use direct::Direct;
 pub use doctor::Deployment;
-use fields::Fields;
+pub use fields::Fields;
 
 /// Whether an action changes anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -49,12 +49,14 @@ fn no_test_is_in_a_target_that_builds_no_tests() {
     let metadata = cargo.args(["metadata", "--no-deps", "--offline", "--format-version=1"]).output().expect("cargo starts");
     let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout).expect("JSON");
     let targets = metadata["packages"].as_array().expect("packages").iter().flat_map(|one| one["targets"].as_array().expect("targets"));
+    // A mark that is indented further is in a macro, which writes the test into the crate that calls it.
+    let mark = r"^ *#\[cfg\(test\)]|^ {0,12}#\[(tokio::)?test[](]";
     for target in targets.filter(|target| target["test"] == false && target["kind"][0] != "custom-build") {
         let root = std::path::Path::new(target["src_path"].as_str().expect("a path"));
         // A program shares its folder with the library of its crate.
         let sources = if target["kind"][0] == "lib" { root.parent().expect("a folder") } else { root };
-        let found = std::process::Command::new("grep").args(["-rlxF", "#[cfg(test)]"]).arg(sources).output().expect("grep starts");
-        assert_eq!(String::from_utf8_lossy(&found.stdout), "", "remove `test = false` from {}", target["name"]);
+        let found = std::process::Command::new("grep").args(["-rlE", mark]).arg(sources).output().expect("grep starts");
+        assert_eq!(String::from_utf8_lossy(&found.stdout), "", "move these tests to tests/: {} has `test = false`", target["name"]);
         assert_eq!(found.status.code(), Some(1), "grep has failed: {}", String::from_utf8_lossy(&found.stderr));
     }
 }

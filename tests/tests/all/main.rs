@@ -80,6 +80,7 @@ mod storm;
 mod target_races;
 mod template;
 mod trips;
+mod units;
 mod values;
 mod who;
 mod withdraw;

@@ -55,7 +55,7 @@ pub(super) fn description(
 }
 
 /// The first lines that fit into `bytes_max`, and the number of the others.
-pub(super) fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
+pub fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usize, what: &str) -> String {
     let mut text = String::new();
     let mut left = total;
     for line in lines {
@@ -101,7 +101,7 @@ fn approval(one: &Requested) -> String {
 }
 
 /// Code in a cell of a table. A backtick would end the code, and a bar would end the cell, so similar characters replace them.
-fn code(text: &str) -> String {
+pub fn code(text: &str) -> String {
     let more = if text.chars().count() > CELL_MAX { "…" } else { "" };
     let text = inert(&text.chars().take(CELL_MAX).collect::<String>()).replace('`', "'").replace('|', "¦");
     if text.trim().is_empty() { String::new() } else { format!("`{text}{more}`") }
@@ -133,32 +133,4 @@ fn without_references(line: &str) -> String {
         }
     }
     text
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_requesters_text_cannot_leave_its_cell_or_close_an_issue() {
-        for (given, written) in [
-            ("CHG-1 @all <b>", "`CHG-1 @\u{2060}all <b>`"),
-            ("ann@example.com schließt #7, a/b!8", "`ann@example.com schließt #\u{2060}7, a/b!\u{2060}8`"),
-            ("a` | [x](y) `", "`a' ¦ [x](y) '`"),
-            ("a\n/merge\r\u{202e}", "`a\u{fffd}/merge\u{fffd}\u{fffd}`"),
-            ("Fixes #12, (closes: #13", "`Fixes\u{a0}#\u{2060}12, (closes:\u{a0}#\u{2060}13`"),
-            ("[Skip CI]", "`[\u{2060}Skip CI]`"),
-            ("  ", ""),
-        ] {
-            assert_eq!(code(given), written);
-        }
-        assert_eq!(code(&"ä".repeat(300)), format!("`{}…`", "ä".repeat(CELL_MAX)));
-    }
-
-    #[test]
-    fn lines_that_do_not_fit_are_counted() {
-        let lines = || ["one", "two", "three"].map(str::to_owned).into_iter();
-        assert_eq!(listed(lines(), 3, 14, "files"), "one\ntwo\nthree\n");
-        assert_eq!(listed(lines(), 3, 7, "files"), "one\n\nand 2 more files\n");
-    }
 }

@@ -42,7 +42,7 @@ impl Names {
     }
 
     /// A quick test. `false` is certain.
-    pub(super) fn may_be_in(&self, text: &str) -> bool {
+    pub fn may_be_in(&self, text: &str) -> bool {
         let has_form = self.has_form(text) || text.contains("\\u") && self.has_form(&unescaped(text));
         has_form && text.lines().any(|line| line.contains('\\') || self.may_be_word_in(line))
     }
@@ -62,7 +62,7 @@ impl Names {
     }
 
     /// In a quoted text, `\n` and `\t` separate words. Elsewhere, as in `CORP\nina`, they do not.
-    pub(super) fn are_in(&self, text: &str) -> bool {
+    pub fn are_in(&self, text: &str) -> bool {
         let has = |text: &str| self.may_be_word_in(text) && self.finders.iter().any(|finder| finder.text(text).is_some());
         has(text) || text.contains('\\') && has(&unescaped(text))
     }
@@ -105,32 +105,4 @@ fn is_form_of(name: &str, longer: &str) -> bool {
         let behind = &longer[at + name.len()..];
         (matches!(before, "" | "@") || before.ends_with([':', '/', '\\'])) && (behind.is_empty() || behind.starts_with(['@', '+']))
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_name_is_found_also_in_an_address_but_not_in_the_name_of_another_person() {
-        let own = ["Ann", "a.müller@example.com"].map(|name| SubjectId::parse(name).expect("a name"));
-        let others = ["ann-marie", "ann@example.com", "@ann", "ben@ann.example", "mary.ann@example.com"].map(String::from);
-        let names = Names::new(&own, &others);
-        for text in
-            ["- ANN", "ann@example.com", "* @ann", "keys/ann.pub", r#""ben\nann""#, "A.MÜLLER@example.com", "a.m%C3%BCller%40example.com"]
-        {
-            assert!(names.are_in(text), "{text}");
-        }
-        for text in ["annual", "joann", "- Ann-Marie", "ben@ann.example", "mary.ann@example.com", "a.müller@example.community"] {
-            assert!(!names.are_in(text), "{text}");
-        }
-    }
-
-    #[test]
-    fn a_file_with_the_name_only_inside_words_is_not_parsed() {
-        let own = ["ann", "a-a"].map(|name| SubjectId::parse(name).expect("a name"));
-        let names = Names::new(&own, &[]);
-        assert!(!names.may_be_in("# größer\n- joanne\n- annual\n- joann"));
-        assert!(names.may_be_in("- joanne\n- ba-a-a"));
-    }
 }

@@ -134,7 +134,9 @@ impl Drop for RunningCi {
     }
 }
 
-pub(crate) fn check(path: &str, content: &[u8]) -> Result<()> {
+/// # Errors
+/// If a JSON or YAML file is invalid, or has the forbidden role.
+pub fn check(path: &str, content: &[u8]) -> Result<()> {
     let documents: Vec<Value> = match Path::new(path).extension().and_then(|extension| extension.to_str()) {
         Some("json") => vec![serde_json::from_slice(content).context("invalid JSON")?],
         Some("yaml" | "yml") => {
@@ -153,27 +155,5 @@ fn has_forbidden_role(value: &Value) -> bool {
         Value::Mapping(entries) => entries.iter().any(|(key, value)| has_forbidden_role(key) || has_forbidden_role(value)),
         Value::Tagged(tagged) => has_forbidden_role(&tagged.value),
         Value::Null | Value::Bool(_) | Value::Number(_) => false,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::check;
-
-    #[test]
-    fn files_must_parse_and_must_not_give_the_forbidden_role() {
-        let forbidden = Some("the role superuser is forbidden");
-        for (path, content, problem) in [
-            ("a.json", r#"{"role": "reader", "note": "no superuser"}"#, None),
-            ("a.yaml", "# superuser\nmembers: [ann]\n---\nmembers: []\n", None),
-            ("a.yaml", "", None),
-            ("a.md", "superuser", None),
-            ("a.json", "role: reader", Some("invalid JSON")),
-            ("a.yml", "members: [ann", Some("invalid YAML")),
-            ("a.json", r#"{"attributes": {"role": "superuser"}}"#, forbidden),
-            ("a.yaml", "a: 1\n---\nroles:\n  - superuser: [ann]\n", forbidden),
-        ] {
-            assert_eq!(check(path, content.as_bytes()).err().map(|error| error.to_string()).as_deref(), problem, "{content}");
-        }
     }
 }

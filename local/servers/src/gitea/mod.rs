@@ -11,8 +11,7 @@ mod server;
 mod users;
 
 pub use api::{Gitea, Reply, VARIABLE};
-pub(crate) use ci::check;
-pub use ci::{Checked, Ci, FORBIDDEN_ROLE, RunningCi};
+pub use ci::{Checked, Ci, FORBIDDEN_ROLE, RunningCi, check};
 pub use repository::{CHECK, Repository, Status};
 pub use runner::{Job, JobResult, RUNNER_LABEL, Runner};
 pub use server::Server;

@@ -32,7 +32,7 @@ pub struct Chaos {
 
 /// How one webhook is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sending {
+pub enum Sending {
     Sent,
     Dropped,
     Doubled,
@@ -55,7 +55,7 @@ impl Chaos {
     }
 
     /// The fault of the next call, if it has one.
-    pub(crate) fn call(&mut self) -> Option<FaultEffect> {
+    pub fn call(&mut self) -> Option<FaultEffect> {
         let number = self.drawn;
         let limited = Fault::rate_limited("", "", number.is_multiple_of(2).then_some(1)).effect;
         self.pick(&[
@@ -68,7 +68,7 @@ impl Chaos {
         ])
     }
 
-    pub(crate) fn webhook(&mut self) -> Sending {
+    pub fn webhook(&mut self) -> Sending {
         let sendings = [
             (self.webhooks_dropped, Sending::Dropped),
             (self.webhooks_doubled, Sending::Doubled),
@@ -95,33 +95,5 @@ impl Chaos {
         z = (z ^ (z >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
         z ^= z >> 31;
         (z >> 11) as f64 / (1_u64 << 53) as f64
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn sendings(seed: u64) -> Vec<Sending> {
-        let mut chaos = Chaos { seed, webhooks_dropped: 0.2, webhooks_doubled: 0.3, webhooks_reordered: 0.1, ..Chaos::default() };
-        (0..1_000).map(|_| chaos.webhook()).collect()
-    }
-
-    #[test]
-    fn one_seed_gives_the_same_faults_at_the_requested_rates() {
-        assert_eq!(sendings(7), sendings(7));
-        assert_ne!(sendings(7), sendings(8));
-        for (sending, share) in [(Sending::Dropped, 200), (Sending::Doubled, 300), (Sending::Reordered, 100), (Sending::Sent, 400)] {
-            let count = sendings(7).into_iter().filter(|one| *one == sending).count();
-            assert!(count.abs_diff(share) < 60, "{sending:?}: {count} of 1,000");
-        }
-        assert!((0..100).all(|_| Chaos::default().call().is_none()), "no faults by default");
-    }
-
-    #[test]
-    fn invalid_fault_rates_are_refused() {
-        assert!(Chaos { lost: 0.5, slow: 0.5, ..Chaos::default() }.check().is_ok());
-        assert!(Chaos { lost: 0.6, slow: 0.5, ..Chaos::default() }.check().is_err());
-        assert!(Chaos { webhooks_dropped: -0.1, ..Chaos::default() }.check().is_err());
     }
 }

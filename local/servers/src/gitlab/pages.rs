@@ -26,7 +26,7 @@ const STYLE: &str = "body{font:16px/1.5 sans-serif;max-width:60rem;margin:2rem a
 
 /// Subject of an address of the project.
 #[derive(Debug, PartialEq, Eq)]
-enum ProjectPage {
+pub enum ProjectPage {
     Project,
     MergeRequest(u64),
     Pipeline(u64),
@@ -34,7 +34,7 @@ enum ProjectPage {
     Button(u64, String),
 }
 
-fn place(path: &str, project: &str) -> Option<ProjectPage> {
+pub fn place(path: &str, project: &str) -> Option<ProjectPage> {
     let rest = path.strip_prefix('/')?.strip_prefix(project)?;
     let parts: Vec<&str> = rest.split('/').filter(|part| !part.is_empty()).collect();
     match parts[..] {
@@ -95,7 +95,7 @@ fn page(title: &str, body: &str) -> String {
     )
 }
 
-fn escaped(text: &str) -> String {
+pub fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for character in text.chars() {
         match character {
@@ -179,26 +179,4 @@ fn pipeline(app: &App, id: u64) -> Option<String> {
         let _ = write!(body, "<pre>{}</pre>", escaped(log));
     }
     Some(page(&format!("Pipeline {id}"), &body))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_address_identifies_one_page_of_the_project() {
-        let of = |path: &str| place(path, "acme/access");
-        assert_eq!(of("/acme/access"), Some(ProjectPage::Project));
-        assert_eq!(of("/acme/access/-/merge_requests/3"), Some(ProjectPage::MergeRequest(3)));
-        assert_eq!(of("/acme/access/-/merge_requests/3/close"), Some(ProjectPage::Button(3, "close".to_owned())));
-        assert_eq!(of("/acme/access/-/pipelines/1001"), Some(ProjectPage::Pipeline(1001)));
-        for other in ["/", "/acme", "/acme/accessory", "/acme/access/-/merge_requests/x", "/acme/access/-/issues/1"] {
-            assert_eq!(of(other), None, "{other}");
-        }
-    }
-
-    #[test]
-    fn user_text_is_escaped_in_html() {
-        assert_eq!(escaped("<b title=\"x\">'&'"), "&lt;b title=&quot;x&quot;&gt;&#39;&amp;&#39;");
-    }
 }

@@ -1,0 +1,6 @@
+//! Unit tests of crates that have only a few. A test inside a crate would make cargo compile the crate twice.
+
+mod api;
+mod ops;
+mod pipeline;
+mod servers;
