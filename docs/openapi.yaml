@@ -1473,7 +1473,7 @@ components:
                       required: [code, field, says]
                       properties:
                         code: { type: string, enum: [missing, unknown, not_stored, invalid] }
-                        field: { type: [string, "null"], description: The member or query parameter with which the sentence begins. }
+                        field: { type: [string, "null"], description: "The member, header or query parameter with which the sentence begins." }
                         says: { type: string, description: The rest of the sentence. }
     NoPrincipal:
       description: The caller is not signed in. If API Gateway itself refuses a caller, its answer is not a problem.

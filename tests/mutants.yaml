@@ -1961,7 +1961,7 @@
 
 - id: R-values-invisible
   what: "a change sets no invisible character"
-  file: crates/model/src/request/parse.rs
+  file: crates/model/src/request/body.rs
   text: "invisible::check_edit(&file.edit).err()"
   replacement: "None"
   killers: [values::texts::a_change_writes_no_invisible_character_but_can_repair_one]

@@ -44,7 +44,9 @@ pub enum MistakeCode {
 }
 
 /// The fields whose names have neither `_` nor a dot.
-const SHORT_FIELDS: &str = "action actor after capacity change issuer limit newest partition priority project reason sequence since";
+const SHORT_FIELDS: &str = "Idempotency-Key action actor after attributes capacity change hold issuer limit newest overwrite partition \
+                            priority project reason sequence since temporary";
+const LISTS: [&str; 3] = ["change.edits", "change.files", "change.written_in"];
 
 /// What can follow the name of an attribute that the caller has chosen. Such a name can contain spaces.
 const AFTER_ATTRIBUTE: [&str; 5] = [" has no place in ", " appears twice;", " has the member ", " has more than ", " contains the number "];
@@ -62,7 +64,8 @@ impl<'m> Mistake<'m> {
     /// A sentence about a field begins with its name. So this also reads the errors of an older server.
     pub fn of(sentence: &'m str) -> Self {
         // The caller has chosen this name, so only the end of the sentence is certain. After a quoted value, a quote would follow.
-        if let Some((name, members)) = sentence.rsplit_once(" is not a member of a request; the members are ")
+        if let Some((start, members)) = sentence.rsplit_once("; the members are ")
+            && let Some((name, "a request" | "change")) = start.rsplit_once(" is not a member of ")
             && !members.contains(['"', ';'])
         {
             return Self { code: MistakeCode::Unknown, field: Some(name), says: &sentence[name.len()..] };
@@ -70,13 +73,13 @@ impl<'m> Mistake<'m> {
         if let Some(name) = sentence.strip_prefix("the action has no field ") {
             return Self { code: MistakeCode::Unknown, field: Some(name.trim_matches('"')), says: " is no field of the action" };
         }
-        let of_query = sentence.strip_prefix("the query parameter ");
-        let text = of_query.unwrap_or(sentence);
+        let outside_body = sentence.strip_prefix("the query parameter ").or_else(|| sentence.strip_prefix("the header "));
+        let text = outside_body.unwrap_or(sentence);
         let (name, says) = text.split_at(name_length(text).unwrap_or(text.len()));
         let is_member = name.contains('_') && !name.contains(['/', '.']) || SHORT_FIELDS.split(' ').any(|known| known == name);
         // The path of a file is followed by a colon.
-        let is_field = of_query.is_some()
-            || name.starts_with("change.edits")
+        let is_field = outside_body.is_some()
+            || LISTS.contains(&name.split('[').next().unwrap_or(name))
             || says.starts_with(' ') && (is_member || name.starts_with("attributes."));
         if !is_field || name.contains('"') {
             return Self { code: MistakeCode::Invalid, field: None, says: sentence };

@@ -3,8 +3,10 @@
 use admit::csv;
 use api::accesses::{Access, AccessPage};
 use clap::Args;
+use model::state::AccessStatus;
 use serde_json::Value;
 
+use super::options;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::repository::Served;
@@ -49,7 +51,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         ("subject", wanted.subject),
         ("target", wanted.target),
         ("partition", wanted.partition),
-        ("status", wanted.status.map(|status| status.to_uppercase())),
+        ("status", wanted.status.map(|status| options::state(status, AccessStatus::IN_FORCE))),
         ("at", wanted.at),
         ("expires_before", end),
     ];
@@ -87,7 +89,8 @@ async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) 
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
         query.push(("limit", PAGE.to_owned()));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
-        let answer = client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| super::options::named(&failure, &[]))?;
+        let answer =
+            client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
         let page: AccessPage<Value> = serde_json::from_value(answer)
             .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
         found.extend(page.accesses);

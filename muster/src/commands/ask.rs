@@ -6,6 +6,7 @@ use std::time::Duration;
 use api::admissions::{Admitted, NewRequest};
 use api::offers::OfferedRule;
 use clap::Args;
+use model::ids::RequestKey;
 use model::moment::{Moment, Span};
 use model::state::Action;
 use reqwest::Method;
@@ -79,7 +80,7 @@ pub struct Sending {
     #[arg(long, value_name = "0-9")]
     priority: Option<u8>,
     /// Idempotency key: set it in a script that may run this command again [default: a new key]
-    #[arg(long)]
+    #[arg(long, value_parser = request_key)]
     pub key: Option<String>,
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
@@ -115,6 +116,10 @@ pub async fn revoke(client: &Client, revoke: Revoke, screen: &Screen) -> Result<
     ask(client, request, revoke.asking, screen).await
 }
 
+fn request_key(text: &str) -> Result<String, String> {
+    RequestKey::parse(text.trim()).map(|key| key.to_string()).map_err(|why| format!("use {}", why.rule))
+}
+
 fn not_blank(text: &str) -> Result<String, String> {
     if text.trim().is_empty() { Err("the value is empty".to_owned()) } else { Ok(text.to_owned()) }
 }
@@ -143,7 +148,7 @@ async fn ask(client: &Client, mut request: NewRequest, asking: Asking, screen: &
     let withdraw = format!("withdraw the request: muster withdraw {}", screen.id(admitted.id()));
     notes.extend(unusual_role.map(|warning| format!("{warning}. If it is a typing error, {withdraw}")));
     if admitted.subject_is_offboarded() {
-        notes.push(format!("Warning: {} was offboarded, and gets this access again. If that is wrong, {withdraw}", request.subject_id));
+        notes.push(format!("Warning: {} was offboarded, but gets this access. If that is wrong, {withdraw}", request.subject_id));
     }
     notes.extend(asking.sending.stop(client, &admitted, screen).await);
     asking.sending.show(&admitted, &label.after(&in_words(&request)), &notes, screen);

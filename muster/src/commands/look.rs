@@ -5,15 +5,15 @@ use api::named::Named;
 use api::requests::RequestAnswer;
 use clap::Args;
 use model::decide::route::is_no_target;
-use model::state::{Action, OperationStatus};
+use model::state::{Action, BatchStatus, OperationStatus};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use shared::read::values::LISTED_MAX;
 
 use super::ids::{Id, id_or_batch};
-use super::lists;
 use super::proposals::{self, RequestOrProposal};
 use super::repository::{Label, Served, label_all};
 use super::wording::{self, joined};
+use super::{lists, options};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::moment::{at, since};
@@ -55,9 +55,9 @@ pub struct Show {
 }
 
 pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Failure> {
-    let status = list.status.map(|status| status.to_uppercase());
+    let status = list.status.map(|status| options::state(status, OperationStatus::ALL));
     let filters = [("subject", list.subject), ("target", list.target), ("status", status)];
-    let mut found = lists::requests(client, &filters, list.limit).await?;
+    let mut found = lists::requests(client, &filters, list.limit).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
     label_all(client, &mut found).await;
     screen.answer(&Answer::array(&found), |screen| {
         if !screen.is_terminal() {
@@ -85,8 +85,9 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
 }
 
 pub async fn batches(client: &Client, batches: Batches, screen: &Screen) -> Result<(), Failure> {
-    let status = batches.status.map(|status| status.to_uppercase());
-    let mut found = lists::batches(client, &[("status", status), ("partition", batches.partition)], batches.limit).await?;
+    let status = batches.status.map(|status| options::state(status, BatchStatus::ALL));
+    let filters = [("status", status), ("partition", batches.partition)];
+    let mut found = lists::batches(client, &filters, batches.limit).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
     label_all(client, &mut found).await;
     screen.answer(&Answer::array(&found), |screen| {
         let row = |one: &Answer<BatchAnswer>| {

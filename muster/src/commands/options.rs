@@ -12,7 +12,10 @@ type Names = [(&'static str, &'static str)];
 pub const OF_REQUEST: &Names = &[("subject_id", "--subject"), ("target_key", "--target"), ("change.edits", "the command")];
 /// The columns of `import` stand for the options of `grant`.
 pub const OF_ROWS: &Names = &[("attributes.role", "the role"), ("expires_at", "the end"), ("approval_ref", "the approval")];
+pub const OF_LIST: &Names = &[("subject", "--subject"), ("target", "--target"), ("partition", "--partition")];
 const USUAL: &Names = &[
+    ("Idempotency-Key", "--key"),
+    ("idempotency_key", "--key"),
     ("subject_id", "the person"),
     ("target_key", "the target"),
     ("operation_id", "the request"),
@@ -50,6 +53,11 @@ const HINTS: &[(&str, &str)] = &[
     ("give null for no limit", "give none"),
 ];
 
+/// A state in the server's spelling. Another word stays as it was typed, because the server's error quotes it.
+pub fn state(typed: String, states: &[impl ToString]) -> String {
+    states.iter().map(ToString::to_string).find(|name| name.eq_ignore_ascii_case(&typed)).unwrap_or(typed)
+}
+
 pub fn with_hints(message: &str) -> String {
     let hints: Vec<&str> = HINTS.iter().filter(|(advice, _)| message.contains(advice)).map(|(_, hint)| *hint).collect();
     if hints.is_empty() { message.to_owned() } else { format!("{message} (on the command line: {})", hints.join("; ")) }
@@ -66,6 +74,8 @@ fn with_option(Mistake { code, field, says }: Mistake<'_>, names: &Names) -> Opt
         // The user has written the members of a change, and needs the list of the known ones.
         _ if code == MistakeCode::Unknown && !field.starts_with("change.") => format!("this server does not know {field:?}"),
         Some((_, name)) => format!("{name}{says}"),
+        // The command has made this list, so a position in it tells the user nothing.
+        None if names == OF_REQUEST && field.starts_with("change.") => says.strip_prefix(": ")?.to_owned(),
         None if OPTIONS.split(' ').any(|option| option == field) => format!("--{}{says}", field.replace('_', "-")),
         None => format!("the attribute {}{says}", field.strip_prefix("attributes.")?),
     })

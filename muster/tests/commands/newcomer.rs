@@ -27,12 +27,22 @@ async fn lists_stay_tables_at_80_columns(demo: &Demo) {
     }
 }
 
+async fn a_wrong_value_is_shown_with_its_option(demo: &Demo) {
+    for list in ["list", "batches", "accesses"] {
+        says(demo, &format!("muster {list} --status target_key"), "--status: \"target_key\" is not one of").await;
+    }
+    for key in ["'a é'", "''"] {
+        says(demo, &format!("muster grant ben@example.com billing-db --key {key}"), "'--key <KEY>': use 1 to 255").await;
+    }
+}
+
 async fn a_doubtful_grant_gets_a_warning(demo: &Demo) {
     let roles = "other roles than raeder: admin, reader, writer. If it is a typing error, withdraw the request: muster withdraw ";
     says(demo, "muster grant ben@example.com billing-db --role raeder", roles).await;
     assert_eq!(said(demo, "muster grant ida@example.com billing-db --role reader").await.lines().count(), 2, "a usual grant gets none");
     says(demo, "muster offboard emil@example.com --no-wait -m left", "locked out").await;
-    says(demo, "muster grant Emil@example.com dashboards --role reader", "Warning: Emil@example.com was offboarded").await;
+    says(demo, "muster grant Emil@example.com dashboards --role reader", "Warning: Emil@example.com was offboarded, but gets this access.")
+        .await;
     let import = "printf 'person,target,action,role\\nemil@example.com,billing-db,grant,reader\\n' >rows.csv; muster import rows.csv";
     says(demo, import, "the person was offboarded").await;
     for end in ["", "--for 9h", "--until 2d"] {
@@ -81,6 +91,7 @@ async fn the_command_explains_the_usual_mistakes() {
     says(&demo, "muster accesses --person hana@example.com", "hana@example.com\tbilling-db").await;
     says(&demo, "muster log --person bob@example.com", "For the records about this person, use --subject").await;
     a_doubtful_grant_gets_a_warning(&demo).await;
+    a_wrong_value_is_shown_with_its_option(&demo).await;
     set_names_a_pause_and_a_wrong_file_or_key(&demo).await;
     the_roles_of_the_places_count(&demo).await;
 }

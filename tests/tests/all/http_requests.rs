@@ -223,6 +223,12 @@ fn the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake() {
     use api::problems::MistakeCode::{Invalid, Unknown};
 
     for (member, code, field) in [
+        (r#""temporary":true"#, Invalid, Some("temporary")),
+        (r#""hold":true"#, Invalid, Some("hold")),
+        (r#""overwrite":true"#, Invalid, Some("overwrite")),
+        (r#""change":{"foo":1}"#, Unknown, Some("change.foo")),
+        (r#""change":{"files":[{"path":"../subject_id","content":""}]}"#, Invalid, Some("change.files[0]")),
+        (r#""change":{"edits":[{"path":"a.yaml","add":"a"},{"path":"../subject_id","add":"a"}]}"#, Invalid, Some("change.edits[1]")),
         (r#""approvalRef":1"#, Unknown, Some("approvalRef")),
         (r#""subject_id is missing":1"#, Unknown, Some("subject_id is missing")),
         (r#""attributes":{"role is missing":1,"role is missing":2}"#, Invalid, Some("attributes.role is missing")),
@@ -233,4 +239,29 @@ fn the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake() {
         let mistake = Mistake::of(&errors[0]);
         assert_eq!((mistake.code, mistake.field), (code, field), "{errors:?}");
     }
+}
+
+#[test]
+fn a_wrong_value_of_any_member_has_that_member_as_its_field() {
+    use api::problems::{Mistake, MistakeCode};
+
+    for (parent, prefix) in [("a request", ""), ("change", "change.")] {
+        let errors_of = |name: &str| {
+            let member = format!(r#"{{"{name}":-1}}"#);
+            let body = if prefix.is_empty() { member } else { format!(r#"{{"change":{member}}}"#) };
+            let mut errors = model::request::Request::parse(body.as_bytes()).expect_err("a mistake");
+            errors.retain(|error| !error.ends_with(" is missing"));
+            errors
+        };
+        let unknown = errors_of("foo");
+        let start = format!("{prefix}foo is not a member of {parent}; the members are ");
+        for name in unknown[0].strip_prefix(&start).expect("the members").split(", ") {
+            let errors = errors_of(name);
+            assert_eq!(Mistake::of(&errors[0]).field, Some(format!("{prefix}{name}").as_str()), "{errors:?}");
+        }
+    }
+    let older = Mistake::of("change.foo is not a member of a request; the members are files, edits");
+    assert_eq!((older.code, older.field), (MistakeCode::Unknown, Some("change.foo")));
+    let header = Mistake::of("the header Idempotency-Key is missing; choose a new one");
+    assert_eq!((header.code, header.field), (MistakeCode::Missing, Some("Idempotency-Key")));
 }

@@ -14,8 +14,8 @@ use super::{OrderOptions, PRIORITY_MAX, REASON_MAX, WrittenIn};
 use crate::decide::route::{NO_TARGET, no_target_in};
 use crate::ids::PartitionKey;
 use crate::moment::Span;
-use crate::paths;
 use crate::state::Action;
+use crate::{invisible, paths};
 
 /// Most files in one request. Each file adds reads and calls of the forge to a round.
 pub const FILES_MAX: usize = 50;
@@ -164,10 +164,11 @@ struct Fields<'j, 'p> {
 
 impl<'j, 'p> Fields<'j, 'p> {
     fn new(of: &'static str, known: &[&str], members: Vec<(String, &'j RawValue)>, problems: &'p mut Vec<String>) -> Self {
+        let parent = of.strip_suffix('.').unwrap_or("a request");
         // If there are more members than this, some of the first ones are wrong in any case. Their problems are enough.
         for (at, (name, _)) in members.iter().enumerate().take(MEMBERS_TOLD) {
             if !known.contains(&name.as_str()) {
-                problems.push(format!("{of}{name:.80} is not a member of a request; the members are {}", known.join(", ")));
+                problems.push(format!("{of}{name:.80} is not a member of {parent}; the members are {}", known.join(", ")));
             } else if members[..at].iter().any(|(earlier, _)| earlier == name) {
                 problems.push(format!("{of}{name} appears twice; send it once"));
             }
@@ -256,7 +257,7 @@ pub(super) fn keep<T>(problems: &mut Vec<String>, value: Result<T, String>) -> O
 }
 
 /// The change in its canonical form. Its files are sorted, so the order in which they are sent does not matter.
-pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> Writes {
+pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>, action: Option<Action>) -> Writes {
     match (&body.files, &body.edits) {
         (None, None) => problems.push("change has neither files nor edits; omit change, or add one of them".into()),
         (Some(files), _) if files.is_empty() => {
@@ -275,41 +276,48 @@ pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>) -> 
             return Writes::default();
         }
     }
-    let mut files: Vec<FileChange> = files.into_iter().map(|file| check_file(problems, file)).collect();
+    let mut files: Vec<FileChange> = files.into_iter().enumerate().map(|(at, file)| check_file(problems, at, file)).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
-    let edits: Vec<FileEdit> = edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit)).collect();
+    let edits: Vec<FileEdit> = edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit, action)).collect();
     let writes = Writes { files, edits };
     check_paths(problems, &writes);
     writes
 }
 
-fn check_file(problems: &mut Vec<String>, file: BodyFile) -> FileChange {
+fn check_file(problems: &mut Vec<String>, at: usize, file: BodyFile) -> FileChange {
+    let mut own = Vec::new();
     let is_written = file.content.is_some();
     if let Err(why) = paths::check_path(&file.path).and_then(|()| if is_written { paths::check_names(&file.path) } else { Ok(()) }) {
-        problems.push(why);
+        own.push(why);
     }
-    let base = file.base.and_then(|base| keep(problems, check_base(&file.path, base)));
+    let base = file.base.and_then(|base| keep(&mut own, check_base(&file.path, base)));
     let content = match (file.content, file.delete.unwrap_or_default()) {
         (Some(content), false) => Some(content),
         (None, true) => None,
         _ => {
-            problems.push(format!("file {:?} needs either \"content\" or \"delete\": true", file.path));
+            own.push(format!("file {:?} needs either \"content\" or \"delete\": true", file.path));
             None
         }
     };
     if content.is_none() && base == Some(Base::Absent) {
-        problems.push(format!("file {:?} is to be deleted, but its base says that it is absent", file.path));
+        own.push(format!("file {:?} is to be deleted, but its base says that it is absent", file.path));
     }
+    problems.extend(own.iter().map(|why| format!("change.files[{at}]: {why}")));
     FileChange { path: file.path, content, base }
 }
 
-fn check_edit(problems: &mut Vec<String>, at: usize, edit: &RawValue) -> Option<FileEdit> {
-    let edit = keep(problems, json::read(&format!("change.edits[{at}]"), edit, NESTING_MAX))?;
-    let edit = keep(problems, FileEdit::deserialize(edit).map_err(|why| format!("change.edits[{at}]: {why}")))?;
-    if let Err(why) = paths::check_path(&edit.path) {
-        problems.push(why);
+fn check_edit(problems: &mut Vec<String>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<FileEdit> {
+    let name = format!("change.edits[{at}]");
+    let edit = keep(problems, json::read(&name, edit, NESTING_MAX))?;
+    let file = keep(problems, FileEdit::deserialize(edit).map_err(|why| format!("{name}: {why}")))?;
+    let mut own = Vec::from_iter(paths::check_path(&file.path).err());
+    if action == Some(Action::Change) {
+        own.extend(invisible::check_edit(&file.edit).err());
+    } else if file.edit.is_only_for_changes() {
+        own.push(format!("the edit of {:?} has a format, a selector or anchors that only the action \"change\" may use", file.path));
     }
-    Some(edit)
+    problems.extend(own.iter().map(|why| format!("{name}: {why}")));
+    Some(file)
 }
 
 /// Checks that each file is either written as a whole, and only once, or edited.

@@ -1,9 +1,8 @@
 //! Makes a request from a body, and checks that its members fit together.
 
 use super::body::{Body, check_change, keep};
-use super::{Change, FileEdit, NEVER, OrderOptions, PRIORITY_MAX, Request, can_expire, limits, text_of};
-use crate::ids::{RequestKey, SubjectId, TargetKey};
-use crate::invisible;
+use super::{Change, NEVER, PRIORITY_MAX, Request, can_expire, limits, text_of};
+use crate::ids::{InvalidId, RequestKey, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::state::Action;
 
@@ -29,7 +28,7 @@ impl Request {
         let (key, request) = Self::read(item)?;
         let key = key.map_or_else(
             || Err("idempotency_key is missing; choose a new one for each request, and send the same one when you repeat it".to_owned()),
-            |text| RequestKey::parse(text).map_err(|why| why.to_string()),
+            |text| RequestKey::parse(text).map_err(|why| InvalidId { what: "idempotency_key", ..why }.to_string()),
         );
         match (key, request) {
             (Ok(key), Ok(request)) => Ok((key, request)),
@@ -64,24 +63,21 @@ impl Request {
             problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
         }
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
-        let writes = parsed.change.map(|change| check_change(&mut problems, change));
-        let mut edits = writes.iter().flat_map(|writes| &writes.edits);
-        if parsed.action == Some(Action::Change) {
-            problems.extend(edits.clone().find_map(|file| invisible::check_edit(&file.edit).err()));
-        }
-        if parsed.action != Some(Action::Change)
-            && let Some(FileEdit { path, .. }) = edits.find(|file| file.edit.is_only_for_changes())
-        {
-            problems.push(format!("the edit of {path:?} has a format, a selector or anchors that only the action \"change\" may use"));
-        }
+        let writes = parsed.change.map(|change| check_change(&mut problems, change, parsed.action));
+        let of_change = [
+            ("hold", parsed.order.hold),
+            ("overwrite", parsed.order.overwrite),
+            ("sequence_of_place", parsed.order.sequence_of_place),
+            ("wait_in_turn", parsed.order.wait_in_turn),
+            ("sequence", parsed.sequence.is_some()),
+        ];
         if parsed.action == Some(Action::Change) {
             let given = [(end, has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
             let unused = given.into_iter().filter(|(_, is_given)| *is_given);
             problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
-        } else if parsed.order != OrderOptions::default() && parsed.action.is_some() {
-            problems.push("hold, overwrite, sequence_of_place and wait_in_turn are only for the action \"change\"".into());
-        } else if parsed.sequence.is_some() && parsed.action.is_some() {
-            problems.push("sequence is only for the action \"change\"".into());
+        } else if of_change.iter().any(|(_, is_given)| *is_given) && parsed.action.is_some() {
+            let unused = of_change.into_iter().filter(|(_, is_given)| *is_given);
+            problems.extend(unused.map(|(name, _)| format!("{name} is only for the action \"change\"")));
         } else if expires_at.is_some() || parsed.duration_s.is_some() {
             if parsed.action == Some(Action::Revoke) {
                 problems.push(format!("{end} is for a grant; a revoke takes effect when it is merged"));

@@ -154,7 +154,7 @@ fn judge(row: &mut Row, result: &RowAnswer) -> Next {
             row.result = if request.duplicate { Outcome::UnderWay } else { Outcome::Requested };
             row.operation_id = Some(request.operation_id.clone());
             if request.subject_is_offboarded {
-                row.message = Some("the person was offboarded, and gets this access again".to_owned());
+                row.message = Some("the person was offboarded, but gets this access".to_owned());
             } else {
                 row.message = request.target_is_new.then(|| "the target is new: check its spelling".to_owned());
             }

@@ -222,7 +222,7 @@ fn members_that_a_change_cannot_use_are_named() {
         (json!({ "sequence": "1.2" }), "send a whole number"),
         (json!({ "sequence": 1_u64 << 53 }), "send a whole number"),
         (json!({ "sequence": 1, "action": "grant" }), "sequence is only for"),
-        (json!({ "hold": true, "action": "grant" }), "are only for the action"),
+        (json!({ "hold": true, "action": "grant" }), "hold is only for the action"),
         (json!({ "sequence": " 12 ", "action": " Change", "attributes": {} }), ""),
     ] {
         let mut body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": edits });
