@@ -156,6 +156,7 @@ enum Statistics {
 /// Record locks by table at the point with the most locks.
 async fn locks(command: Command, history: u32, statistics: Statistics) -> BTreeMap<String, u64> {
     let state = command.prepare().await;
+    state.world.purge_deleted_events().await;
     state.world.add_history(history).await;
     if statistics == Statistics::Analyzed {
         state.world.analyze().await;

@@ -59,6 +59,7 @@ async fn footprint(command: Command) -> Vec<Lock> {
 
 async fn looked_at(command: Command) -> Arc<Footprint> {
     let state = command.prepare().await;
+    state.world.purge_deleted_events().await;
     let footprint = Footprint::new(state.world.session().await);
     let store = state.world.store_probed(footprint.clone());
     command.run(store, &state, "first").await.unwrap_or_else(|error| panic!("{command:?}: {error}"));
