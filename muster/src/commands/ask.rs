@@ -6,7 +6,6 @@ use std::time::Duration;
 use api::admissions::{Admitted, NewRequest};
 use api::offers::OfferedRule;
 use clap::Args;
-use model::ids::RequestKey;
 use model::moment::{Moment, Span};
 use model::state::Action;
 use reqwest::Method;
@@ -80,7 +79,7 @@ pub struct Sending {
     #[arg(long, value_name = "0-9")]
     priority: Option<u8>,
     /// Idempotency key: set it in a script that may run this command again [default: a new key]
-    #[arg(long, value_parser = request_key)]
+    #[arg(long)]
     pub key: Option<String>,
     /// Wait until the request has ended, as `watch` does
     #[arg(long)]
@@ -114,10 +113,6 @@ pub async fn revoke(client: &Client, revoke: Revoke, screen: &Screen) -> Result<
     let request =
         NewRequest { action: Action::Revoke.into(), subject_id: revoke.subject, target_key: revoke.target, ..NewRequest::default() };
     ask(client, request, revoke.asking, screen).await
-}
-
-fn request_key(text: &str) -> Result<String, String> {
-    RequestKey::parse(text.trim()).map(|key| key.to_string()).map_err(|why| format!("use {}", why.rule))
 }
 
 fn not_blank(text: &str) -> Result<String, String> {

@@ -32,7 +32,7 @@ async fn a_wrong_value_is_shown_with_its_option(demo: &Demo) {
         says(demo, &format!("muster {list} --status target_key"), "--status: \"target_key\" is not one of").await;
     }
     for key in ["'a é'", "''"] {
-        says(demo, &format!("muster grant ben@example.com billing-db --key {key}"), "'--key <KEY>': use 1 to 255").await;
+        says(demo, &format!("muster grant ben@example.com billing-db --key {key}"), "because --key ").await;
     }
 }
 
