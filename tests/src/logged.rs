@@ -1,10 +1,11 @@
 //! Records what the functions log, as Lambda would collect it.
 
 use std::io::Write;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use serde_json::Value;
-use tracing::subscriber::DefaultGuard;
+use tracing::Dispatch;
+use tracing::subscriber::{DefaultGuard, NoSubscriber};
 use tracing_subscriber::fmt::MakeWriter;
 
 /// The lines of one test.
@@ -14,6 +15,10 @@ pub struct Lines(Arc<Mutex<Vec<u8>>>);
 impl Lines {
     /// Records the logs of this thread until the guard is dropped.
     pub fn gathered() -> (Self, DefaultGuard) {
+        // With only one subscriber in a process, `tracing` lets the first thread that reaches an event decide for all whether it is logged.
+        // That may be the thread of a test that records nothing.
+        static SECOND: OnceLock<Dispatch> = OnceLock::new();
+        SECOND.get_or_init(|| Dispatch::new(NoSubscriber::new()));
         let lines = Self::default();
         let subscriber =
             tracing_subscriber::fmt().json().flatten_event(true).with_max_level(tracing::Level::INFO).with_writer(lines.clone());
