@@ -61,6 +61,8 @@ pub fn tests(mutants: &[Mutant]) -> Result<Tests> {
         ])
         .current_dir(&checkout)
         .env("CARGO_TARGET_DIR", target)
+        // The wrapper may be clippy, which refuses the code of many mutants.
+        .env_remove("RUSTC_WORKSPACE_WRAPPER")
         .stderr(Stdio::inherit())
         .output()
         .context("`cargo` cannot be started")?;

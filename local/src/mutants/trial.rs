@@ -58,6 +58,11 @@ pub async fn passed(tests: &Tests, names: &[String], mutant: Option<&str>) -> Re
         };
         let ended = ended.with_context(|| format!("{} cannot be started", binary.display()))?;
         let output = String::from_utf8_lossy(&ended.stdout).into_owned();
+        if mutant.is_none()
+            && let Some((_, failures)) = output.split_once("\nfailures:\n")
+        {
+            eprintln!("{failures}");
+        }
         passed.extend(output.lines().filter_map(passed_test).map(str::to_owned));
     }
     Ok(passed)
