@@ -87,8 +87,10 @@ async fn no_round_claims_the_newer_request_while_the_older_one_is_recovered() {
 
 #[tokio::test]
 async fn a_change_does_not_wait_again_when_newer_changes_may_be_purged() {
-    let world = World::new().await;
-    let older = failed(&world, tag("v1"), FailCause::Content).await;
-    world.sql("UPDATE operation SET updated_at = updated_at - INTERVAL 30 DAY", ()).await;
-    assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, RecoverOutcome::TooLate);
+    for action in [Action::Change, Action::Grant] {
+        let world = World::new().await;
+        let older = failed(&world, build("v1", action), FailCause::Content).await;
+        world.sql("UPDATE operation SET updated_at = updated_at - INTERVAL 30 DAY", ()).await;
+        assert_eq!(world.run(&recovery(&world, &older, RecoverTo::Waiting).await).await, RecoverOutcome::TooLate, "{action}");
+    }
 }
