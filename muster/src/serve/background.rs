@@ -16,12 +16,12 @@ use serde_json::{Value, json};
 use shared::store::Store;
 use sweep::Extent;
 use tokio::sync::mpsc::Receiver;
-use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval_at, sleep, timeout};
+use tokio::time::{MissedTickBehavior, interval_at, sleep};
 
 use super::forge_token::CurrentForge;
 use super::metrics::Metrics;
+use super::tasks::Tasks;
 
 /// Time in which one invocation begins new work, as in a function with a time-out of 60 s.
 pub const INVOCATION: Duration = Duration::from_secs(42);
@@ -41,6 +41,7 @@ pub struct Background {
     pub forge: CurrentForge,
     pub outbound: Arc<dyn Outbound>,
     pub metrics: Metrics,
+    pub tasks: Tasks,
 }
 
 impl Background {
@@ -56,33 +57,21 @@ pub struct Rhythm {
     pub sweep_every: Duration,
 }
 
-/// Becomes true when the server must end.
-pub type Stop = watch::Receiver<bool>;
-
-/// Starts all tasks. After `stop`, each task completes its current work and ends.
-pub fn start(
-    background: &Arc<Background>,
-    rhythm: &Rhythm,
-    hints: Receiver<String>,
-    follow_ups: Receiver<PartitionKey>,
-    stop: &Stop,
-) -> Vec<tokio::task::JoinHandle<()>> {
+/// Starts all tasks. When the server stops, each task completes its current work and ends.
+pub fn start(background: &Arc<Background>, rhythm: &Rhythm, hints: Receiver<String>, follow_ups: Receiver<PartitionKey>) {
+    let tasks = &background.tasks;
     let audit = json!({ "action": "audit", "actor": "schedule", "reason": "the scheduled audit", "newest": true });
     let sweeps_for_each_full = (FULL_SWEEP_EVERY.as_secs() / rhythm.sweep_every.as_secs().max(1)).max(1);
     let extent = move |run: u64| if run.is_multiple_of(sweeps_for_each_full) { Extent::Full } else { Extent::Light };
     let branch_pause = ::sweep::branch_pause(rhythm.sweep_every);
     // The server may start on a restored database.
     let relay = background.relay();
-    tokio::spawn(async move { pipeline::branch::follow_all(&relay.until(Instant::now() + INVOCATION)).await });
-    vec![
-        tokio::spawn(every(Arc::clone(background), rhythm.round_every, stop.clone(), |all, _| round(all, Order::scheduled()))),
-        tokio::spawn(every(Arc::clone(background), rhythm.sweep_every, stop.clone(), move |all, run| {
-            sweep(all, extent(run), branch_pause)
-        })),
-        tokio::spawn(every(Arc::clone(background), AUDIT_EVERY, stop.clone(), move |all, _| look(all, audit.clone()))),
-        tokio::spawn(follow_up(Arc::clone(background), follow_ups, stop.clone())),
-        tokio::spawn(settle(Arc::clone(background), hints, stop.clone())),
-    ]
+    tasks.spawn(async move { pipeline::branch::follow_all(&relay.until(Instant::now() + INVOCATION)).await });
+    tasks.spawn(every(Arc::clone(background), rhythm.round_every, |all, _| round(all, Order::scheduled())));
+    tasks.spawn(every(Arc::clone(background), rhythm.sweep_every, move |all, run| sweep(all, extent(run), branch_pause)));
+    tasks.spawn(every(Arc::clone(background), AUDIT_EVERY, move |all, _| look(all, audit.clone())));
+    tasks.spawn(follow_up(Arc::clone(background), follow_ups));
+    tasks.spawn(settle(Arc::clone(background), hints));
 }
 
 async fn round(background: Arc<Background>, order: Order) {
@@ -103,7 +92,7 @@ async fn look(background: Arc<Background>, event: Value) {
 
 /// Runs the work once in each period, and never twice at the same time. If a run takes longer than the period, the next one starts after
 /// another full period. The work gets the number of its run.
-async fn every<W>(background: Arc<Background>, period: Duration, mut stop: Stop, work: impl Fn(Arc<Background>, u64) -> W)
+async fn every<W>(background: Arc<Background>, period: Duration, work: impl Fn(Arc<Background>, u64) -> W)
 where
     W: Future<Output = ()> + Send + 'static,
 {
@@ -112,12 +101,11 @@ where
     let mut ticks = interval_at(first, period);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     for run in 0.. {
-        tokio::select! {
-            _ = stop.wait_for(|ended| *ended) => return,
-            _ = ticks.tick() => {}
+        if background.tasks.unless_stopping(ticks.tick()).await.is_none() {
+            return;
         }
         // The work runs in a separate task, so that a panic ends this run but not the schedule.
-        if let Err(defect) = tokio::spawn(work(Arc::clone(&background), run)).await {
+        if let Err(defect) = background.tasks.spawn(work(Arc::clone(&background), run)).await {
             tracing::error!(event = "alarm", alarm = "panicked", %defect);
         }
         telemetry::flush();
@@ -126,26 +114,21 @@ where
 
 /// Runs follow-up rounds. They start when a request finds a free slot, or when a batch has ended and requests wait. They run side by side,
 /// because one may wait for more requests, or its project may not answer.
-async fn follow_up(background: Arc<Background>, mut partitions: Receiver<PartitionKey>, mut stop: Stop) {
-    loop {
-        let partition = tokio::select! {
-            _ = stop.wait_for(|ended| *ended) => return,
-            partition = partitions.recv() => partition,
-        };
-        let Some(partition) = partition else { return };
-        tokio::spawn(round(Arc::clone(&background), Order::follow_up(partition)));
+async fn follow_up(background: Arc<Background>, mut partitions: Receiver<PartitionKey>) {
+    while let Some(Some(partition)) = background.tasks.unless_stopping(partitions.recv()).await {
+        background.tasks.spawn(round(Arc::clone(&background), Order::follow_up(partition)));
     }
 }
 
 /// Each batch has its own task, so a slow forge delays no other batch. Hints that arrive during a settlement of their batch wait for its
 /// end, and then cause one more settlement together.
-async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut stop: Stop) {
+async fn settle(background: Arc<Background>, mut hints: Receiver<String>) {
     // Has an entry for each batch that is being settled.
     let mut waiting = BTreeMap::<String, Vec<String>>::new();
     let mut running = JoinSet::<String>::new();
     loop {
         let (batch, bodies) = tokio::select! {
-            _ = stop.wait_for(|ended| *ended) => return,
+            () = background.tasks.stopping() => return,
             hint = hints.recv() => {
                 let Some(hint) = hint else { return };
                 let batch = batch_of(&hint).unwrap_or_else(|| hint.clone());
@@ -161,8 +144,8 @@ async fn settle(background: Arc<Background>, mut hints: Receiver<String>, mut st
             },
         };
         waiting.insert(batch.clone(), Vec::new());
-        // The inner task continues after `stop`, and its panic does not lose the batch's name.
-        let task = tokio::spawn(settle_these(Arc::clone(&background), bodies));
+        // The inner task continues when the server stops, and its panic does not lose the batch's name.
+        let task = background.tasks.spawn(settle_these(Arc::clone(&background), bodies));
         running.spawn(async move {
             let _ = task.await;
             batch
@@ -188,7 +171,9 @@ async fn settle_these(background: Arc<Background>, mut bodies: Vec<String>) {
         if bodies.is_empty() {
             return;
         }
-        sleep(HINT_AGAIN_AFTER * attempt).await;
+        if background.tasks.unless_stopping(sleep(HINT_AGAIN_AFTER * attempt)).await.is_none() {
+            break;
+        }
     }
     tracing::info!(event = "hints_left_to_the_sweep", hints = bodies.len());
 }
@@ -201,22 +186,16 @@ async fn settled(background: &Background, bodies: &[String]) -> Vec<bool> {
 
 /// Settles the batches of hints that webhooks of any server have sent to the queue `mr-status`. A hint that was not
 /// handled comes again after its visibility time-out.
-pub async fn read(background: Arc<Background>, queue: Queue, mut stop: Stop) {
+pub async fn read(background: Arc<Background>, queue: Queue) {
     let queue = Arc::new(queue);
     let mut pause = QUEUE_AGAIN_AFTER;
     loop {
-        let received = tokio::select! {
-            _ = stop.wait_for(|ended| *ended) => return,
-            received = queue.receive() => received,
-        };
+        let Some(received) = background.tasks.unless_stopping(queue.receive()).await else { return };
         let messages = match received {
             Ok(messages) => messages,
             Err(error) => {
                 tracing::warn!(event = "queue_unread", %error, again_in_s = pause.as_secs());
-                tokio::select! {
-                    _ = stop.wait_for(|ended| *ended) => return,
-                    () = sleep(pause) => {}
-                }
+                background.tasks.unless_stopping(sleep(pause)).await;
                 pause = (pause * 2).min(QUEUE_AGAIN_WITHIN);
                 continue;
             }
@@ -225,25 +204,15 @@ pub async fn read(background: Arc<Background>, queue: Queue, mut stop: Stop) {
         if messages.is_empty() {
             continue;
         }
-        let background = Arc::clone(&background);
-        let queue = Arc::clone(&queue);
-        tokio::spawn(async move {
-            let bodies: Vec<String> = messages.iter().map(|one| one.body.clone()).collect();
-            let is_done = settled(&background, &bodies).await;
-            let done: Vec<Received> = messages.into_iter().zip(is_done).filter(|(_, is_done)| *is_done).map(|(one, _)| one).collect();
-            if let Err(error) = queue.delete(&done).await {
-                tracing::warn!(event = "queue_unread", %error);
-            }
-        });
+        background.tasks.spawn(settle_messages(Arc::clone(&background), Arc::clone(&queue), messages));
     }
 }
 
-/// Waits for the work under way, up to `limit`. Another server or the next start completes the rest.
-pub async fn ended(tasks: Vec<tokio::task::JoinHandle<()>>, limit: Duration) -> bool {
-    let all = async {
-        for task in tasks {
-            let _ = task.await;
-        }
-    };
-    timeout(limit, all).await.is_ok()
+async fn settle_messages(background: Arc<Background>, queue: Arc<Queue>, messages: Vec<Received>) {
+    let bodies: Vec<String> = messages.iter().map(|one| one.body.clone()).collect();
+    let is_done = settled(&background, &bodies).await;
+    let done: Vec<Received> = messages.into_iter().zip(is_done).filter(|(_, is_done)| *is_done).map(|(one, _)| one).collect();
+    if let Err(error) = queue.delete(&done).await {
+        tracing::warn!(event = "queue_unread", %error);
+    }
 }

@@ -20,6 +20,7 @@ use super::bodies::Bodies;
 use super::connections::HasCaller;
 use super::download::OwnProgram;
 use super::sign_in::SignIn;
+use super::tasks::Tasks;
 
 const PROMETHEUS_TEXT: &str = "text/plain; version=0.0.4; charset=utf-8";
 const INTERNAL_ERROR: ProblemType = ProblemType { status: 500, name: "internal-error", title: "An operator must repair Muster" };
@@ -100,7 +101,7 @@ async fn public(handlers: State<Arc<Handlers>>, address: Uri) -> Answered {
 
 async fn to_admit(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
     let request = handlers.calls.read(request).await?;
-    Ok(carried_through(async move { admit::respond(&handlers.admit, request).await }).await)
+    Ok(carried_through(handlers.background.tasks.clone(), async move { admit::respond(&handlers.admit, request).await }).await)
 }
 
 /// The page for people. It contains no data, so it needs no sign-in.
@@ -117,13 +118,17 @@ async fn deliver(State(handlers): State<Arc<Handlers>>, request: Request) -> Ans
     // If no body can make the delivery authentic, the handler refuses it without one.
     let needs_body = handlers.takes_webhooks && handlers.webhook.secrets.may_accept(request.headers());
     let request = if needs_body { handlers.deliveries.read(request).await? } else { request.map(|_| Vec::new()) };
-    Ok(carried_through(async move { webhook::respond(&handlers.webhook, request).await }).await)
+    Ok(carried_through(handlers.background.tasks.clone(), async move { webhook::respond(&handlers.webhook, request).await }).await)
 }
 
 async fn order(State(handlers): State<Arc<Handlers>>, request: Request) -> Answered {
     let request = handlers.calls.read(with_caller(&handlers, request).await?).await?;
     let state = OrdersState { api: handlers.admit.clone(), relay: handlers.background.relay(), deployment: handlers.deployment.clone() };
-    Ok(carried_through(async move { orders::respond(&state, request, Instant::now() + INVOCATION).await }).await)
+    Ok(carried_through(
+        handlers.background.tasks.clone(),
+        async move { orders::respond(&state, request, Instant::now() + INVOCATION).await },
+    )
+    .await)
 }
 
 /// For Prometheus. It also answers during an outage of the database.
@@ -138,8 +143,8 @@ async fn counted(State(handlers): State<Arc<Handlers>>, answer: HttpAnswer) -> H
 }
 
 /// Completes the work even if the caller has closed the connection, because the same transaction may admit requests of other callers.
-async fn carried_through(work: impl Future<Output = Response<String>> + Send + 'static) -> HttpAnswer {
-    match tokio::spawn(work).await {
+async fn carried_through(tasks: Tasks, work: impl Future<Output = Response<String>> + Send + 'static) -> HttpAnswer {
+    match tasks.spawn(work).await {
         Ok(answer) => answer.map(Body::from),
         Err(_) => refusal(&panicked()),
     }

@@ -15,6 +15,7 @@ mod outbound;
 mod schema;
 mod settings;
 pub mod sign_in;
+mod tasks;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -31,7 +32,7 @@ use admit::AdmitState;
 use admit::bearer::Claims;
 use anyhow::{Context, Result};
 use notify::Notifier;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use webhook::WebhookState;
 
 use self::metrics::Metrics;
@@ -50,6 +51,7 @@ pub use listener::{Reach, listen};
 use outbound::Within;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
+use tasks::Tasks;
 
 /// Time for work under way after SIGTERM; Kubernetes and systemd kill later than that.
 const GRACE: Duration = Duration::from_secs(25);
@@ -193,8 +195,6 @@ struct Server {
     takes_webhooks: bool,
     warnings: Vec<String>,
     background: Arc<Background>,
-    stop: watch::Sender<bool>,
-    tasks: Vec<tokio::task::JoinHandle<()>>,
 }
 
 impl Server {
@@ -228,15 +228,17 @@ impl Server {
             takes_webhooks: settings.takes_webhooks,
         };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let background = Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics });
+        let background =
+            Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics, tasks: Tasks::default() });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };
 
-        let (stop, stopped) = watch::channel(false);
         let rhythm = Rhythm { round_every: settings.round_every, sweep_every: settings.sweep_every };
-        let mut tasks = background::start(&background, &rhythm, hints, follow_ups, &stopped);
-        tasks.extend(read.map(|queue| tokio::spawn(background::read(Arc::clone(&background), queue, stopped.clone()))));
+        background::start(&background, &rhythm, hints, follow_ups);
+        if let Some(queue) = read {
+            background.tasks.spawn(background::read(Arc::clone(&background), queue));
+        }
         let deployment = ops::Deployment { provider, notifies, data_folder };
         let handlers = Arc::new(Handlers {
             admit,
@@ -249,11 +251,9 @@ impl Server {
             calls: Bodies::of_callers(),
             deliveries: Bodies::of_deliveries(),
         });
-        let mut stopped = stopped;
-        tasks.push(tokio::spawn(connections::serve(listener, http::router(handlers), async move {
-            let _ = stopped.wait_for(|ended| *ended).await;
-        })));
-        Ok(Self { url, is_open, takes_webhooks: settings.takes_webhooks, warnings, background, stop, tasks })
+        let tasks = background.tasks.clone();
+        background.tasks.spawn(connections::serve(listener, http::router(handlers), async move { tasks.stopping().await }));
+        Ok(Self { url, is_open, takes_webhooks: settings.takes_webhooks, warnings, background })
     }
 
     /// Text for the person who has started it.
@@ -273,8 +273,7 @@ impl Server {
     }
 
     async fn end(self) {
-        self.stop.send_replace(true);
-        if !background::ended(self.tasks, GRACE).await {
+        if !self.background.tasks.stop(GRACE).await {
             tracing::warn!(event = "cut_off", "another server, or the next start, finishes the interrupted work");
         }
         adapters::telemetry::flush();

@@ -66,8 +66,13 @@ impl Both {
 
     /// Stops all servers, and starts these.
     async fn run_servers(&mut self, versions: &[Version]) {
+        let has_run_release = self.servers[Old as usize].is_some();
         for server in self.servers.iter_mut().filter_map(Option::take) {
             assert_eq!(server.end().await, Some(0));
+        }
+        // The release can stop in the middle of an effect. Its lease would expire later than a test waits.
+        if has_run_release {
+            self.journey.world.sql("UPDATE outbox SET leased_until = CURRENT_TIMESTAMP(6) WHERE leased_until IS NOT NULL", ()).await;
         }
         let sign_in = [("JWT_ISSUER", self.issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
         let settings = [&sign_in[..], &[("OPERATOR_CLAIM", "groups"), ("OPERATOR_VALUE", "ops")]].concat();

@@ -1,14 +1,41 @@
-//! A command that waits survives a restart of the server.
+//! A restart of the server interrupts neither its work nor a command that waits.
 
 use std::process::Stdio;
 
-use muster_tests::deadline::within;
+use local::gitlab::{Fault, FaultEffect};
+use muster_tests::deadline::{until, within};
 use muster_tests::forge::TOKEN;
 use muster_tests::journey::Journey;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::net::TcpSocket;
 
 use crate::running::{Server, muster, run};
+
+#[tokio::test]
+async fn a_stopping_server_finishes_its_round_and_its_settlement() {
+    let journey = Journey::new().await;
+    let Journey { world, forge, .. } = &journey;
+    forge.set_knobs(|knobs| knobs.project.approvals_required = 1);
+    // With a slow forge, the signal comes in the middle of the work.
+    forge.inject(Fault::new("GET", "/api/", FaultEffect::Delay { ms: 100 }).times(1_000));
+    let rare_schedule = [("ROUND_EVERY_S", "3600"), ("SWEEP_EVERY_S", "3600")];
+
+    let server = Server::start(&journey, &rare_schedule).await;
+    assert_eq!(server.run(&["grant", "ann", "db"]).await.code, Some(0));
+    until("the round", async || (world.count("merge_batch").await == 1).then_some(())).await;
+    assert_eq!(server.end().await, Some(0));
+    assert_eq!(world.count("merge_batch WHERE mr_iid IS NOT NULL").await, 1, "the round has opened its merge request");
+
+    let iid = forge.merge_requests()[0].iid;
+    assert!(forge.merge_as(iid, "dora").await.expect("a merge"));
+    forge.clear_calls();
+    let server = Server::start(&journey, &rare_schedule).await;
+    // The webhook of the merge has found no server. That of the approval starts the settlement.
+    forge.approve_as(iid, "dora");
+    until("the settlement", async || (forge.count_calls("GET", "/merge_requests") > 0).then_some(())).await;
+    assert_eq!(server.end().await, Some(0));
+    assert_eq!(world.count("operation WHERE status = 3").await, 1, "the request is MERGED");
+}
 
 #[tokio::test]
 async fn a_waiting_job_survives_a_restart() {
