@@ -95,8 +95,16 @@ pub fn sentence(code: Option<&str>) -> Option<&'static str> {
     SENTENCES.iter().find(|(known, _)| Some(*known) == code).map(|(_, sentence)| *sentence)
 }
 
+/// Whether the message of a request that changed nothing already says what the sentence of its code says.
+pub fn repeats_sentence(code: Option<&str>, message: Option<&str>) -> bool {
+    code == Some(crate::state::ALREADY_APPLIED) && message.is_some_and(|message| message.starts_with("nothing to "))
+}
+
 /// `sentence (code: message)`, as far as the parts are known.
 pub fn explained(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    if repeats_sentence(code, message) {
+        return Some(format!("{} ({})", message?, code?));
+    }
     let stored = match (code, message) {
         (Some(code), Some(message)) if !message.starts_with(code) => format!("{code}: {message}"),
         _ => message.or(code)?.to_owned(),
@@ -114,6 +122,7 @@ mod tests {
             (Some("pipeline_canceled"), None, Some("the pipeline was cancelled (pipeline_canceled)")),
             (Some("pipeline_canceled"), Some("by ann"), Some("the pipeline was cancelled (pipeline_canceled: by ann)")),
             (Some("pipeline_canceled"), Some("pipeline_canceled: !1"), Some("the pipeline was cancelled (pipeline_canceled: !1)")),
+            (Some("already_applied"), Some("nothing to add"), Some("nothing to add (already_applied)")),
             (Some("of_tomorrow"), Some("why"), Some("of_tomorrow: why")),
             (None, Some("why"), Some("why")),
             (None, None, None),

@@ -32,7 +32,8 @@ export function reasonOf(one) {
   const [, address, pipeline, rest] = message?.match(/^(?:\w+: )?(\S+?)(?:, pipeline (\S+?))?(?:, (.*))?$/s) ?? [];
   const isKnown = address && address === one.merge_request?.url && (one.explanation || address === message);
   const details = (isKnown ? rest : message?.replace(`${code}: `, "")) ?? "";
-  const texts = [one.explanation?.replace(/\bplace(s?)\b/g, "key$1") ?? "", details].filter(Boolean);
+  const explanation = code === "already_applied" && details.startsWith("nothing to ") ? null : one.explanation;
+  const texts = [explanation?.replace(/\bplace(s?)\b/g, "key$1") ?? "", details].filter(Boolean);
   const told = [...new Set(texts.map(sentence))];
   if (told.length === 0 && code && !message) told.push(`Muster gives the code ${code}.`);
   if (told.length === 0) return null;

@@ -59,6 +59,9 @@ pub use super::operate::words::counted;
 
 /// The sentence of a code, and the details of its message. A code is printed only if this version has no sentence for it.
 pub fn code_in_words(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    if codes::repeats_sentence(code, message) {
+        return message.map(str::to_owned);
+    }
     let (Some(name), Some(sentence)) = (code, codes::sentence(code)) else { return codes::explained(code, message) };
     // The API calls a key a place. This sentence is a constant, without any name.
     let sentence = sentence.replace(" place", " key");
@@ -186,6 +189,13 @@ mod tests {
             let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
             assert_eq!(waiting_for(&waits, "default"), format!("olga has paused `default` until an operator resumes it: a test{held}"));
         }
+    }
+
+    #[test]
+    fn a_request_that_changed_nothing_says_so_once() {
+        let message = Some("nothing to change: the target branch already had these values");
+        assert_eq!(cause(Some("already_applied"), message).as_deref(), message);
+        assert_eq!(cause(Some("already_applied"), None).as_deref(), Some("the target branch already had the change"));
     }
 
     #[test]
