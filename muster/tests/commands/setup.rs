@@ -139,6 +139,7 @@ async fn setup_asks_for_each_place_and_keeps_their_file() {
     command.current_dir(checkout.root()).env("XDG_DATA_HOME", checkout.data()).env("FORGE_TOKEN", TOKEN);
     let done = run(command).await;
     assert!(done.out.matches("Use this place?").count() == 2 && done.out.contains("example: ann has core"), "{done:?}");
+    assert!(done.out.contains("muster grant PERSON core --wait"), "{done:?}");
     assert_eq!(world.rows::<String>("SELECT DISTINCT target_key FROM binding ORDER BY 1", ()).await, ["core", "web"], "{done:?}");
     let file = std::fs::read_to_string(checkout.root().join("muster-places.yaml")).expect("the file");
     assert!(file.contains("\n  - path: \"teams/") && file.contains("\n#  - path: \"votes/"), "{file}");
@@ -146,14 +147,15 @@ async fn setup_asks_for_each_place_and_keeps_their_file() {
 
 #[tokio::test]
 async fn setup_takes_the_places_file_of_the_checkout() {
-    let places = "places: [{path: 'crews/{target_key}.yaml', at: [hands]}]\nno_access: [teams/]\n";
+    let places = "places: [{path: 'crews/{target_key}.yaml', at: [hands, '{subject_id}'], value: '{role}'}]\nno_access: [teams/]\n";
     let files =
-        [("muster-places.yaml", Some(places)), ("crews/a.yaml", Some("hands: [ann]\n")), ("teams/b.yaml", Some("members: [ben]\n"))];
+        [("muster-places.yaml", Some(places)), ("crews/a.yaml", Some("hands: {ann: cook}\n")), ("teams/b.yaml", Some("members: [ben]\n"))];
     let checkout = Checkout::with(&files).await;
     let world = &checkout.journey.world;
     checkout.git(&["remote", "set-url", "origin", &format!("{}/acme/access.git", checkout.journey.forge.url())]).await;
     let done = checkout.setup(TOKEN, &["--yes"]).await;
     assert_eq!(world.rows::<String>("SELECT subject_id FROM binding", ()).await, ["ann"], "{done:?}");
+    assert!(done.out.contains("muster grant PERSON a --role ROLE --wait"), "{done:?}");
     assert_eq!(world.scalar::<String>("SELECT no_access FROM merge_partition", ()).await, r#"["teams/"]"#);
     assert_eq!(std::fs::read_to_string(checkout.root().join("muster-places.yaml")).expect("the file"), places);
 }

@@ -199,7 +199,7 @@ async fn more_repositories_join_a_stopped_and_a_distant_server() {
     let places = || std::fs::read_to_string(second.checkout.join("muster-places.yaml")).expect("the places");
     let before = places();
     second.says("muster init .. --output ../muster-places.yaml --yes --approver bob", 0, "stays as it is").await;
-    second.says("muster init .. --output ../muster-places.yaml --yes --force", 0, "keep their prefix").await;
+    second.says("muster init .. --output ../muster-places.yaml --yes --force", 0, &format!("example: dana has {name}-web")).await;
     assert_eq!(places(), before);
 
     let rules = std::fs::read_to_string(second.checkout.join("muster-rules.yaml")).expect("the rules");

@@ -43,9 +43,13 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// Prints each place with its examples, and then what is left out.
-    pub fn make(folder: &Path, asking: Asking<'_>, screen: &Screen) -> Result<Self, Failure> {
+    /// Prints each place with its examples, and then what is left out. `prefix`: that of the targets, if it is known.
+    pub fn make(folder: &Path, prefix: Option<&str>, asking: Asking<'_>, screen: &Screen) -> Result<Self, Failure> {
         let mut choice = Self::survey(folder)?;
+        if let Some(prefix) = prefix {
+            screen.say(&format!("The targets keep their prefix {prefix}."));
+            choice.add_prefix(prefix);
+        }
         let mut has_required = true;
         for (at, one) in choice.found.iter().enumerate() {
             let requires = one.place.requires.is_some();
@@ -102,7 +106,10 @@ impl Choice {
 
     /// Puts the prefix before the name of each target, also in the places that are not taken.
     pub fn add_prefix(&mut self, prefix: &str) {
-        self.found.iter_mut().for_each(|one| one.place.add_prefix(prefix));
+        for one in &mut self.found {
+            one.place.add_prefix(prefix);
+            one.examples.iter_mut().for_each(|example| example.target_key.insert_str(0, prefix));
+        }
         self.prefix = Some(prefix.to_owned());
     }
 

@@ -82,11 +82,8 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
         return Err(wrong(&init.output, "the file exists; name another one with --output, or replace it with --force".to_owned()));
     }
     let asking: Asking<'_> = if asks { Some(&is_confirmed) } else { None };
-    let mut choice = Choice::make(&init.folder, asking, screen)?;
-    if let Some(prefix) = Choice::prefix_in(&input::unicode(&init.folder.join(PLACES_FILE)).unwrap_or_default()) {
-        screen.say(&format!("The targets keep their prefix {prefix}."));
-        choice.add_prefix(prefix);
-    }
+    let earlier = input::unicode(&init.folder.join(PLACES_FILE)).unwrap_or_default();
+    let choice = Choice::make(&init.folder, Choice::prefix_in(&earlier), asking, screen)?;
     let found = &choice.found;
     let accepted = choice.taken();
     let places: Vec<Value> = accepted.iter().map(|place| json!(place)).collect();

@@ -3,9 +3,11 @@
 use api::ops::orders::{Adopt, ListPartitions, ListTargets, SetPartition};
 use api::ops::partitions::{PartitionView, SetPartitionAnswer};
 use model::decide::route::is_no_target;
+use places::Places;
 use serde_json::{Map, Value, json};
 
 use super::partition::{Layout, Plan};
+use super::quoted;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::branch::{adopt_all, adoption_verdict, show_unadopted};
@@ -89,6 +91,29 @@ pub async fn adopt_in(client: &Client, partition: &str, screen: &Screen) -> Resu
 pub async fn first_target(client: &Client, partition: &str) -> Result<Option<String>, Failure> {
     let targets = ask(client, &ListTargets { partition: Some(partition.to_owned()), after: None }).await?.typed.targets;
     Ok(targets.into_iter().map(|one| one.target_key).find(|name| !is_no_target(name)))
+}
+
+/// A target for an example, with the options that each grant for it needs, as words of a shell.
+pub async fn grant_arguments(client: &Client, partition: &str) -> Result<Option<String>, Failure> {
+    let Some(target) = first_target(client, partition).await? else { return Ok(None) };
+    let all = partitions(client).await?;
+    let places = all.iter().find(|one| one.partition == partition).and_then(places_of);
+    let mut words = vec![quoted(&target)];
+    if let Some(demands) = places.and_then(|places| places.demands(Some(target.as_str()))) {
+        if demands.needs_role {
+            words.push("--role ROLE".to_owned());
+        }
+        words.extend(demands.attributes.iter().map(|name| format!("--attribute {}=VALUE", quoted(name))));
+    }
+    Ok(Some(words.join(" ")))
+}
+
+pub fn places_of(partition: &PartitionView) -> Option<Places> {
+    match (&partition.places, &partition.entry_template) {
+        (Some(places), _) => Places::parse(places).ok(),
+        (None, Some(template)) => Places::of_entry_template(template).ok(),
+        (None, None) => partition.path_template.as_deref().map(Places::of_path_template),
+    }
 }
 
 pub async fn examine(client: &Client, screen: &Screen) -> Result<(), Failure> {

@@ -125,6 +125,9 @@ impl ChosenForge {
             ForgeError::Unreachable { detail } => Failure::new(Kind::Unavailable, format!("{url} does not answer ({detail})")),
             ForgeError::NotFound { what } => wrong(format!("{url} does not know {what}; check the token, --project and --branch")),
             ForgeError::Unauthorized { .. } => wrong(error).then("To replace a stored token, set FORGE_TOKEN."),
+            ForgeError::RateLimited { .. } | ForgeError::Busy { .. } | ForgeError::Unexpected { status: 500.., .. } => {
+                Failure::new(Kind::Unavailable, error.to_string())
+            }
             other => wrong(other),
         }
     }

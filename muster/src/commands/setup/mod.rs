@@ -194,7 +194,7 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
             return Ok(());
         }
         let examined = calls::examine(&client, screen).await;
-        screen.say(&next_steps(&first_commands(plan.as_ref(), calls::first_target(&client, calls::PARTITION).await?)));
+        screen.say(&next_steps(&first_commands(plan.as_ref(), calls::grant_arguments(&client, calls::PARTITION).await?)));
         adopted.map_err(|failure| failure.then("Run `muster adopt` again while `muster serve` runs.")).and(examined)
     };
     match installation.running() {
@@ -204,14 +204,14 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
 }
 
 /// Commands with the names of this repository.
-fn first_commands(plan: Option<&Plan>, target: Option<String>) -> Vec<String> {
+fn first_commands(plan: Option<&Plan>, grant_arguments: Option<String>) -> Vec<String> {
     let mut commands = Vec::new();
     if let Some((file, key)) = plan.and_then(|plan| plan.example.as_ref()) {
         commands.push(format!("muster set {} {key}=NEW_VALUE --wait", quoted(file)));
     }
     let takes_new_targets = plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_)));
-    if let Some(target) = target.or_else(|| takes_new_targets.then(|| "TARGET".to_owned())) {
-        commands.push(format!("muster grant PERSON {} --wait", quoted(&target)));
+    if let Some(arguments) = grant_arguments.or_else(|| takes_new_targets.then(|| "TARGET".to_owned())) {
+        commands.push(format!("muster grant PERSON {arguments} --wait"));
     }
     if commands.len() < 2 {
         commands.push("muster status".to_owned());

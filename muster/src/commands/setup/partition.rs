@@ -244,7 +244,7 @@ fn places(options: &Options, remote: &Remote, asking: Asking<'_>, screen: &Scree
         screen.say(&format!("{PLACES_FILE} exists, so Muster proposes no places."));
         return Ok((PlacesFile::read(&file)?, None));
     }
-    let choice = Choice::make(&remote.root, asking, screen)?;
+    let choice = Choice::make(&remote.root, None, asking, screen)?;
     let chosen = PlacesFile { places: choice.taken().iter().map(|place| json!(place)).collect(), no_access: Vec::new() };
     Ok((chosen, if choice.found.is_empty() { None } else { Some(choice) }))
 }

@@ -85,7 +85,7 @@ impl Join<'_> {
     async fn known<'p>(&self, all: &'p [PartitionView]) -> Result<Option<&'p PartitionView>, Failure> {
         let named = calls::partition_of(all, &self.project.path);
         let (None, Some(forge)) = (named, self.forge) else { return Ok(named) };
-        let id = forge.preflight(&self.project).await.map_err(|failure| failure.then(ONE_TOKEN))?.project_id.to_string();
+        let id = forge.preflight(&self.project).await.map_err(with_hint_at_rights)?.project_id.to_string();
         Ok(all.iter().find(|one| one.project_id.as_ref() == Some(&id)).and_then(|one| calls::partition_of(all, &one.project)))
     }
 
@@ -103,6 +103,7 @@ impl Join<'_> {
             && matches!(plan.layout, Layout::Places(_))
         {
             screen.say(&format!("  targets: all get the prefix {name}-, such as {name}-{target}, because another repository has {target}"));
+            screen.say("    The examples above do not have this prefix yet. Requests and rules need it.");
             choice.add_prefix(&format!("{name}-"));
             plan.layout = Layout::Places(choice.taken().iter().map(|place| json!(place)).collect());
             advice = self.rehearse(&plan).await?;
@@ -130,7 +131,8 @@ impl Join<'_> {
         }
         if answer.after.is_none_or(|after| after.project_id.is_none()) {
             let why = format!("nothing was done, because the server cannot read {} on its forge", plan.project.path);
-            return Err(Failure::new(Kind::Unavailable, why).then(&format!("{ONE_TOKEN} `muster doctor` checks the forge.")));
+            return Err(Failure::new(Kind::Unavailable, why)
+                .then(&format!("`muster doctor` shows whether the forge works. If it does, check the rights. {ONE_TOKEN}")));
         }
         Ok(answer.more)
     }
@@ -155,15 +157,20 @@ impl Join<'_> {
             }
         }
         let mut commands = self.start.clone();
-        let target = calls::first_target(self.client, name).await?;
+        let grant_arguments = calls::grant_arguments(self.client, name).await?;
         // A grant creates an unknown target only in the partition `default`.
-        if target.is_none() && plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_))) {
+        if grant_arguments.is_none() && plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_))) {
             commands.push(format!("muster target set TARGET --partition {name} -m REASON"));
         }
-        commands.extend(first_commands(plan, target));
+        commands.extend(first_commands(plan, grant_arguments));
         screen.say(&format!("To send a request from this checkout:\n  {}", commands.join("\n  ")));
         Ok(())
     }
+}
+
+/// More rights do not help while the forge fails.
+fn with_hint_at_rights(failure: Failure) -> Failure {
+    if failure.kind() == Kind::Unavailable { failure } else { failure.then(ONE_TOKEN) }
 }
 
 /// Version 0.2.0 neither keeps a new partition closed, nor reports its clashes.
@@ -189,6 +196,12 @@ fn free_name(project: &str, all: &[PartitionView]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_forge_that_fails_gives_no_hint_at_rights() {
+        let has_hint = |kind| with_hint_at_rights(Failure::new(kind, "no")).message().contains(ONE_TOKEN);
+        assert_eq!([Kind::Unavailable, Kind::Usage].map(has_hint), [false, true]);
+    }
 
     #[test]
     fn a_new_partition_never_takes_the_name_of_another_one() {

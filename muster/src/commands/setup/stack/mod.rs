@@ -153,7 +153,7 @@ async fn finish(
         adopted = calls::adopt(client, plan, screen).await;
     }
     let examined = calls::examine(client, screen).await;
-    screen.say(&next_steps(&first_commands(plan.as_ref(), calls::first_target(client, calls::PARTITION).await?)));
+    screen.say(&next_steps(&first_commands(plan.as_ref(), calls::grant_arguments(client, calls::PARTITION).await?)));
     adopted.map_err(|failure| failure.then("Run `muster adopt` again.")).and(examined)
 }
 

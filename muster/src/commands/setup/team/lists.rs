@@ -5,24 +5,24 @@ use std::path::Path;
 
 use api::ops::partitions::PartitionView;
 use model::rules::{FILE, Rules};
-use places::Places;
 
 use super::Names;
+use crate::commands::setup::calls::places_of;
 use crate::input;
 use crate::remote::git;
 
-/// The kind of most names in the lists and among the approvers. `None`: they name nobody.
+/// The kind of name that most entries of the lists have. An approver counts as one entry. `None`: they name nobody.
 pub(super) fn kind_of_names(root: &Path, partitions: &[PartitionView]) -> Option<Names> {
     let text = |path: &str| input::unicode(&root.join(path)).unwrap_or_default();
     let tracked = git(root, &["ls-files", "-z"]).unwrap_or_default();
-    let mut names = BTreeSet::new();
+    let mut names = Vec::new();
     for places in partitions.iter().filter_map(places_of) {
         for path in tracked.split_terminator('\0').filter(|path| places.reads(path)) {
             names.extend(places.read(path, &text(path)).entries.into_iter().map(|entry| entry.access.subject));
         }
     }
     let rules = Rules::parse(&text(FILE)).unwrap_or_default();
-    names.extend(rules.rules.iter().flat_map(|rule| &rule.approvers).map(ToString::to_string));
+    names.extend(rules.rules.iter().flat_map(|rule| &rule.approvers).map(ToString::to_string).collect::<BTreeSet<_>>());
     if names.is_empty() {
         return None;
     }
@@ -30,10 +30,18 @@ pub(super) fn kind_of_names(root: &Path, partitions: &[PartitionView]) -> Option
     Some(if addresses * 2 > names.len() { Names::Addresses } else { Names::Logins })
 }
 
-fn places_of(partition: &PartitionView) -> Option<Places> {
-    match (&partition.places, &partition.entry_template) {
-        (Some(places), _) => Places::parse(places).ok(),
-        (None, Some(template)) => Places::of_entry_template(template).ok(),
-        (None, None) => partition.path_template.as_deref().map(Places::of_path_template),
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_person_counts_once_for_each_entry() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let root = folder.path();
+        std::fs::write(root.join("db.yaml"), "members: [bob@example.com]\n").expect("a file");
+        std::fs::write(root.join("web.yaml"), "members: [bob@example.com, dana-gh]\n").expect("a file");
+        assert!(git(root, &["init"]).is_ok() && git(root, &["add", "."]).is_ok());
+        let places = Some(serde_json::json!([{ "path": "{target_key}.yaml", "at": ["members"] }]));
+        assert_eq!(kind_of_names(root, &[PartitionView { places, ..PartitionView::default() }]), Some(Names::Addresses));
     }
 }
