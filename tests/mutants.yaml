@@ -2113,6 +2113,27 @@
   replacement: "false"
   killers: [values::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
 
+- id: R-plan-order
+  what: "a plan applies the rules of order to waiting requests"
+  file: crates/pipeline/src/relay/order.rs
+  text: "ids.contains(&&mark.operation_id)"
+  replacement: "mark.stage() == Stage::InBatch"
+  killers: [values::planning::a_plan_counts_and_rejects_the_build_that_a_hold_overtakes]
+
+- id: R-plan-waiting
+  what: "a plan also counts the requests that a round does not read"
+  file: functions/ops/src/plan.rs
+  text: "waiting.max(plan.seen.candidates.len())"
+  replacement: "waiting.min(plan.seen.candidates.len())"
+  killers: [values::planning::a_plan_counts_and_rejects_the_build_that_a_hold_overtakes]
+
+- id: R-plan-rollback
+  what: "a plan and a round read the earlier text of a rollback"
+  file: crates/pipeline/src/relay/draft.rs
+  text: "Box::pin(crate::rollback::prepare(self, partition, project, members)).await?"
+  replacement: "Vec::<model::decide::render::Expelled>::new()"
+  killers: [apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
+
 - id: R-order-held-batch
   what: "a hold withdraws a batch that changes its place"
   file: crates/pipeline/src/relay/before_round.rs

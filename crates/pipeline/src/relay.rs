@@ -11,6 +11,7 @@ mod budget;
 mod circuit;
 mod comment;
 pub mod description;
+mod draft;
 mod mentions;
 mod merge;
 mod message;
@@ -42,6 +43,7 @@ use crate::forge::timely::Timely;
 use crate::forge::{Forge, ForgeError, MrFacts, ProjectRef};
 use crate::outbound::Outbound;
 use crate::side_by_side::{FutureExt, side_by_side};
+pub use draft::{Draft, DraftScope};
 pub use record::RelayReport;
 
 /// Effects leased at once: few enough that their calls end well within the lease.

@@ -10,11 +10,11 @@ use model::decide::values::secrets::SecretFiles;
 use model::decide::words::{asked, words};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Change;
-use pipeline::contents::first_rendering;
-use pipeline::forge::{Forge, ForgeError, ProjectRef};
-use pipeline::relay::Relay;
+use pipeline::forge::ProjectRef;
+use pipeline::relay::{Draft, DraftScope, EffectError, Relay};
 use shared::read::claim::changes;
 use shared::read::claim::plan::{Plan, plan};
+use shared::read::operate::status::waiting_in;
 use shared::read::partitions::unknown_partition;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
@@ -28,19 +28,21 @@ pub async fn show(relay: &Relay, mut fields: Fields) -> Answered {
     let key = fields.checked(key)?;
     let plan = plan(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
     let chosen: Vec<&OperationId> = plan.seen.chosen.members.iter().map(|one| &one.operation).collect();
-    let mut members = changes::changes(&relay.store, &chosen).await?;
-    changes::add_linked_names(&relay.store, &mut members).await?;
-    let changes = match tokio::time::timeout(FORGE_LIMIT, changes(&*relay.forge, &plan, &members)).await {
+    let members = changes::changes(&relay.store, &chosen).await?;
+    // A round does not read all waiting requests: if holds wait, it reads only them.
+    let waiting = waiting_in(&relay.store, key.as_str()).await?;
+    let changes = match tokio::time::timeout(FORGE_LIMIT, changes(relay, &plan, members.clone())).await {
         Ok(Ok(changes)) => changes,
-        Ok(Err(error)) => Some(PlannedChanges::Unknown { unknown: error.to_string() }),
+        Ok(Err(EffectError::Store(error))) => return Err(error.into()),
+        Ok(Err(EffectError::Forge(error))) => Some(PlannedChanges::Unknown { unknown: error.to_string() }),
         Err(_) => {
             Some(PlannedChanges::Unknown { unknown: format!("the forge did not answer within {} s; ask again", FORGE_LIMIT.as_secs()) })
         }
     };
-    Ok(OpsAnswer::done(&PlanAnswer { plan: shown(&plan, &members, changes) }))
+    Ok(OpsAnswer::done(&PlanAnswer { plan: shown(&plan, waiting, &members, changes) }))
 }
 
-fn shown(plan: &Plan, members: &Members, changes: Option<PlannedChanges>) -> PlanView {
+fn shown(plan: &Plan, waiting: usize, members: &Members, changes: Option<PlannedChanges>) -> PlanView {
     let changes_of: BTreeMap<&OperationId, &Change> = members.iter().map(|(operation, change)| (operation, change)).collect();
     let row = |one: &Candidate| {
         let change = changes_of.get(&one.operation);
@@ -58,7 +60,8 @@ fn shown(plan: &Plan, members: &Members, changes: Option<PlannedChanges>) -> Pla
         frozen: plan.frozen.clone(),
         batch_id: plan.holder,
         suspect_of: plan.seen.chosen.suspect_of.map(BatchId),
-        waiting: plan.seen.candidates.len(),
+        // A round can claim requests between the two reads.
+        waiting: waiting.max(plan.seen.candidates.len()),
         bytes: plan.seen.chosen.members.iter().map(|one| one.bytes).sum(),
         members: plan.seen.chosen.members.iter().map(row).collect(),
         changes,
@@ -83,16 +86,24 @@ fn outcome(plan: &Plan) -> &'static str {
 }
 
 /// Renders the members on the current target branch.
-async fn changes(forge: &dyn Forge, plan: &Plan, members: &Members) -> Result<Option<PlannedChanges>, ForgeError> {
+async fn changes(relay: &Relay, plan: &Plan, mut members: Members) -> Result<Option<PlannedChanges>, EffectError> {
     if members.is_empty() {
         return Ok(None);
     }
     let settings = &plan.partition.settings;
     let project = ProjectRef::of(settings);
-    let start_sha = forge.target_head(&project).await?;
-    let (base, rendered) =
-        first_rendering(project.at(forge, &start_sha), &settings.layout().places(), members, &settings.allowed_prefixes).await?;
-    let secrets = SecretFiles::of_batch(members, &base, &rendered.files);
+    let start_sha = relay.forge.target_head(&project).await?;
+    let layout = settings.layout();
+    let places = layout.places();
+    let scope = DraftScope {
+        batch: None,
+        partition: &plan.partition.key,
+        project: &project,
+        places: &places,
+        allowed_prefixes: &settings.allowed_prefixes,
+    };
+    let Draft { base, rendered, .. } = Box::pin(relay.draft(&scope, &start_sha, &mut members)).await?;
+    let secrets = SecretFiles::of_batch(&members, &base, &rendered.files);
     Ok(Some(PlannedChanges::Rendered(summary(start_sha, &rendered, &secrets))))
 }
 

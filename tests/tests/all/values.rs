@@ -6,6 +6,7 @@ pub mod incidents;
 mod landing;
 mod order;
 mod parts;
+pub mod planning;
 mod proposing;
 mod recording;
 mod releasing;

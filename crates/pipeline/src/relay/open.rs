@@ -3,8 +3,6 @@
 //! Each step is a pure function of stored data, or idempotent on the forge: a retry from the start finds the results
 //! of the attempt before it.
 
-use std::borrow::Cow;
-
 use model::decide::message::Message;
 use model::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
 use model::decide::values::recording;
@@ -21,10 +19,9 @@ use shared::transactions::settle::record_render::{RecordRender, RecordRenderOutc
 use shared::transactions::settle::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
 use super::description::description;
-use super::order::Ordered;
-use super::{EffectError, Effected, Performed, Relay, begin_fail, message, project_of, requirements, signature};
+use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, project_of, signature};
 use crate::branch;
-use crate::contents::{base, first_rendering};
+use crate::contents::base;
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
 
@@ -163,29 +160,14 @@ impl Relay {
                     self.give_up_commit(batch, code, format!("{code}: `muster doctor` lists them")).await?;
                     return Ok(Start::Ended);
                 }
-                shared::read::claim::changes::add_linked_names(&self.store, &mut members).await?;
-                let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, &head, &mut members)).await?;
-                let mut unconfirmed = Box::pin(crate::rollback::prepare(self, &batch.partition, project, &mut members)).await?;
-                unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
-                refused.extend(unconfirmed);
-                let mut left = Cow::Borrowed(&members);
-                if !refused.is_empty() {
-                    left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
-                }
-                let (base, first) = loop {
-                    let (base, mut first) =
-                        first_rendering(project.at(&*self.forge, &head), &places, &left, &batch.allowed_prefixes).await?;
-                    let more = requirements::refused(&self.store, &first.learnt).await?;
-                    if more.is_empty() {
-                        first.expelled.append(&mut refused);
-                        let is_new = |(operation, _): &(_, _)| first.learnt.iter().all(|(known, _)| known != operation);
-                        let adjusted: Members = adjusted.into_iter().filter(is_new).collect();
-                        first.learnt.extend(adjusted);
-                        break (base, first);
-                    }
-                    left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
-                    refused.extend(more);
+                let scope = DraftScope {
+                    batch: Some(batch.id),
+                    partition: &batch.partition,
+                    project,
+                    places: &places,
+                    allowed_prefixes: &batch.allowed_prefixes,
                 };
+                let Draft { base, rendered: first, skipping } = Box::pin(self.draft(&scope, &head, &mut members)).await?;
                 let values =
                     Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first))).await?;
                 let values = Box::pin(self.with_inner_keys(&batch.partition, &places, &first, values)).await?;

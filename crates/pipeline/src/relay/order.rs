@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use model::decide::order::verdict::{Split, Verdict, has_skipped, held_by, landed_run};
 use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
 use model::decide::render::{Expelled, Members};
+use model::ids::{BatchId, OperationId};
 use model::request::{Base, Change, place_of};
 use model::state::Action;
 use shared::read::admit::rewritten::{MERGE_LOST, cure, is_lost};
 use shared::read::marks;
-use shared::read::settle::batch::Batch;
+use shared::read::sweep::branches;
 
 use super::{EffectError, Relay};
 use crate::forge::ProjectRef;
@@ -32,10 +33,10 @@ pub(crate) struct Ordered {
 type Refusal = (&'static str, String);
 
 impl Relay {
-    /// Also adjusts the changes in `members`.
+    /// Also adjusts the changes in `members`. Without a batch, the members still wait, and nothing is written.
     pub(crate) async fn check_order(
         &self,
-        batch: &Batch,
+        batch: Option<BatchId>,
         project: &ProjectRef,
         head: &str,
         members: &mut Members,
@@ -44,16 +45,29 @@ impl Relay {
         if !members.iter().any(|(_, change)| change.sets_values()) {
             return Ok(ordered);
         }
-        let all = marks::of_batch(&self.store, batch.id).await?;
-        let own: Vec<&Mark> = all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect();
+        let ids: Vec<&OperationId> = members.iter().map(|(operation, _)| operation).collect();
+        let all = match batch {
+            Some(batch) => marks::of_batch(&self.store, batch).await?,
+            None => marks::beside(&self.store, &ids).await?,
+        };
+        let own: Vec<&Mark> = match batch {
+            Some(_) => all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect(),
+            None => all.iter().filter(|mark| ids.contains(&&mark.operation_id)).collect(),
+        };
         let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
         let oldest = own.iter().filter(has_moved).map(|mark| mark.asked_at).min();
         let ours = match oldest {
-            Some(oldest) => marks::own_commits(&self.store, &batch.project, oldest).await?,
+            Some(oldest) => marks::own_commits(&self.store, &project.path, oldest).await?,
             None => Vec::new(),
         };
         let mut history = History::new(&*self.forge, project, head, own.iter().map(|mark| mark.path.clone()).collect(), ours);
-        history.has_gap = oldest.is_some() && crate::branch::position(&self.store, project).await?.skipped_at >= oldest;
+        if oldest.is_some() {
+            let position = match batch {
+                Some(_) => Some(crate::branch::position(&self.store, project).await?),
+                None => branches::position(&self.store, &project.path, &project.target_branch).await?,
+            };
+            history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
+        }
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {

@@ -116,6 +116,12 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
     Ok(StatusView { partitions, outbox: outbox(store).await?, forges: forges(store).await? })
 }
 
+/// How many requests wait in a partition, as [`status`] counts them.
+pub async fn waiting_in(store: &Store, partition: &str) -> Result<usize, StoreError> {
+    let all = store.rows::<(String, u64, u64)>(COUNT_WAITING_ROWS, ()).await?;
+    Ok(all.into_iter().find(|(key, ..)| key == partition).map_or(0, |(_, rows, _)| rows as usize))
+}
+
 async fn open_revokes(store: &Store) -> Result<BTreeMap<String, Revokes>, StoreError> {
     let mut all: BTreeMap<String, Revokes> = BTreeMap::new();
     for (partition, status, count, age_s) in store.rows::<(String, OperationStatus, u64, u64)>(COUNT_OPEN_REVOKES, ()).await? {

@@ -11,6 +11,7 @@ use super::{PAUSE_S, after, head, land, report, set_checks, states};
 use crate::http::Api;
 use crate::places::{end_of, finish, push, set_places};
 use crate::values::SHOP;
+use crate::values::planning::next_round;
 
 async fn plan(journey: &Journey, query: &str) -> Value {
     Api::of(&journey.world).call(&person("ann"), "GET", &format!("/values/rollback?{query}"), None).await.body
@@ -47,7 +48,10 @@ async fn a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply() {
     }
     let whole = plan(&journey, &format!("path={SHOP}")).await;
     assert_eq!(new_values(&whole["passed_over"]), ["v3", "open"]);
-    let (rollback, _) = land(&journey, held(&change_of(&whole))).await;
+    let rollback = journey.world.admitted(held(&change_of(&whole))).await;
+    let next = next_round(&journey).await;
+    assert_eq!((&next["changes"]["updated"], &next["changes"]["rejected"]), (&json!([SHOP]), &json!([])), "{next}");
+    finish(&journey).await;
     assert_eq!(journey.file_on_main(SHOP).as_deref(), Some("tag: v2\nmode: 0644"));
 
     // The check of a later commit counts, because that commit still has the restored values.

@@ -1,0 +1,64 @@
+//! Decides what a round writes on a head, and which requests it rejects. A round stores the result, and `plan` only shows it.
+
+use std::borrow::Cow;
+
+use model::decide::order::Mark;
+use model::decide::render::{BaseFiles, Members, Rendered};
+use model::ids::{BatchId, PartitionKey};
+use places::Places;
+use shared::read::claim::changes::add_linked_names;
+
+use super::order::Ordered;
+use super::{EffectError, Relay, requirements};
+use crate::contents::first_rendering;
+use crate::forge::ProjectRef;
+
+/// Where the members are rendered.
+pub struct DraftScope<'s> {
+    /// `None`: the members still wait.
+    pub batch: Option<BatchId>,
+    pub partition: &'s PartitionKey,
+    pub project: &'s ProjectRef,
+    pub places: &'s Places,
+    pub allowed_prefixes: &'s [String],
+}
+
+pub struct Draft {
+    pub base: BaseFiles,
+    /// Its `expelled` has the rejections of all checks.
+    pub rendered: Rendered,
+    /// The marks of the places that members have lost to later values.
+    pub skipping: Vec<Mark>,
+}
+
+impl Relay {
+    /// Checks and renders the members. Also adjusts their changes.
+    ///
+    /// # Errors
+    /// If the database or the forge does not answer.
+    pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
+        let DraftScope { batch, partition, project, places, allowed_prefixes } = *scope;
+        add_linked_names(&self.store, members).await?;
+        let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
+        let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
+        unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
+        refused.extend(unconfirmed);
+        let mut left = Cow::Borrowed(&*members);
+        if !refused.is_empty() {
+            left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
+        }
+        loop {
+            let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes).await?;
+            let more = requirements::refused(&self.store, &rendered.learnt).await?;
+            if more.is_empty() {
+                rendered.expelled.append(&mut refused);
+                let is_new = |(operation, _): &(_, _)| rendered.learnt.iter().all(|(known, _)| known != operation);
+                let adjusted: Members = adjusted.into_iter().filter(is_new).collect();
+                rendered.learnt.extend(adjusted);
+                return Ok(Draft { base, rendered, skipping });
+            }
+            left.to_mut().retain(|(operation, _)| more.iter().all(|gone| gone.operation != *operation));
+            refused.extend(more);
+        }
+    }
+}
