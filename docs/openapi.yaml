@@ -2183,9 +2183,15 @@ components:
             paused_until: { type: string, format: date-time, description: Only if the pause ends by itself. }
             position:
               description: >-
-                Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition, by age and
-                priority: 1 is the next. A round can differ from this order, for example because callers take turns.
+                Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition: 1 is the next.
+                Holds go first, from the newest to the oldest. The others follow by age and priority. A round can differ from this order,
+                for example because callers take turns.
               type: integer
+            warning:
+              description: >-
+                Only of a WAITING request that Muster expects to reject: its key is held, a later change is merged or goes first, or it
+                has expired. `about_s` is then null. A commit that Muster did not make gives no warning, because only the round checks it.
+              type: string
         apply:
           description: Whether a MERGED request has taken effect. Not in lists. Omitted if no check of its partition applies its files.
           $ref: "#/components/schemas/Apply"

@@ -1827,18 +1827,74 @@
   killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
 - id: R-waits-held-key
-  what: "a change of a held key has no estimate"
+  what: "a change of a held key has a warning"
   file: shared/src/read/operate/waits.rs
-  text: "held_by(&own, &all).is_some()"
+  text: "held_by(&own, &others).is_some()"
   replacement: "false"
-  killers: [values::urgent::a_waiting_change_of_a_held_key_is_promised_no_merge]
+  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-held-in-batch
   what: "only a waiting change reads that Muster will reject it"
   file: shared/src/read/operate/waits.rs
   text: "matches!(request.status, OperationStatus::Waiting)"
   replacement: "true"
-  killers: [values::urgent::a_waiting_change_of_a_held_key_is_promised_no_merge]
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
+- id: R-waits-no-estimate
+  what: "a request with a warning has no estimate"
+  file: shared/src/read/operate/waits.rs
+  text: "waits.warning.is_some()"
+  replacement: "false"
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
+- id: R-waits-late
+  what: "a change behind a later value reads that Muster will reject it"
+  file: shared/src/read/operate/waits.rs
+  text: "now.verdict()"
+  replacement: "Verdict::Lands"
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
+- id: R-waits-behind
+  what: "a later change that goes first gives a warning"
+  file: shared/src/read/operate/waits.rs
+  text: "ahead.contains(&met.other.operation_id)"
+  replacement: "false"
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
+- id: R-waits-hold-passes
+  what: "a hold that passes a freeze goes before a newer one that does not"
+  file: shared/src/read/operate/waits.rs
+  text: "situation.is_in_freeze && hold.passes_freeze"
+  replacement: "false"
+  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+
+- id: R-waits-expired
+  what: "an expired request reads that Muster will reject it"
+  file: shared/src/read/operate/waits.rs
+  text: "situation.expired_at.is_some()"
+  replacement: "false"
+  killers: [http_waits::the_position_follows_age_and_priority_and_ends_with_the_claim]
+
+- id: R-position-holds
+  what: "newer holds count in the position"
+  file: shared/src/read/operate/waits.rs
+  text: "!is_counted"
+  replacement: "false"
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
+- id: R-position-holds-once
+  what: "an older hold counts once in the position"
+  file: shared/src/read/operate/waits.rs
+  text: "!is_counted"
+  replacement: "true"
+  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+
+- id: R-position-freeze
+  what: "in a freeze, the holds that pass have the first positions"
+  file: shared/src/read/operate/waits.rs
+  text: "situation.is_in_freeze && !passes_freeze"
+  replacement: "false"
+  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-left-rename
   what: "a renamed branch keeps its history"

@@ -267,7 +267,7 @@ def reads_problems_in_the_words_of_the_page(page: Page) -> None:
     withdrawn = {"status": "WITHDRAWN", "message": "the job of another request failed", "failed_job": None}
     for members, words in (
         ({"status": "WAITING", "waits": waits}, "Paused by olga@example.com: release freeze. It is number 3 in the queue."),
-        ({"status": "WAITING", "waits": {**waits, "reason": "paused; a key of this change is held"}}, "freeze. A key of this change is"),
+        ({"status": "WAITING", "waits": {**waits, "warning": "a key of this change is held"}}, "freeze. A key of this change is"),
         ({"status": "REJECTED", "code": "edit_refused", "message": missing}, "the file does not exist"),
         ({"status": "CLOSED", **superseded}, re.compile(r"^A newer request sets the same keys\.$")),
         ({**withdrawn, "code": "target_red", "explanation": "the branch is broken"}, re.compile(r"^The branch is broken\.$")),

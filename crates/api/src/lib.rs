@@ -179,9 +179,12 @@ pub struct Waits {
     /// Only if the pause ends by itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paused_until: Option<String>,
-    /// Among the requests of its partition that wait for a batch, by age and priority: 1 is the next.
+    /// Among the requests of its partition that wait for a batch, holds first, and then by age and priority: 1 is the next.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub position: Option<u64>,
+    /// Why Muster expects to reject the request. There is no estimate then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 impl Waits {

@@ -17,6 +17,9 @@ pub struct Situation {
     /// Seconds until the pause ends; `None`: an operator ends it.
     pub pause_s: Option<i64>,
     pub frozen: Option<Frozen>,
+    /// Also true if the request passes the freeze.
+    #[serde(default)]
+    pub is_in_freeze: bool,
     /// The forge limits the calls, or does not answer.
     #[serde(deserialize_with = "truth")]
     pub is_forge_away: bool,
@@ -135,9 +138,6 @@ const CHECKS_APPEAR_S: u64 = 30;
 
 /// A requester's code if the forge does not answer, limits the calls, or refuses the commit.
 pub const FORGE_AWAY: &str = "forge_away";
-
-/// Follows the reason for which a change of a held key waits. The command and the page look for these words.
-pub const KEY_IS_HELD: &str = "a key of this change is held, so Muster will reject the change unless the hold ends first";
 
 /// Why a request waits in this freeze. The sender of a hold also reads how it can pass.
 pub fn freeze_reason(situation: &Situation, frozen: &Frozen) -> String {

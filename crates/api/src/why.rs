@@ -67,6 +67,9 @@ pub struct WhyFacts {
     pub message: Option<String>,
     /// What the forge says about the pipeline, or that the batch was merged after its failure.
     pub note: Option<String>,
+    /// Why Muster expects to reject a waiting change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
 }
 
 /// An intended effect that is not performed yet, or was given up.

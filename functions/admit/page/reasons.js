@@ -63,10 +63,9 @@ export function pauseInWords({ paused_by, pause_reason, paused_until }) {
 
 /** @param {Waits} waits */
 export function waitingNotice(waits) {
-  const { position, about_s } = waits;
+  const { position, about_s, warning } = waits;
   const queue = position && (position === 1 ? " It is next in the queue." : ` It is number ${position} in the queue.`);
   const pause = pauseInWords(waits);
-  const held = waits.reason.match(/a key of this change is held.*/);
-  return element("p", { class: "notice" }, pause ?? sentence(waits.reason), pause && held && ` ${sentence(held[0])}`, queue,
+  return element("p", { class: "notice" }, pause ?? sentence(waits.reason), warning && ` ${sentence(warning)}`, queue,
     about_s !== null && ` It merges in about ${duration(about_s)}.`);
 }

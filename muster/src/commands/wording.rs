@@ -5,7 +5,6 @@ use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::named::Named;
 use api::requests::RequestAnswer;
-use api::waits::KEY_IS_HELD;
 use model::codes;
 use model::decide::route::is_no_target;
 use model::decide::settlement::{TARGET_RED, VALUE_REPLACED};
@@ -129,12 +128,15 @@ pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
 
 /// What a request waits for.
 pub fn waiting_for(waits: &Waits, partition: &str) -> String {
-    pause(waits, partition).map_or_else(|| waits.reason.clone(), |pause| with_held_key(pause, &waits.reason))
+    with_warning(pause(waits, partition).unwrap_or_else(|| waits.reason.clone()), waits.warning.as_deref())
 }
 
-/// Words that replace the server's reason keep its warning about a held key.
-pub fn with_held_key(words: String, reason: &str) -> String {
-    if reason.ends_with(KEY_IS_HELD) { format!("{words}; {KEY_IS_HELD}") } else { words }
+/// Adds why the server expects to reject the request.
+pub fn with_warning(words: String, warning: Option<&str>) -> String {
+    match warning {
+        Some(warning) => format!("{words}; {warning}"),
+        None => words,
+    }
 }
 
 /// The position and the server's estimate, to follow a sentence; empty if there is neither.
@@ -183,12 +185,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pause_does_not_hide_that_a_key_is_held() {
-        for held in [String::new(), format!("; {KEY_IS_HELD}")] {
-            let waits = Waits::new("paused", format!("an operator paused the partition{held}"), None);
-            let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
-            assert_eq!(waiting_for(&waits, "default"), format!("olga has paused `default` until an operator resumes it: a test{held}"));
-        }
+    fn a_warning_follows_the_reason_or_the_pause() {
+        let waits = Waits { warning: Some("it is late".to_owned()), ..Waits::new("frozen", "a freeze".to_owned(), None) };
+        assert_eq!(waiting_for(&waits, "default"), "a freeze; it is late");
+        let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
+        assert_eq!(waiting_for(&waits, "default"), "olga has paused `default` until an operator resumes it: a test; it is late");
     }
 
     #[test]

@@ -67,6 +67,10 @@ async fn the_position_follows_age_and_priority_and_ends_with_the_claim() {
     assert_eq!((position(BOB, &urgent).await, position(ALICE, &first).await), (Some(1), Some(2)));
     world.claimed("round-1").await;
     assert_eq!(position(ALICE, &first).await, None);
+
+    let expired = api.grant(ALICE, "dan").await;
+    world.sql("UPDATE merge_batch_request SET expires_at = CURRENT_TIMESTAMP(6) WHERE batch_id IS NULL", ()).await;
+    assert_eq!(shown(&api, ALICE, &expired).await["waits"]["warning"], "the request has expired, so Muster will reject it");
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Explains to an operator what a request waits for.
 
-use api::waits::{KEY_IS_HELD, Wait, freeze_reason};
+use api::waits::{Situation, Wait, freeze_reason};
 use api::{Why, WhyFacts};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::admit::requests::{self, RequestView};
 use shared::read::claim::plan::{Plan, plan};
-use shared::read::operate::waits::{has_held_key, situation};
+use shared::read::operate::waits::{order_warning, situation};
 use shared::read::operate::why;
 use shared::store::Store;
 
@@ -23,9 +23,11 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
     let Some(request) = requests::request(&relay.store, operation).await? else { return Ok(None) };
     let why = match request.status {
         OperationStatus::Waiting => {
-            let mut why = waiting(relay, &request).await?;
-            if has_held_key(&relay.store, &request).await? {
-                why.reason = format!("{}; {KEY_IS_HELD}", why.reason);
+            let situation = situation(&relay.store, &request.partition, Some(operation)).await?;
+            let mut why = waiting(relay, &request, &situation).await?;
+            if let Some(warning) = order_warning(&relay.store, &request, &situation).await? {
+                why.reason = format!("{}; {warning}", why.reason);
+                why.facts.get_or_insert_default().warning = Some(warning);
             }
             why.facts.get_or_insert_default().partition = Some(request.partition.clone());
             why
@@ -77,16 +79,15 @@ fn failed(request: &RequestView) -> Why {
     held("failed", json!("an operator"), Some(&request.updated_at), reason, next)
 }
 
-async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError> {
+async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) -> Result<Why, StoreError> {
     let store = &relay.store;
     let id = &request.operation_id;
     let partition = &request.partition;
-    let situation = situation(store, partition, Some(id)).await?;
     if let Some(at) = &situation.expired_at {
         let reason = format!("request {id} expired before a round took it");
         return Ok(held("expired", json!("the sweep"), Some(at), reason, "the next sweep rejects it with the code expired"));
     }
-    let wait = Wait::of_request(&situation, request.revokes());
+    let wait = Wait::of_request(situation, request.revokes());
     Ok(match (wait, &situation.batch) {
         (Wait::Pause(pause), _) => {
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
@@ -97,7 +98,7 @@ async fn waiting(relay: &Relay, request: &RequestView) -> Result<Why, StoreError
             Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
         }
         (Wait::Freeze(frozen), _) => {
-            let reason = format!("partition {partition} is frozen: {}", freeze_reason(&situation, frozen));
+            let reason = format!("partition {partition} is frozen: {}", freeze_reason(situation, frozen));
             let next =
                 format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
             held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), reason, next)

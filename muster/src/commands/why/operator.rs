@@ -16,9 +16,10 @@ use crate::screen::Screen;
 pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Screen) {
     let since = since(why, request).map(|since| format!(" since {}", at(since))).unwrap_or_default();
     let outlook = request.and_then(|request| request.details.waits.as_ref()).map(wording::outlook).unwrap_or_default();
+    let warning = why.facts.as_ref().and_then(|facts| facts.warning.as_deref());
     let reason = match request {
         Some(request) if request.has_ended() && request.status.to_string() == why.status => wording::reason(request),
-        _ => Some(reason(why).map_or_else(|| plain(&why.reason, screen), |words| wording::with_held_key(words, &why.reason))),
+        _ => Some(reason(why).map_or_else(|| plain(&why.reason, screen), |words| wording::with_warning(words, warning))),
     };
     screen.state(&format!("{}{since}{}{outlook}", why.status, after_colon(reason)));
     if let Some(changes) = wording::joined(&why.changes, "; ") {

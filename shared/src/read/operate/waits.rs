@@ -2,9 +2,9 @@
 
 use api::Waits;
 use api::proposals::ProposalAnswer;
-use api::waits::{KEY_IS_HELD, Situation, Wait, tell_requester};
-use model::decide::order::Mark;
-use model::decide::order::verdict::held_by;
+use api::waits::{Situation, Wait, tell_requester};
+use model::decide::order::verdict::{Split, Verdict, held_by};
+use model::decide::order::{Mark, Ruling, Stage};
 use model::freeze::Freeze;
 use model::ids::OperationId;
 use model::state::{Action, OperationStatus, ProposalStatus};
@@ -52,12 +52,22 @@ const LIST_DURATIONS: &str = sql!(
 /// The highest position that an answer has. Commands that wait read their request each second, so the count has a limit.
 const POSITION_MAX: u64 = 1_000;
 
-/// In the order in which a round reads the waiting requests.
+/// In the order in which a round reads the waiting requests. The second column saves a statement if the partition has no hold.
 const COUNT_WAITING_AHEAD: &str = "/* waits.count_waiting_ahead */ \
-    SELECT COUNT(*) FROM (SELECT ahead.id FROM merge_batch_request own FORCE INDEX (uk_operation_id) \
+    SELECT COUNT(*), EXISTS (SELECT 1 FROM place_mark mark FORCE INDEX (idx_holds) WHERE mark.holds = 1 AND mark.partition_key = ?) \
+    FROM (SELECT ahead.id FROM merge_batch_request own FORCE INDEX (uk_operation_id) \
         STRAIGHT_JOIN merge_batch_request ahead FORCE INDEX (idx_waiting_rank) \
             ON ahead.partition_key = own.partition_key AND ahead.batch_id IS NULL AND ahead.rank_at <= own.rank_at \
         WHERE own.operation_id = ? AND (ahead.rank_at < own.rank_at OR ahead.id < own.id) LIMIT ?) counted";
+
+/// Newest first, as a round takes them. The last column: whether [`COUNT_WAITING_AHEAD`] counts the hold.
+const LIST_WAITING_HOLDS: &str = "/* waits.list_waiting_holds */ \
+    SELECT waiting.operation_id, hold.passes_freeze, (waiting.rank_at, waiting.id) < (own.rank_at, own.id) \
+    FROM merge_batch_request own FORCE INDEX (uk_operation_id) \
+    STRAIGHT_JOIN (SELECT DISTINCT operation_id, passes_freeze FROM place_mark FORCE INDEX (idx_holds) \
+        WHERE holds = 1 AND partition_key = ?) AS hold \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = hold.operation_id \
+    WHERE own.operation_id = ? AND waiting.batch_id IS NULL ORDER BY waiting.admitted_at DESC, waiting.id DESC";
 
 /// The situation of a partition, and of one of its requests if `operation` names one.
 pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
@@ -72,9 +82,10 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
     };
     let facts: Situation = from_json(NAME, &facts)?;
     // A freeze concerns only a request that waits for a batch.
-    let frozen =
-        if operation.is_some() && !facts.is_member && !facts.passes_freeze { Freeze { windows, time_zone }.at(now_s)? } else { None };
-    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, batch, ..facts })
+    let freeze = if operation.is_some() && !facts.is_member { Freeze { windows, time_zone }.at(now_s) } else { Ok(None) };
+    let is_in_freeze = matches!(freeze, Ok(Some(_)));
+    let frozen = if facts.passes_freeze { None } else { freeze? };
+    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, is_in_freeze, batch, ..facts })
 }
 
 /// `None`: the request has ended, or waits for its requester.
@@ -91,36 +102,73 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     durations.sort_unstable();
     let usual_s = durations.get(durations.len() / 2).map(|(seconds,)| *seconds);
     let mut waits = tell_requester(&situation, request.revokes(), usual_s);
-    if request.status == OperationStatus::Waiting && !situation.is_member {
-        // A round takes holds first.
-        waits.position = if situation.is_hold { Some(1) } else { position(store, &request.operation_id).await? };
+    // The batch of a request may already have merged, so a member gets no warning.
+    if matches!(request.status, OperationStatus::Waiting) && !situation.is_member {
+        waits.position = position(store, request, &situation).await?;
+        waits.warning = if situation.expired_at.is_some() {
+            Some("the request has expired, so Muster will reject it".to_owned())
+        } else {
+            order_warning(store, request, &situation).await?
+        };
     }
-    if has_held_key(store, request).await? {
+    if waits.warning.is_some() {
         waits.about_s = None;
-        // The batch of a request may already have merged.
-        if matches!(request.status, OperationStatus::Waiting) {
-            waits.reason = format!("{}; {KEY_IS_HELD}", waits.reason);
-        }
     }
     Ok(Some(waits))
 }
 
-/// Whether a round would now reject this request because of a hold.
-pub async fn has_held_key(store: &Store, request: &RequestView) -> Result<bool, StoreError> {
+/// Why the rules of order will reject this waiting request. Only the round knows the commits that Muster did not make.
+pub async fn order_warning(store: &Store, request: &RequestView, situation: &Situation) -> Result<Option<String>, StoreError> {
     if request.action != Action::Change {
-        return Ok(false);
-    }
-    // Commands that wait ask each second, and holds are rare. So the marks of the files are read last.
-    if !marks::holds(store).await?.iter().any(|hold| hold.partition_key.as_str() == request.partition) {
-        return Ok(false);
+        return Ok(None);
     }
     let all = marks::beside(store, &[&request.operation_id]).await?;
-    let own: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == request.operation_id).collect();
-    Ok(held_by(&own, &all).is_some())
+    let (own, mut others): (Vec<Mark>, Vec<Mark>) = all.into_iter().partition(|mark| mark.operation_id == request.operation_id);
+    let own: Vec<&Mark> = own.iter().collect();
+    let is_held = held_by(&own, &others).is_some();
+    let ahead: Vec<OperationId> =
+        others.iter().filter(|other| goes_first(other, &own, situation)).map(|other| other.operation_id.clone()).collect();
+    // A later value also stays after its hold has ended.
+    for other in &mut others {
+        other.holds = false;
+    }
+    let now = Split::by_rulings(&own, &others, &[Ruling::Late]);
+    let at_its_turn = Split::of(&own, &others, |_, _, met| {
+        met.ruling == Ruling::Late || met.ruling == Ruling::Behind && ahead.contains(&met.other.operation_id)
+    });
+    let warning = match (now.verdict(), at_its_turn.verdict(), is_held) {
+        (Verdict::Late | Verdict::PartlyLate, _, _) => "a later change of the same key is merged, so Muster will reject this change",
+        (_, Verdict::Lands, false) => return Ok(None),
+        (_, Verdict::Lands, true) => "a key of this change is held, so Muster will reject the change unless the hold ends first",
+        (_, _, true) => "a key of this change is held, so Muster will reject the change if the held value is merged",
+        (_, _, false) => "a later change of the same key goes first, so Muster will reject this change if that one is merged",
+    };
+    Ok(Some(warning.to_owned()))
 }
 
-async fn position(store: &Store, operation: &OperationId) -> Result<Option<u64>, StoreError> {
-    let (ahead,) = store.first::<(u64,)>(COUNT_WAITING_AHEAD, (operation, POSITION_MAX)).await?.unwrap_or_default();
+/// Whether the other change is merged before the waiting one, even if it was sent later.
+fn goes_first(other: &Mark, own: &[&Mark], situation: &Situation) -> bool {
+    let urgency = |hold: &Mark| (situation.is_in_freeze && hold.passes_freeze, hold.created_at);
+    match other.stage() {
+        Stage::InBatch => true,
+        Stage::Waiting => other.holds && own.iter().all(|mark| !mark.holds || urgency(other) > urgency(mark)),
+        Stage::Proposed | Stage::Replaced | Stage::Failed | Stage::Landed | Stage::Ended => false,
+    }
+}
+
+/// A round takes holds first. In a freeze, it takes only those that pass.
+async fn position(store: &Store, request: &RequestView, situation: &Situation) -> Result<Option<u64>, StoreError> {
+    let operation = &request.operation_id;
+    let partition = &request.partition;
+    let (counted, has_holds) =
+        store.first::<(u64, bool)>(COUNT_WAITING_AHEAD, (partition, operation, POSITION_MAX)).await?.unwrap_or_default();
+    let mut holds: Vec<(OperationId, bool, bool)> =
+        if has_holds { store.rows(LIST_WAITING_HOLDS, (partition, operation)).await? } else { Vec::new() };
+    holds.sort_by_key(|(_, passes_freeze, _)| situation.is_in_freeze && !passes_freeze);
+    let ahead = match holds.iter().position(|(hold, _, _)| hold == operation) {
+        Some(holds_ahead) => holds_ahead as u64,
+        None => counted + holds.iter().filter(|(_, _, is_counted)| !is_counted).count() as u64,
+    };
     Ok((ahead < POSITION_MAX).then_some(ahead + 1))
 }
 

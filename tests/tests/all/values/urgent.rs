@@ -9,9 +9,11 @@ use model::state::Trigger;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::rules::{asking, person};
 use muster_tests::*;
+use pipeline::settlement::Progress;
 use serde_json::json;
 use shared::transactions::admit::Member;
 use shared::transactions::claim::{Claim, ClaimOutcome};
+use shared::transactions::values::release_hold::ReleaseHold;
 
 use super::incidents::{assert_ends, prepare, sent, shop, text};
 use super::{SHOP, hold, job, merged};
@@ -101,28 +103,85 @@ async fn a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_
     }
 }
 
-#[tokio::test]
-async fn a_waiting_change_of_a_held_key_is_promised_no_merge() {
+/// The requester and the operator read the same warning, and only a request without one has an estimate.
+async fn assert_told(journey: &Journey, operation: &OperationId, position: u64, warning: Option<&str>) {
+    let store = journey.world.store();
+    let view = shared::read::admit::requests::request(&store, operation).await.expect("an answer").expect("a request");
+    let waits = shared::read::operate::waits::waits_for(&store, &view).await.expect("an answer").expect("it waits");
+    assert_eq!(
+        (waits.position, waits.about_s.is_some(), waits.warning.is_some()),
+        (Some(position), warning.is_none(), warning.is_some()),
+        "{waits:?}"
+    );
+    assert!(waits.warning.as_deref().unwrap_or_default().contains(warning.unwrap_or_default()), "{waits:?}");
+    let asked = json!({ "action": "why", "operation_id": operation });
+    let why = ops::handle(&journey.relay, asked, stop_at()).await.expect("the database answers");
+    assert_eq!(why["why"]["facts"]["warning"], json!(waits.warning), "{why}");
+    assert_eq!(why["why"]["reason"].to_string().contains("will reject"), warning.is_some(), "{why}");
+    let claimed = shared::read::admit::requests::RequestView { status: model::state::OperationStatus::InBatch, ..view };
+    let waits = shared::read::operate::waits::waits_for(&store, &claimed).await.expect("an answer").expect("it waits");
+    assert_eq!(waits.warning, None);
+}
+
+/// One batch has merged, so there are estimates.
+async fn frozen_shop() -> Journey {
     let journey = shop().await;
     let first = sent(&journey, job(1, &[("tag", "v41")])).await;
     assert_ends(&journey, &first, "MERGED").await;
     freeze(&journey.world).await;
-    let of_held_key = sent(&journey, job(2, &[("tag", "v42")])).await;
+    journey
+}
+
+/// A hold that passes a freeze.
+async fn hotfix(journey: &Journey) -> OperationId {
+    let request = Request { reason: Some("INCIDENT-7".to_owned()), ..hold(&[("tag", "hot")]) };
+    let member = Member { is_operator: true, ..asking(&person("ann"), request) };
+    let operation = member.operation.clone();
+    let _ = journey.world.ask_as(member).await;
+    prepare(journey).await;
+    operation
+}
+
+#[tokio::test]
+async fn a_change_that_the_round_will_reject_is_promised_no_merge() {
+    let journey = frozen_shop().await;
+    let build = sent(&journey, job(2, &[("tag", "v42")])).await;
     let of_free_key = sent(&journey, job(3, &[("replicas", "two")])).await;
     let rollback = sent(&journey, hold(&[("tag", "v39")])).await;
-    let store = journey.world.store();
-    for (operation, is_held) in [(of_held_key, true), (of_free_key, false), (rollback, false)] {
-        let view = shared::read::admit::requests::request(&store, &operation).await.expect("an answer").expect("a request");
-        let waits = shared::read::operate::waits::waits_for(&store, &view).await.expect("an answer").expect("it waits");
-        assert_eq!((waits.about_s.is_none(), waits.reason.contains("will reject")), (is_held, is_held), "{waits:?}");
-        assert!(waits.reason.contains("returns to an earlier role"), "{waits:?}");
-        let asked = json!({ "action": "why", "operation_id": operation });
-        let why = ops::handle(&journey.relay, asked, stop_at()).await.expect("the database answers");
-        assert_eq!(why.to_string().contains("will reject"), is_held, "{why}");
-        let claimed = shared::read::admit::requests::RequestView { status: model::state::OperationStatus::InBatch, ..view };
-        let waits = shared::read::operate::waits::waits_for(&store, &claimed).await.expect("an answer").expect("it waits");
-        assert_eq!((waits.about_s.is_none(), waits.reason.contains("will reject")), (is_held, false), "{waits:?}");
+    let hot = hotfix(&journey).await;
+    assert_told(&journey, &hot, 1, None).await;
+    assert_told(&journey, &rollback, 2, Some("goes first")).await;
+    assert_told(&journey, &build, 3, Some("if the held value is merged")).await;
+    assert_told(&journey, &of_free_key, 4, None).await;
+
+    let batch = journey.claimed().await;
+    assert_told(&journey, &rollback, 1, Some("goes first")).await;
+    journey.settle_until(batch, Progress::Succeeded).await;
+    let late = Some("a later change of the same key is merged");
+    assert_told(&journey, &rollback, 1, late).await;
+    assert_told(&journey, &build, 2, late).await;
+    for operation in [hot, rollback.clone()] {
+        let _ = journey.world.run(&ReleaseHold { operation, actor: principal(OPERATOR), reason: None }).await;
     }
+    assert_told(&journey, &build, 1, late).await;
+
+    journey.world.sql("UPDATE merge_partition SET freeze_windows = DEFAULT, freeze_time_zone = DEFAULT", ()).await;
+    assert_ends(&journey, &build, "REJECTED late_sequence").await;
+    assert_ends(&journey, &rollback, "REJECTED late_sequence").await;
+    assert_eq!(file(&journey, SHOP), text("hot", "two"));
+}
+
+#[tokio::test]
+async fn the_queue_in_a_freeze_begins_with_the_hold_that_passes() {
+    let journey = frozen_shop().await;
+    let of_two_keys = sent(&journey, job(2, &[("tag", "v42"), ("replicas", "two")])).await;
+    let hot = hotfix(&journey).await;
+    let rollback = sent(&journey, hold(&[("tag", "v39")])).await;
+    let last = sent(&journey, job(3, &[("replicas", "three")])).await;
+    assert_told(&journey, &hot, 1, None).await;
+    assert_told(&journey, &rollback, 2, None).await;
+    assert_told(&journey, &of_two_keys, 3, Some("unless the hold ends first")).await;
+    assert_told(&journey, &last, 4, None).await;
 }
 
 #[tokio::test]
