@@ -1840,6 +1840,13 @@
   replacement: "true"
   killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
+- id: R-waits-held-member
+  what: "a change in a batch has no estimate if its key is held"
+  file: shared/src/read/operate/waits.rs
+  text: "has_held_key(store, request).await?"
+  replacement: "false"
+  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+
 - id: R-waits-no-estimate
   what: "a request with a warning has no estimate"
   file: shared/src/read/operate/waits.rs

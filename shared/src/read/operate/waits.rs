@@ -110,6 +110,9 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
         } else {
             order_warning(store, request, &situation).await?
         };
+    } else if has_held_key(store, request).await? {
+        // The next round withdraws its batch.
+        waits.about_s = None;
     }
     if waits.warning.is_some() {
         waits.about_s = None;
@@ -117,13 +120,23 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     Ok(Some(waits))
 }
 
+async fn has_held_key(store: &Store, request: &RequestView) -> Result<bool, StoreError> {
+    let (own, others) = own_and_other_marks(store, request).await?;
+    Ok(held_by(&Vec::from_iter(&own), &others).is_some())
+}
+
+/// The marks in the files of a change. A grant or a revoke has none.
+async fn own_and_other_marks(store: &Store, request: &RequestView) -> Result<(Vec<Mark>, Vec<Mark>), StoreError> {
+    let all = if request.action == Action::Change { marks::beside(store, &[&request.operation_id]).await? } else { Vec::new() };
+    Ok(all.into_iter().partition(|mark| mark.operation_id == request.operation_id))
+}
+
 /// Why the rules of order will reject this waiting request. Only the round knows the commits that Muster did not make.
 pub async fn order_warning(store: &Store, request: &RequestView, situation: &Situation) -> Result<Option<String>, StoreError> {
-    if request.action != Action::Change {
+    let (own, mut others) = own_and_other_marks(store, request).await?;
+    if own.is_empty() {
         return Ok(None);
     }
-    let all = marks::beside(store, &[&request.operation_id]).await?;
-    let (own, mut others): (Vec<Mark>, Vec<Mark>) = all.into_iter().partition(|mark| mark.operation_id == request.operation_id);
     let own: Vec<&Mark> = own.iter().collect();
     let is_held = held_by(&own, &others).is_some();
     let ahead: Vec<OperationId> =

@@ -121,6 +121,9 @@ async fn assert_told(journey: &Journey, operation: &OperationId, position: u64, 
     let claimed = shared::read::admit::requests::RequestView { status: model::state::OperationStatus::InBatch, ..view };
     let waits = shared::read::operate::waits::waits_for(&store, &claimed).await.expect("an answer").expect("it waits");
     assert_eq!(waits.warning, None);
+    if warning.is_none_or(|warning| warning.contains("held")) {
+        assert_eq!(waits.about_s.is_some(), warning.is_none(), "in a batch: {waits:?}");
+    }
 }
 
 /// One batch has merged, so there are estimates.
