@@ -155,7 +155,7 @@ class Site:
         (self.app / path).parent.mkdir(parents=True, exist_ok=True)
         (self.app / path).write_text(text.replace("https://muster.example.com", self.url_of_jobs))
         self.run(self.app, "git", "add", ".")
-        self.run(self.app, "git", "commit", "--message", "Build")
+        self.run(self.app, "git", "commit", "--allow-empty", "--message", "Build")
         return self.run(self.app, "git", "rev-parse", "HEAD").strip()
 
     def tag(self) -> str:
