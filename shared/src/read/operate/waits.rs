@@ -121,6 +121,10 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
 }
 
 async fn has_held_key(store: &Store, request: &RequestView) -> Result<bool, StoreError> {
+    // Commands that wait ask each second, and holds are rare. So the marks of the files are read last.
+    if request.action != Action::Change || !marks::holds(store).await?.iter().any(|hold| hold.partition_key.as_str() == request.partition) {
+        return Ok(false);
+    }
     let (own, others) = own_and_other_marks(store, request).await?;
     Ok(held_by(&Vec::from_iter(&own), &others).is_some())
 }
