@@ -67,7 +67,9 @@ impl Rounds {
     /// Starts a round of a partition with a free slot. If the call is lost, the schedule starts the next round.
     pub async fn ask(&self, partition: &PartitionKey) {
         let started = match &self.within {
-            Some(runner) => runner.try_send(partition.clone()).map_err(|_| "too many rounds wait to start".to_owned()),
+            Some(runner) => {
+                runner.try_send(partition.clone()).map_err(|_| "the server is stopping, or too many rounds wait to start".to_owned())
+            }
             None => {
                 let event = asked_event(partition);
                 let (started, ()) = tokio::join!(tokio::time::timeout(ASKING_LIMIT, self.start(&event)), self.ask_for_note(partition));

@@ -51,7 +51,9 @@ impl Outbound for Within {
     }
 
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {
-        self.rounds.try_send(partition.clone()).map_err(|_| "too many rounds wait in this server; Muster tries again".to_owned())
+        self.rounds
+            .try_send(partition.clone())
+            .map_err(|_| "the server is stopping, or too many rounds wait in it; Muster tries again".to_owned())
     }
 
     async fn remind(&self, project_id: Option<u64>, branch: &str) {
