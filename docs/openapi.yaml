@@ -2185,7 +2185,7 @@ components:
               description: >-
                 Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition: 1 is the next.
                 Holds go first, from the newest to the oldest. The others follow by age and priority. A round can differ from this order,
-                for example because callers take turns.
+                for example because callers take turns. For a revoke that passes a freeze or a pause, only the requests that pass count.
               type: integer
             warning:
               description: >-

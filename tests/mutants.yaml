@@ -1882,6 +1882,27 @@
   replacement: "false"
   killers: [http_waits::the_position_follows_age_and_priority_and_ends_with_the_claim]
 
+- id: R-waits-expired-first
+  what: "an expired request gets no warning about a hold"
+  file: functions/ops/src/why/request.rs
+  text: "situation.expired_at.is_none()"
+  replacement: "true"
+  killers: [values::urgent::an_expired_change_gets_no_warning_about_a_hold]
+
+- id: R-position-revoke
+  what: "the position of a passing revoke leaves out the stopped requests"
+  file: shared/src/read/operate/waits.rs
+  text: "revokes_pass && request.revokes()"
+  replacement: "false"
+  killers: [values::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
+
+- id: R-position-revoke-paused
+  what: "no hold counts before a revoke in a pause"
+  file: shared/src/read/operate/waits.rs
+  text: "situation.paused.is_none()"
+  replacement: "true"
+  killers: [values::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
+
 - id: R-position-holds
   what: "newer holds count in the position"
   file: shared/src/read/operate/waits.rs

@@ -25,7 +25,9 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
         OperationStatus::Waiting => {
             let situation = situation(&relay.store, &request.partition, Some(operation)).await?;
             let mut why = waiting(relay, &request, &situation).await?;
-            if let Some(warning) = order_warning(&relay.store, &request, &situation).await? {
+            if situation.expired_at.is_none()
+                && let Some(warning) = order_warning(&relay.store, &request, &situation).await?
+            {
                 why.reason = format!("{}; {warning}", why.reason);
                 why.facts.get_or_insert_default().warning = Some(warning);
             }

@@ -131,6 +131,12 @@ pub async fn put_untried_first(store: &Store, partition: &PartitionKey, batch: B
     Ok(earlier.is_some_and(|(_, may_be_red, _)| may_be_red == Some(true)))
 }
 
+/// The first revokes that wait, in the order of a round that takes no grants.
+pub(crate) async fn oldest_revokes(store: &Store, partition: &str, limit: u64) -> Result<Vec<OperationId>, StoreError> {
+    let revokes: Vec<Waiting> = store.rows(READ_OLDEST_REVOKES, (partition, limit)).await?;
+    Ok(revokes.into_iter().map(|revoke| revoke.operation_id).collect())
+}
+
 /// Reads rows: a transaction, or the store without one.
 pub(crate) trait Rows {
     fn read<T: FromRow + Send + 'static>(

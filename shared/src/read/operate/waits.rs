@@ -11,6 +11,7 @@ use model::state::{Action, OperationStatus, ProposalStatus};
 
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;
+use crate::read::claim::waiting::oldest_revokes;
 use crate::read::marks;
 use crate::read::operate::status::{active_batch, active_batch_from, pause_and_freeze};
 use crate::read::view::{from_json, from_optional_json};
@@ -173,7 +174,7 @@ fn goes_first(other: &Mark, own: &[&Mark], situation: &Situation) -> bool {
     }
 }
 
-/// A round takes holds first. In a freeze, it takes only those that pass.
+/// A round takes holds first. In a freeze, it takes only those that pass, and then revokes. Only revokes can pass a pause.
 async fn position(store: &Store, request: &RequestView, situation: &Situation) -> Result<Option<u64>, StoreError> {
     let operation = &request.operation_id;
     let partition = &request.partition;
@@ -182,8 +183,14 @@ async fn position(store: &Store, request: &RequestView, situation: &Situation) -
     let mut holds: Vec<(OperationId, bool, bool)> =
         if has_holds { store.rows(LIST_WAITING_HOLDS, (partition, operation)).await? } else { Vec::new() };
     holds.sort_by_key(|(_, passes_freeze, _)| situation.is_in_freeze && !passes_freeze);
+    let revokes_pass = situation.paused.as_ref().map_or(situation.is_in_freeze, |pause| pause.except.is_some());
     let ahead = match holds.iter().position(|(hold, _, _)| hold == operation) {
         Some(holds_ahead) => holds_ahead as u64,
+        None if revokes_pass && request.revokes() => {
+            let passing_holds = holds.iter().filter(|(_, passes_freeze, _)| *passes_freeze && situation.paused.is_none()).count();
+            let revokes = oldest_revokes(store, partition, counted).await?;
+            (passing_holds + revokes.iter().take_while(|revoke| *revoke != operation).count()) as u64
+        }
         None => counted + holds.iter().filter(|(_, _, is_counted)| !is_counted).count() as u64,
     };
     Ok((ahead < POSITION_MAX).then_some(ahead + 1))

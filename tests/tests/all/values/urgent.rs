@@ -188,6 +188,44 @@ async fn the_queue_in_a_freeze_begins_with_the_hold_that_passes() {
 }
 
 #[tokio::test]
+async fn the_position_of_a_passing_revoke_counts_only_requests_that_pass() {
+    let journey = shop().await;
+    let world = &journey.world;
+    for subject in ["ann", "ben"] {
+        world.admitted(grant(subject, "db")).await;
+    }
+    merged(world).await;
+    world.admitted(grant("cy", "db")).await;
+    let first = world.admitted(revoke("ann", "db")).await;
+    let second = world.admitted(revoke("ben", "db")).await;
+    let last = world.admitted(grant("dan", "db")).await;
+    assert_told(&journey, &second, 3, None).await;
+
+    freeze(world).await;
+    sent(&journey, hold(&[("replicas", "two")])).await;
+    hotfix(&journey).await;
+    assert_told(&journey, &first, 2, None).await;
+    assert_told(&journey, &second, 3, None).await;
+    assert_told(&journey, &last, 6, None).await;
+
+    order(&journey, "pause", json!({ "partition": "default", "except": "revokes" })).await;
+    assert_told(&journey, &first, 1, None).await;
+    assert_told(&journey, &second, 2, None).await;
+    assert_eq!(merged(world).await, [first, second]);
+}
+
+#[tokio::test]
+async fn an_expired_change_gets_no_warning_about_a_hold() {
+    let journey = frozen_shop().await;
+    let build = sent(&journey, job(2, &[("tag", "v42"), ("replicas", "two")])).await;
+    hotfix(&journey).await;
+    journey.world.sql("UPDATE merge_batch_request SET expires_at = CURRENT_TIMESTAMP(6) WHERE operation_id = ?", (&build,)).await;
+    let asked = json!({ "action": "why", "operation_id": build });
+    let why = ops::handle(&journey.relay, asked, stop_at()).await.expect("the database answers");
+    assert_eq!(why["why"]["reason"], format!("request {build} expired before a round took it"));
+}
+
+#[tokio::test]
 async fn a_pause_stops_a_hold_but_a_minimum_of_requests_does_not() {
     let world = World::new().await;
     let rollback = world.admitted(hold(&[("tag", "v0")])).await;
