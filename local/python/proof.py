@@ -4,7 +4,7 @@ usage: proof.py           runs each part that has not passed on the present code
        proof.py PART...   runs these parts
 
 A stopped run goes on with the part that it did not finish. A failed part does not stop the others.
-Several runs with different parts can share a checkout.
+Several runs with different parts can share a checkout. Give each run two cores: with less, long tests can reach their time limit.
 """
 
 import fcntl

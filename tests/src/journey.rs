@@ -18,9 +18,6 @@ use crate::commands::OPERATOR;
 use crate::deadline::until;
 use crate::forge::{GitLabServer, PROJECT_ID};
 
-/// Limit for a single step of a journey, even on a loaded machine.
-const STEP_LIMIT: Duration = Duration::from_secs(60);
-
 /// Records the published events.
 #[derive(Default)]
 pub struct Published(Mutex<Vec<(String, Value)>>, AtomicBool);
@@ -179,8 +176,9 @@ impl Journey {
     }
 }
 
+/// So late that each part of a function's work has enough time on a slow machine.
 pub fn stop_at() -> Instant {
-    Instant::now() + STEP_LIMIT
+    Instant::now() + Duration::from_secs(3_600)
 }
 
 /// The event of an operator's action.

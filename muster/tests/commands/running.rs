@@ -12,8 +12,8 @@ use tokio::process::{Child, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::timeout;
 
-/// Far more than any step takes on a loaded machine.
-const LIMIT: Duration = Duration::from_secs(60);
+/// Far more than any step takes on a loaded machine. There, a `setup` with Muster's own MySQL can take more than a minute.
+const LIMIT: Duration = Duration::from_secs(300);
 const SECRET: &str = "secret-of-the-webhook";
 /// To read the root certificates of the machine would take most of a command's time. Nobody has the key of this one.
 const ROOT_CERTIFICATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/commands/root.pem");

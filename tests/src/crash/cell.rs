@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use local::gitlab::MrState;
 use pipeline::relay::Relay;
@@ -21,7 +20,7 @@ use super::verdict::{self, Findings};
 use crate::commands::{REQUESTER, principal};
 use crate::deadline::DEADLINE;
 use crate::forge::TOKEN;
-use crate::journey::Journey;
+use crate::journey::{Journey, stop_at};
 use crate::world::patient;
 
 /// Time between two steps of the recovery, on the database's clock: longer than a lease and than every back-off.
@@ -118,11 +117,6 @@ pub async fn plan(journey: &Journey, invocation: &Invocation, log: PathBuf, spoo
         only: None,
         failing_call: None,
     }
-}
-
-/// So late that each part of a function's work has enough time on a slow machine.
-pub fn stop_at() -> Instant {
-    Instant::now() + Duration::from_secs(3_600)
 }
 
 /// Limits that a slow machine keeps, and these assignments for each session.

@@ -7,12 +7,13 @@ use lambda_http::request::from_str;
 use pipeline::relay::Relay;
 use shared::{Store, StoreOptions};
 
-use super::cell::{stop_at, store_options};
+use super::cell::store_options;
 use super::hints;
 use super::plan::{Function, Halt, Plan, VARIABLE};
 use super::spool::Spool;
 use super::stop_points::StopPoints;
 use crate::commands::{REQUESTER, principal};
+use crate::journey::stop_at;
 
 /// Runs the function that the variable names. Without the variable it does nothing.
 ///
