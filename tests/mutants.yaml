@@ -5599,3 +5599,10 @@
   text: "request.action = 2"
   replacement: "FALSE"
   killers: [apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+
+- id: R-sweep-cut-short
+  what: "a sweep reports that a pass ran out of time"
+  file: functions/sweep/src/handler.rs
+  text: "Instant::now() >= deadline"
+  replacement: "false"
+  killers: [e2e::sweeping::a_sweep_that_leaves_expired_requests_reports_that_it_was_cut_short]

@@ -63,8 +63,15 @@ pub struct SweepReport {
     pub purged_rows: u64,
     /// Work that failed this time; the next sweep tries it again.
     pub problems: Vec<String>,
-    /// The time was over before every pass was done.
+    /// A pass used up its part of the time, so it may have left work for the next sweep.
     pub cut_short: bool,
+}
+
+impl SweepReport {
+    /// Call it after the last pass that has this deadline.
+    fn check_deadline(&mut self, deadline: Instant) {
+        self.cut_short |= Instant::now() >= deadline;
+    }
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -116,7 +123,7 @@ pub fn run(relay: &Relay, extent: Extent, branch_pause: Duration, stop_at: Insta
         if is_token_due {
             seen::tell_of_token(&*relay.forge, stop_at).await;
         }
-        report.cut_short = Instant::now() >= stop_at;
+        report.check_deadline(stop_at);
         let summary = serde_json::to_string(&report).unwrap_or_default();
         tracing::info!(event = "sweep", report = summary);
         report
@@ -138,11 +145,21 @@ async fn passes(relay: &Relay, extent: Extent, branches: &[Branch], report: &mut
     report.retried_revokes = noted(retried, report)?;
     let retried = retries::retry_doubtful_grants(relay, report, until(EXPIRED)).await;
     report.retried_grants = noted(retried, report)?;
+    report.check_deadline(until(EXPIRED));
+
     let changed = branches::read_all(relay, branches, report, until(BRANCHES_READ)).await;
     report.changed_rules = noted(changed, report)?;
+    report.check_deadline(until(BRANCHES_READ));
+
     settle_active(relay, extent, report, until(SETTLED)).await?;
+    report.check_deadline(until(SETTLED));
+
     report.effects.add(relay.drive_all(until(PERFORMED)).await?);
+    report.check_deadline(until(PERFORMED));
+
     report.apply_results = apply::look_at_checks(relay, report, until(APPLY_CHECKS_READ)).await?;
+    report.check_deadline(until(APPLY_CHECKS_READ));
+
     report.ended_proposals = rules::end_proposals(relay, report, until(CLOSED)).await?;
     let announced = expiry::announce_ends(relay, until(CLOSED)).await;
     report.announced_ends = noted(announced, report)?;
@@ -157,7 +174,11 @@ async fn passes(relay: &Relay, extent: Extent, branches: &[Branch], report: &mut
     if relay.budget_forbids(Trigger::FollowUp).await?.is_none() && Instant::now() < until(CLOSED) {
         noted(pipeline::known_targets::refresh(&relay.within(until(CLOSED))).await, report)?;
     }
+    report.check_deadline(until(CLOSED));
+
     clean_up(relay, extent, report, until(PURGED)).await?;
+    report.check_deadline(until(PURGED));
+
     report.effects.add(relay.publish_events(stop_at).await?);
     Ok(())
 }

@@ -13,7 +13,7 @@ use crate::places;
 /// Folders that the build does not need.
 const LEFT_OUT: [&str; 4] = [".git", ".muster", ".aws-sam", "target"];
 /// Crate roots that get the function `mutated`, which the mutants call. Mutants of Rust are only in these crates.
-const CRATE_ROOTS: [&str; 11] = [
+const CRATE_ROOTS: [&str; 12] = [
     "shared/src/lib.rs",
     "crates/model/src/lib.rs",
     "crates/api/src/lib.rs",
@@ -25,6 +25,7 @@ const CRATE_ROOTS: [&str; 11] = [
     "functions/admit/src/handler.rs",
     "functions/ops/src/handler.rs",
     "functions/settle/src/handler.rs",
+    "functions/sweep/src/handler.rs",
 ];
 
 /// The crate root of a source file. `None`: the file cannot have mutants.

@@ -7,7 +7,9 @@ use model::ids::OperationId;
 use model::state::FailCause;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::logged::Lines;
+use muster_tests::probes::{At, Pause};
 use muster_tests::{World, begin_fail, claim_of, fail, grant, request, succeed, withdraw};
+use pipeline::relay::Relay;
 use serde_json::json;
 use shared::transactions::admit::withdraw::WithdrawOutcome;
 use shared::transactions::claim::ClaimOutcome;
@@ -68,6 +70,30 @@ async fn the_next_sweep_continues_after_a_time_out() {
     journey.forge.clear_faults();
     let report = sweep::handle(&journey.relay, json!({}), stop_at()).await.expect("a sweep always answers");
     assert!(!report.cut_short && report.batches.looked_at == PARTITIONS as u32, "{report:?}");
+}
+
+#[tokio::test]
+async fn a_sweep_that_leaves_expired_requests_reports_that_it_was_cut_short() {
+    let journey = Journey::new().await;
+    for subject in ["alice", "bob"] {
+        journey.world.admitted(grant(subject, "db")).await;
+    }
+    for table in ["operation", "merge_batch_request"] {
+        journey.world.sql(&format!("UPDATE {table} SET expires_at = CURRENT_TIMESTAMP(6)"), ()).await;
+    }
+    let pause = Pause::new("withdraw", At::BeforeCommit);
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.runner(|_| {}) };
+    // The first request takes longer than the part for expired requests, but leaves time for all other passes.
+    let delay = tokio::spawn(async move {
+        pause.reached().await;
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        pause.release();
+    });
+    let first = sweep::handle(&slow, json!({}), Instant::now() + Duration::from_secs(12)).await.expect("a sweep always answers");
+    delay.abort();
+    assert!(first.cut_short && first.expired_requests < 2, "{first:?}");
+    let next = sweep::handle(&journey.relay, json!({}), stop_at()).await.expect("a sweep always answers");
+    assert_eq!((first.expired_requests + next.expired_requests, next.cut_short), (2, false), "{next:?}");
 }
 
 #[tokio::test]
