@@ -20,12 +20,6 @@ impl World {
         self.scalar::<String>("SELECT VERSION()", ()).await.contains("MariaDB")
     }
 
-    /// Builds the outbox again, without its deleted rows. An earlier test may have used the same key, and an insert would lock that row
-    /// until the server has purged it.
-    pub async fn purge_deleted_events(&self) {
-        self.sql("ALTER TABLE outbox FORCE", ()).await;
-    }
-
     /// Returns when a transaction on this database waits for a row lock. The call may be dropped while it waits.
     pub async fn until_a_lock_is_awaited(&self) {
         self.until_waits("a wait for a lock", |_| true).await;

@@ -6,6 +6,7 @@ use std::sync::Mutex;
 use futures_util::FutureExt as _;
 
 mod cast;
+mod locks;
 mod prepare;
 mod run;
 

@@ -7,7 +7,6 @@ use std::fmt::Write as _;
 
 use muster_tests::catalog::Command;
 use muster_tests::explain::{SESSION, explain, rows_of_first_pages};
-use muster_tests::probes::Footprint;
 use muster_tests::reviewed::{assert_reviewed, reviewed};
 use muster_tests::statements;
 use mysql_async::prelude::Queryable;
@@ -155,16 +154,12 @@ enum Statistics {
 
 /// Record locks by table at the point with the most locks.
 async fn locks(command: Command, history: u32, statistics: Statistics) -> BTreeMap<String, u64> {
-    let state = command.prepare().await;
-    state.world.purge_deleted_events().await;
+    let state = command.prepare_purged().await;
     state.world.add_history(history).await;
     if statistics == Statistics::Analyzed {
         state.world.analyze().await;
     }
-    let footprint = Footprint::new(state.world.session().await);
-    let store = state.world.store_probed(footprint.clone());
-    command.run(store, &state, "first").await.unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    footprint.counted()
+    command.footprint(&state).await.counted()
 }
 
 async fn locks_no_more_behind(history: u32, commands: &[Command]) {

@@ -58,19 +58,9 @@ async fn footprint(command: Command) -> Vec<Lock> {
 }
 
 async fn looked_at(command: Command) -> Arc<Footprint> {
-    let state = command.prepare().await;
-    state.world.purge_deleted_events().await;
-    let footprint = Footprint::new(state.world.session().await);
-    let store = state.world.store_probed(footprint.clone());
-    command.run(store, &state, "first").await.unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    let footprint = command.footprint(&command.prepare_purged().await).await;
     assert!(!footprint.seen().is_empty(), "{command:?} locks nothing");
     footprint
-}
-
-/// A row is inserted again: the waiting row of a rejected request, or a key that another test deleted. Until InnoDB has
-/// purged the deleted row, its keys are locked as well.
-fn is_chance(command: Command, table: &str) -> bool {
-    matches!((command, table), (Command::RecoverRejected, "merge_batch_request") | (Command::AdmitGroup, "hot_row"))
 }
 
 /// Tables in the order of their first lock, including an intention to insert.
@@ -106,7 +96,7 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
                     Command::AdmitSuperseding => &["merge_batch_request", "operation", "place_mark", "spelling"],
                     _ => &[],
                 };
-                let is_row = |lock: &&Lock| lock.index.is_some() && lock.table != "target" && !is_chance(command, &lock.table);
+                let is_row = |lock: &&Lock| lock.index.is_some() && lock.table != "target";
                 let existing: BTreeSet<&str> = seen.iter().filter(is_row).map(|lock| lock.table.as_str()).collect();
                 assert_eq!(existing, access.iter().copied().collect(), "{command:?} locks rows that are there: {seen:?}");
             }
@@ -174,8 +164,8 @@ async fn a_transaction_that_changes_no_seats_does_not_lock_the_target() {
 async fn every_command_locks_as_many_rows_as_were_reviewed() {
     let mut found = String::new();
     for &command in Command::ALL {
-        let counted = looked_at(command).await.counted().into_iter().filter(|(table, _)| !is_chance(command, table));
-        let counted: Vec<String> = counted.map(|(table, count)| format!("{table} {count}")).collect();
+        let counted = looked_at(command).await.counted();
+        let counted: Vec<String> = counted.iter().map(|(table, count)| format!("{table} {count}")).collect();
         let rows = if counted.is_empty() { "no row".to_owned() } else { counted.join(", ") };
         let _ = writeln!(found, "{command:?} {rows}");
     }
@@ -205,7 +195,7 @@ async fn existing_rows_are_locked_through_primary_and_without_gap_locks() {
             let is_slot = command == Command::Claim && lock.index.as_deref() == Some("uk_active_slot");
             // The same check finds the entries of the account that an operator has just replaced.
             let is_account = command == Command::Bind && lock.index.as_deref().is_some_and(|index| index.starts_with("uk_account_"));
-            if lock.index.is_none() || is_slot || is_account || is_chance(command, &lock.table) {
+            if lock.index.is_none() || is_slot || is_account {
                 continue;
             }
             assert_eq!(lock.index.as_deref(), Some("PRIMARY"), "{command:?}: {lock:?}");
