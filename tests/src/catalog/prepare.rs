@@ -148,6 +148,8 @@ impl Command {
             }
             Self::RecordCommits => {
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
+                // Only a rendered batch has values.
+                world.sql("UPDATE merge_batch SET start_sha = ?, step = 'rendered' WHERE id = ?", ("5".repeat(40), cast.batch)).await;
                 let row = "INSERT INTO value_change (batch_id, operation_id, number, path, partition_key, target_key, key_name, place, is_hold) \
                            VALUES (?, ?, 0, 'a.yaml', 'default', 'db', '', 'null', 0)";
                 world.sql(row, (cast.batch, &cast.member)).await;
