@@ -78,7 +78,7 @@ def rules(made: pathlib.Path) -> bool:
 
 
 def build(sam: pathlib.Path, is_release: bool) -> bool:
-    """Builds all functions with SAM. A release build takes up to half an hour."""
+    """Builds all functions with SAM. A release build can take an hour."""
     architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
     passed = run(
         "sam build",
