@@ -49,8 +49,8 @@
     - says: "I6. A write fails if the state on which it rests has changed."
       how: "the WHERE names the expected state, and the number of changed rows shows whether it still held"
       by: [succeed, begin_fail, fail, block, unblock, withdraw, recover, close_failed, reconcile_late_merge]
-      tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch"]
-      mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version]
+      tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked"]
+      mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version, R-stale-admission, R-stale-expiry]
     - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended neither opens nor merges one."
       how: "the batch's token gives the name of the branch; the number of the merge request is stored once; the relay reads the batch again before it orders a merge"
       by: [record_merge_request, begin_fail, rearm]

@@ -1085,9 +1085,9 @@
 
 - id: R-review-version-of-removal
   what: "a removed access has the version that the reviewer saw"
-  file: shared/src/transactions/admit/reviewed.rs
-  text: "one.version != *seen"
-  replacement: "one.version < *seen"
+  file: shared/src/transactions/access/review.rs
+  text: "Some(seen.version)"
+  replacement: "None"
   killers: [reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
 
 - id: R-review-rules
@@ -2448,6 +2448,35 @@
   text: "is_layout_file(&file.path)"
   replacement: "false"
   killers: [places::reading::a_whole_file_of_the_layout_and_its_entries_land_in_separate_batches]
+
+- id: R-stale-admission
+  what: "the access has the version from which the sender has decided"
+  file: shared/src/transactions/admit/decide.rs
+  text: "state.has_changed_for(member)"
+  replacement: "false"
+  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
+
+- id: R-stale-expiry
+  what: "an expiry carries the version that has expired"
+  file: functions/sweep/src/expiry.rs
+  text: "Some(access.version)"
+  replacement: "None"
+  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
+
+- id: S-stale-expired-grant
+  what: "the grant that is read is the one that has expired"
+  statement: expiry.read_expired_grant
+  text: "binding.version = ?"
+  replacement: "? IS NOT NULL"
+  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked]
+
+- id: R-stale-earlier-end
+  what: "an earlier state that has just ended does not end the states before it"
+  file: functions/sweep/src/expiry.rs
+  within: "Some(AdmitOutcome::ExpiresInThePast) => true"
+  text: "true"
+  replacement: "false"
+  killers: [scenarios::stale_reads::expiry::an_earlier_role_that_ends_during_a_sweep_does_not_end_the_access]
 
 - id: R-restore-limit
   what: "a restore that keeps failing ends the access"

@@ -49,6 +49,7 @@ pub(crate) type Reached<'a> = Pin<Box<dyn Future<Output = Result<(), StoreError>
 pub struct Pause {
     transaction: &'static str,
     at: At,
+    passing: u32,
     used: AtomicU32,
     standing: Semaphore,
     released: Semaphore,
@@ -56,7 +57,12 @@ pub struct Pause {
 
 impl Pause {
     pub fn new(transaction: &'static str, at: At) -> Arc<Self> {
-        Arc::new(Self { transaction, at, used: AtomicU32::new(0), standing: Semaphore::new(0), released: Semaphore::new(0) })
+        Self::after(0, transaction, at)
+    }
+
+    /// Lets so many transactions pass the point, and stops the next one.
+    pub fn after(passing: u32, transaction: &'static str, at: At) -> Arc<Self> {
+        Arc::new(Self { transaction, at, passing, used: AtomicU32::new(0), standing: Semaphore::new(0), released: Semaphore::new(0) })
     }
 
     /// Returns when the transaction has reached the point.
@@ -78,7 +84,7 @@ impl Pause {
 impl Probe for Pause {
     fn reached<'a>(&'a self, point: Point<'a>) -> Reached<'a> {
         Box::pin(async move {
-            if self.at.is(self.transaction, point) && self.used.fetch_add(1, Ordering::SeqCst) == 0 {
+            if self.at.is(self.transaction, point) && self.used.fetch_add(1, Ordering::SeqCst) == self.passing {
                 self.standing.add_permits(1);
                 self.released.acquire().await.expect("the semaphore is never closed").forget();
             }

@@ -73,7 +73,7 @@ impl Caller {
     pub fn member(&self, key: RequestKey, request: model::request::Request) -> Member {
         let principal = self.principal.clone();
         let caller = Some(Arc::clone(&self.identity));
-        Member { principal, key, operation: OperationId::new(), request, is_operator: self.is_operator, caller }
+        Member { principal, key, operation: OperationId::new(), request, is_operator: self.is_operator, caller, read_version: None }
     }
 }
 

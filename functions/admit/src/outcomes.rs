@@ -66,7 +66,9 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
             let problem = problems::TOO_MANY_WAITING.because(why).with("waiting_max", open_max).retry_after(problems::RETRY_ROUND_S);
             Err(with_facts(problem, Facts { needs_decisions: true, ..Facts::default() }))
         }
-        AdmitOutcome::Preempted => Err(problems::try_again("other requests for the same access or target changed the state first")),
+        AdmitOutcome::Preempted | AdmitOutcome::AccessChanged => {
+            Err(problems::try_again("other requests for the same access or target changed the state first"))
+        }
         AdmitOutcome::Unknown => Err(problems::unanswered()),
         AdmitOutcome::BindingHeld { status, operation } => Err(held(action, status, operation.as_ref())),
         AdmitOutcome::SeatsExhausted { capacity, used } => Err(problems::SEATS_EXHAUSTED

@@ -3,14 +3,14 @@
 use std::time::Instant;
 
 use model::ids::{BatchId, OperationId, Principal, RequestKey};
-use model::request::Request;
+use model::request::{Earlier, Request};
 use model::state::OperationStatus;
 use pipeline::forge::Containment;
 use pipeline::relay::{Relay, project_of};
 use pipeline::settlement::{carried, reconcile};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
-use shared::read::sweep::expiry::{self, ExpiredAccess};
+use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess};
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::settle::close_failed::{CloseFailed, CloseFailedOutcome};
@@ -34,37 +34,56 @@ pub(super) async fn reject_expired_requests(relay: &Relay, report: &mut SweepRep
 pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
-        // An access whose earlier state is restored stays in the list until that grant is merged.
-        let is_revoked = !restore_earlier(relay, &access, report).await? && revoke_expired(relay, access, report).await?;
+        let must_end = match noted(expiry::at_end(&relay.store, &access).await.map(Some), report)? {
+            // The access stays in the list until that grant is merged.
+            Some(AtEnd::Return(earlier)) => !restore_earlier(relay, &access, *earlier, report).await?,
+            Some(AtEnd::Revoke) => true,
+            // The next sweep reads it again.
+            Some(AtEnd::Changed) | None => false,
+        };
+        let is_revoked = must_end && revoke_expired(relay, &access, report).await?;
         rows.note(if is_revoked { Handled::Counted } else { Handled::Left });
     }
     Ok(rows.counted())
 }
 
-/// Returns whether the revoke must wait: the earlier state is on its way, or the database did not say whether there is one. If Muster
-/// refuses to restore it, the whole access must end.
-async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
-    let Some(earlier) = noted(expiry::earlier_state(&relay.store, access).await.map(Some), report)? else { return Ok(true) };
-    let Some(earlier) = earlier else { return Ok(false) };
-    let key = RequestKey::parse(format!("restore-{}", access.idempotency_key()))?;
+/// Admits the request only if the access still has the version in which it has expired.
+async fn admit_if_unchanged(relay: &Relay, access: &ExpiredAccess, key: String, request: Request) -> Result<AdmitOutcome, StoreError> {
+    let member = Member {
+        principal: Principal::expiry(),
+        key: RequestKey::parse(key)?,
+        operation: OperationId::new(),
+        request,
+        is_operator: true,
+        caller: None,
+        read_version: Some(access.version),
+    };
+    admit_one(&relay.store, member, Terms::STRICT_TARGETS).await
+}
+
+/// Returns whether the revoke must wait: the earlier state is on its way, or the next sweep must decide again. If Muster refuses to
+/// restore that state, the whole access must end.
+async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, earlier: Earlier, report: &mut SweepReport) -> Result<bool, StoreError> {
+    let key = format!("restore-{}", access.idempotency_key());
     let request = Request::restoring(access.subject.clone(), access.target.clone(), earlier);
-    let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true, caller: None };
-    let outcome = noted(admit_one(&relay.store, member, Terms::STRICT_TARGETS).await.map(Some), report)?;
-    Ok(matches!(
-        outcome,
-        None | Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) | AdmitOutcome::Preempted | AdmitOutcome::Unknown)
-    ))
+    Ok(match noted(admit_if_unchanged(relay, access, key, request).await.map(Some), report)? {
+        Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_)) => true,
+        None | Some(AdmitOutcome::AccessChanged | AdmitOutcome::Preempted | AdmitOutcome::Unknown) => true,
+        // The earlier state has ended since it was read. A state before it may still return.
+        Some(AdmitOutcome::ExpiresInThePast) => true,
+        Some(_) => false,
+    })
 }
 
 /// Returns whether the revoke was admitted now.
-async fn revoke_expired(relay: &Relay, access: ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
-    let key = RequestKey::parse(access.idempotency_key())?;
+async fn revoke_expired(relay: &Relay, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
     let request = Request::expiry_revoke(access.subject.clone(), access.target.clone());
-    let member = Member { principal: Principal::expiry(), key, operation: OperationId::new(), request, is_operator: true, caller: None };
-    match noted(admit_one(&relay.store, member, Terms::STRICT_TARGETS).await.map(Some), report)? {
+    match noted(admit_if_unchanged(relay, access, access.idempotency_key(), request).await.map(Some), report)? {
         Some(AdmitOutcome::Admitted(_)) => return Ok(true),
-        // The problem is already reported, or a requester or another sweep revoked the access first.
-        None | Some(AdmitOutcome::Replayed(_) | AdmitOutcome::BindingHeld { .. } | AdmitOutcome::Preempted | AdmitOutcome::Unknown) => {}
+        // Another request for the access came first.
+        Some(AdmitOutcome::Replayed(_) | AdmitOutcome::BindingHeld { .. } | AdmitOutcome::AccessChanged | AdmitOutcome::Preempted) => {}
+        // The next sweep tries again.
+        None | Some(AdmitOutcome::Unknown) => {}
         Some(other) => {
             // The alarm names the request, not the subject and target, because readers of the logs need not know who had access to what.
             let operation = access.granted_by.as_deref().unwrap_or("unknown");

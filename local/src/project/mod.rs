@@ -67,6 +67,7 @@ pub async fn admit_with_id(stack: &Stack, id: &str, person: &str, body: &Value) 
         request: Request::parse(body.to_string().as_bytes()).map_err(|problems| anyhow!("{body} is not valid: {problems:?}"))?,
         is_operator,
         caller: Some(Arc::new(identity)),
+        read_version: None,
     };
     let store = Store::new(StoreOptions::new(&stack.database_url)).map_err(anyhow::Error::msg)?;
     let admit = Admit { members: &[member], terms: Terms::default(), has_seen_rules: &AtomicBool::new(true) };

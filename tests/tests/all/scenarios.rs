@@ -15,5 +15,6 @@ mod rights;
 mod rounds;
 mod side_by_side;
 mod sight;
+mod stale_reads;
 mod stale_writes;
 mod stalls;

@@ -114,7 +114,7 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
 fn by_muster(key: String, request: Request) -> Result<Member, StoreError> {
     let principal = Principal::muster();
     let key = RequestKey::parse(key)?;
-    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None })
+    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None, read_version: None })
 }
 
 async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) {

@@ -113,5 +113,6 @@ fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Membe
         request,
         is_operator: true,
         caller: None,
+        read_version: None,
     })
 }

@@ -20,13 +20,15 @@ const LIST_EXPIRED_BINDINGS: &str = sql!(
     ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?"
 );
 
+/// No row: the access has changed. No content: its grant was never merged.
 const READ_EXPIRED_GRANT: &str = sql!(
     "/* expiry.read_expired_grant */ SELECT content.content, granted.withdraw_requested_at IS NOT NULL, binding.expiry_rejections, \
         CURRENT_TIMESTAMP(6) \
     FROM binding FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
-    WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ? AND granted.status = {OperationStatus::Merged}"
+    LEFT JOIN operation granted FORCE INDEX (PRIMARY) \
+        ON granted.operation_id = binding.granted_by_operation_id AND granted.status = {OperationStatus::Merged} \
+    LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
+    WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ?"
 );
 
 /// After so many failed attempts to restore the earlier state, the whole access is revoked.
@@ -84,14 +86,29 @@ pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAc
     store.rows(LIST_EXPIRED_BINDINGS, (page.limit, page.skip)).await
 }
 
-/// The state to which an expired access returns: its grant was temporary, or was withdrawn too late. `None`: the access ends.
-pub async fn earlier_state(store: &Store, access: &ExpiredAccess) -> Result<Option<Earlier>, StoreError> {
-    let row = store.first::<(String, bool, u64, Moment)>(READ_EXPIRED_GRANT, (&access.subject, &access.target, access.version)).await?;
-    let Some((content, is_withdrawn, failures, now)) = row else { return Ok(None) };
+/// What must happen to an expired access.
+#[must_use]
+#[derive(Debug, PartialEq, Eq)]
+pub enum AtEnd {
+    /// It returns to this state: its grant was temporary, or was withdrawn too late.
+    Return(Box<Earlier>),
+    Revoke,
+    /// It has changed since it was listed, so it may have another end now.
+    Changed,
+}
+
+pub async fn at_end(store: &Store, access: &ExpiredAccess) -> Result<AtEnd, StoreError> {
+    let as_listed = (&access.subject, &access.target, access.version);
+    let row = store.first::<(Option<String>, bool, u64, Moment)>(READ_EXPIRED_GRANT, as_listed).await?;
+    let Some((content, is_withdrawn, failures, now)) = row else { return Ok(AtEnd::Changed) };
+    let Some(content) = content else { return Ok(AtEnd::Revoke) };
     let granted: GrantChange =
         serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
     let returns = (granted.is_temporary || is_withdrawn) && failures < RESTORES_MAX;
-    Ok(if returns { granted.restored_at(now) } else { None })
+    Ok(match granted.restored_at(now) {
+        Some(earlier) if returns => AtEnd::Return(Box::new(earlier)),
+        Some(_) | None => AtEnd::Revoke,
+    })
 }
 
 /// A revoke that a pipeline or a person stopped: the access still exists.

@@ -202,10 +202,10 @@ impl Review {
                 request,
                 is_operator: true,
                 caller: None,
+                read_version: Some(seen.version),
             });
         }
-        let versions: Vec<u64> = allowed.iter().map(|one| one.seen.version).collect();
-        reviewed_revokes(tx, &members, &versions, self.terms).await
+        reviewed_revokes(tx, &members, self.terms).await
     }
 }
 

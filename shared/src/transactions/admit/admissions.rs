@@ -173,6 +173,7 @@ mod tests {
             operation: OperationId::new(),
             is_operator: false,
             caller: None,
+            read_version: None,
             request: Request { bytes, ..Request::parse(body).unwrap() },
         };
         let lengths =

@@ -171,6 +171,7 @@ impl SendAgain {
             request,
             is_operator: true,
             caller: None,
+            read_version: None,
         })
     }
 }

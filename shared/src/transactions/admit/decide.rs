@@ -84,6 +84,9 @@ pub(super) fn checked<'m>(
     state: &mut StoredState,
     terms: Terms,
 ) -> Result<Admitted<'m>, AdmitOutcome> {
+    if state.has_changed_for(member) {
+        return Err(AdmitOutcome::AccessChanged);
+    }
     if let Some(reason) = state.unclear_names.get(&member.operation) {
         return Err(AdmitOutcome::PathRefused { problems: vec![reason.clone()] });
     }

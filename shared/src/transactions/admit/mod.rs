@@ -57,6 +57,9 @@ pub struct Member {
     pub is_operator: bool,
     /// The caller whom the rules of the partition judge. `None`: Muster itself asks.
     pub caller: Option<Arc<Identity>>,
+    /// The version of the access from which the sender has decided on this request. With another version, the outcome is `AccessChanged`.
+    /// `None`: the request is meant for any state of the access.
+    pub read_version: Option<u64>,
 }
 
 #[derive(Debug, Clone)]
@@ -149,6 +152,8 @@ outcomes! {
         RulesStale = "rules_stale",
         /// The status of the access does not allow this action; `None`: there is no access.
         BindingHeld { status: Option<AccessStatus>, operation: Option<OperationId> } = "binding_held",
+        /// The access does not have the member's `read_version`. The sender must read it and decide again.
+        AccessChanged = "access_changed",
         SeatsExhausted { capacity: u64, used: u64 } = "seats_exhausted",
         /// Each place of the change has a later value, or gets one from a request that was admitted before.
         StaleSequence {

@@ -15,17 +15,11 @@ pub(crate) struct Revokes {
     pub rows: Vec<Statement>,
 }
 
-/// `versions` has, for each member, the version of the access that the reviewer saw. `None`: an access has another one now.
-pub(crate) async fn reviewed_revokes(
-    tx: &mut Tx<'_>,
-    members: &[Member],
-    versions: &[u64],
-    terms: Terms,
-) -> Result<Option<Revokes>, StoreError> {
+/// Each member has the version of the access that the reviewer saw. `None`: an access has another one now.
+pub(crate) async fn reviewed_revokes(tx: &mut Tx<'_>, members: &[Member], terms: Terms) -> Result<Option<Revokes>, StoreError> {
     let mut state = read::stored_state(tx, members, &AtomicBool::new(true)).await?;
     let members = completed(members, &state)?;
-    let stored = members.iter().map(|one| state.accesses.get(&(one.request.subject.clone(), one.request.target.clone())));
-    if !state.changed_while_read.is_empty() || stored.zip(versions).any(|(access, seen)| access.is_none_or(|one| one.version != *seen)) {
+    if !state.changed_while_read.is_empty() || members.iter().any(|member| state.has_changed_for(member)) {
         return Ok(None);
     }
     let Decided { answers, admitted } = decide(&members, &mut state, terms)?;

@@ -13,10 +13,10 @@ use model::rules::Persons;
 use model::rules::stored::RuleSet;
 use model::state::{AccessStatus, Action};
 
-use super::Admission;
 use super::marks::Marks;
 use super::proposing::Proposals;
 use super::spelled::Spellings;
+use super::{Admission, Member};
 use crate::read::standing::Party;
 
 /// The rows that were read for the members of one transaction.
@@ -70,6 +70,14 @@ impl StoredState {
 
     pub fn siblings_of(&self, target: &TargetKey) -> &[Sibling] {
         self.siblings.get(target).map_or(&[], Vec::as_slice)
+    }
+
+    /// Whether the access has changed since the member's sender read it. The write of the access guards the same version.
+    pub fn has_changed_for(&self, member: &Member) -> bool {
+        let Some(read_version) = member.read_version else { return false };
+        let sent = member.request.asked.as_deref().unwrap_or(&member.request);
+        let access = self.accesses.get(&(sent.subject.clone(), sent.target.clone()));
+        access.is_none_or(|access| access.version != read_version)
     }
 
     /// The access in force that this grant changes, with its partition.

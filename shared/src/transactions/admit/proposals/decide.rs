@@ -256,6 +256,7 @@ impl Decide {
                 request: content.request.clone(),
                 is_operator: content.is_operator,
                 caller: None,
+                read_version: None,
             },
             proposal: &self.proposal,
             opened_at: proposal.created_at,
