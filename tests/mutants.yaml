@@ -2478,6 +2478,35 @@
   replacement: "false"
   killers: [scenarios::stale_reads::expiry::an_earlier_role_that_ends_during_a_sweep_does_not_end_the_access]
 
+- id: R-kept-return
+  what: "a new role keeps the return of the earlier one"
+  file: shared/src/transactions/admit/kept.rs
+  text: "keeps_return(request, access)"
+  replacement: "false"
+  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+
+- id: R-kept-return-unnamed-end
+  what: "a grant that names its end keeps no return"
+  file: shared/src/transactions/admit/kept.rs
+  within: "request.keeps_end() && access.expires_at"
+  text: "request.keeps_end()"
+  replacement: "true"
+  killers: [approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+
+- id: R-kept-return-shown
+  what: "an approver sees which role returns"
+  file: shared/src/transactions/admit/proposing.rs
+  text: "older_return(request, state)"
+  replacement: "None::<String>"
+  killers: [approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+
+- id: R-kept-return-waits
+  what: "an open request delays the return, and does not turn it into a revoke"
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "granted.is_temporary"
+  replacement: "false"
+  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
+
 - id: R-restore-limit
   what: "a restore that keeps failing ends the access"
   file: shared/src/read/sweep/expiry.rs

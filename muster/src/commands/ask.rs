@@ -129,14 +129,14 @@ async fn ask(client: &Client, mut request: NewRequest, asking: Asking, screen: &
     request.change = asking.change.as_deref().map(change).transpose()?;
     let request = asking.sending.completed(request);
     let label = asking.repository.of_access(client, &request.target_key).await?;
-    let shortened = if screen.is_json() { None } else { shortening(client, &request).await };
+    let of_present_end = if screen.is_json() { None } else { about_present_end(client, &request).await };
     let unusual_role = if screen.is_json() { None } else { spelling::unusual_role(client, &request).await };
     let mut admitted = match asking.sending.post(client, &request).await {
         Ok(admitted) => admitted,
         Err(failure) => return Err(label.explain(explained(client, &failure, &request, screen).await)),
     };
     label.add_to(&mut admitted.json);
-    let mut notes: Vec<String> = at_its_end(&request).into_iter().chain(shortened).collect();
+    let mut notes: Vec<String> = at_its_end(&request).into_iter().chain(of_present_end).collect();
     if request.action == Action::Grant && !screen.is_json() {
         notes.extend(spelling::doubt(client, &request.target_key, &admitted, screen).await);
     }
@@ -172,11 +172,19 @@ fn at_its_end(request: &NewRequest) -> Option<String> {
     Some(words.to_owned())
 }
 
-/// A warning, if the request has an earlier end than the access, and the caller may read the access.
-async fn shortening(client: &Client, request: &NewRequest) -> Option<String> {
-    let asked = Moment::parse(request.expires_at.as_ref()?).ok()?;
+/// A note if the grant keeps the end of the access, or has an earlier one. The caller must be allowed to read the access.
+async fn about_present_end(client: &Client, request: &NewRequest) -> Option<String> {
+    if request.action != Action::Grant || request.temporary || request.expires_at.as_deref() == Some("never") {
+        return None;
+    }
     let filters = [("subject", Some(request.subject_id.clone())), ("target", Some(request.target_key.clone()))];
-    let present = match lists::accesses(client, &filters, 1).await.ok()?.pop()?.expires_at {
+    let present_end = lists::accesses(client, &filters, 1).await.ok()?.pop()?.expires_at;
+    let Some(asked) = &request.expires_at else {
+        let end = at(&present_end?);
+        return Some(format!("The present end stays: {end}. If --for has set it, an earlier role returns then. --until sets another end."));
+    };
+    let asked = Moment::parse(asked).ok()?;
+    let present = match present_end {
         Some(end) if Moment::parse(&end).ok()?.unix_s() <= asked.unix_s() => return None,
         Some(end) => format!("lasts until {}", at(&end)),
         None => "has no end".to_owned(),

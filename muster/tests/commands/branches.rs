@@ -198,6 +198,8 @@ async fn a_grant_for_some_time_says_what_happens_at_its_end() {
     }
     let words = |notice: &String| notice.replace("ann", "").replace("ben", "").replace(|one: char| one.is_ascii_digit(), "");
     assert_ne!(words(&notices[0]), words(&notices[1]));
+    expect(server.run(&["grant", "cy", "db", "--role", "admin", "--for", "8h", "--wait"]).await, 0, "MERGED");
+    expect(server.run(&["grant", "cy", "db", "--role", "writer"]).await, 0, "The present end stays: 20");
 }
 
 /// Passes connections on to the server, but ends the first one when its answer begins. Returns its own address.

@@ -20,10 +20,7 @@ impl Earlier {
     pub fn of(granted: &GrantChange, expires_at: Option<Moment>) -> Self {
         // The earlier grant is applied again over the later one, so its files get new bases then.
         let files = granted.writes.files.iter().map(|file| FileChange { base: None, ..file.clone() }).collect();
-        let earlier = match expires_at {
-            Some(end) if granted.is_temporary => granted.earlier_at(end).or(granted.by_hand()).cloned().map(Box::new),
-            _ => None,
-        };
+        let earlier = expires_at.and_then(|end| granted.after(end)).cloned().map(Box::new);
         let writes = Writes { files, edits: granted.writes.edits.clone() };
         let listed = granted.listed.clone();
         Self { granted: GrantChange { listed, is_temporary: earlier.is_some(), earlier, ..GrantChange::of(writes) }, expires_at }
@@ -35,6 +32,11 @@ impl GrantChange {
     pub fn earlier_at(&self, now: Moment) -> Option<&Earlier> {
         let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());
         states.find(|state| state.expires_at.is_none_or(|end| end > now))
+    }
+
+    /// What is left after this grant, if it ends at this time. Only a temporary grant leaves something.
+    pub fn after(&self, end: Moment) -> Option<&Earlier> {
+        if self.is_temporary { self.earlier_at(end).or(self.by_hand()) } else { None }
     }
 
     /// The files and edits that were on the branch before this temporary grant, although the person had no access.

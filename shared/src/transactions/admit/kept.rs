@@ -20,10 +20,16 @@ pub(super) fn with_kept<'m>(mut members: Cow<'m, [Member]>, state: &StoredState)
         let expires_at = request.duration_s.and_then(|_| request.end(state.now)).or(kept_end);
         let attributes = in_force.and_then(|(access, partition)| kept_attributes(request, access, partition));
         if expires_at.is_some() || attributes.as_ref().is_some_and(|kept| !kept.is_empty()) {
-            members.to_mut()[at].request = request.keeping(attributes, expires_at);
+            let is_temporary = request.is_temporary || in_force.is_some_and(|(access, _)| keeps_return(request, access));
+            members.to_mut()[at].request = Request { is_temporary, ..request.keeping(attributes, expires_at) };
         }
     }
     members
+}
+
+/// A grant that keeps the end of a temporary role also keeps what returns then. The request says so, because approvers decide on it.
+fn keeps_return(request: &Request, access: &Access) -> bool {
+    request.keeps_end() && access.expires_at.is_some_and(|end| access.granted.after(end).is_some())
 }
 
 /// An entry in the places of a layout also keeps the attributes that a grant leaves out beside those that it names. With rules, the request

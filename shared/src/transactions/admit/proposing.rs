@@ -294,6 +294,7 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
         grant.purpose = Some(Purpose::of(request.access()));
     }
     let mut asked = words::asked([&change]);
+    asked.extend(older_return(request, state));
     if request.order.hold {
         asked.push("and a hold of these places, which stops other changes until it is released".to_owned());
     }
@@ -314,4 +315,16 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
         follows: one.from.as_ref().map(|access| access.operation.clone()),
         is_operator: one.member.is_operator,
     }
+}
+
+/// An approver sees the present access. If that ends first, an older state returns after the request, and it may have a higher role.
+fn older_return(request: &Request, state: &StoredState) -> Option<String> {
+    let (access, partition) = state.in_force(request)?;
+    let end = request.end(state.now)?;
+    if !request.is_temporary || !access.granted.is_temporary || access.expires_at? > end {
+        return None;
+    }
+    let older = partition.layout.attributes_of(&access.granted.earlier_at(end)?.granted, request);
+    let role = older.get("role").filter(|role| !role.is_null()).map(|role| format!(", with the role {role}")).unwrap_or_default();
+    Some(format!("and at the end, the access from before the present temporary one returns{role}"))
 }

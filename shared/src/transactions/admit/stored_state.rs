@@ -167,7 +167,7 @@ pub(super) struct Underway {
     pub version: u64,
     /// `None`: the request is in a batch.
     pub waiting_row: Option<u64>,
-    /// The request prolongs an access that expired less than a day ago.
+    /// The request prolongs an access that expired less than a day ago, or the return of its earlier state waits for it.
     pub is_prolonging: bool,
 }
 

@@ -96,15 +96,23 @@ async fn a_role_that_an_entry_keeps_is_judged_with_the_request() {
 }
 
 #[tokio::test]
-async fn a_grant_does_not_inherit_the_return_of_an_earlier_role() {
-    let world = with_rules().await;
-    world.admitted(with_role(ANN, "db", "admin")).await;
-    merge(&world).await;
-    operation(world.ask(&person(ANN), Request { is_temporary: true, ..role(ANN, "guest", 8) }).await);
-    merge(&world).await;
-    let downgrade = approved(&world, &world.proposed(&person(CY), with_role(ANN, "db", "reader")).await, BOB).await;
-    let stored: String = world.scalar("SELECT content FROM operation_content WHERE operation_id = ?", (&downgrade,)).await;
-    assert!(!serde_json::from_str::<model::request::GrantChange>(&stored).expect("a change").is_temporary);
+async fn an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that() {
+    for names_the_end in [false, true] {
+        let world = with_rules().await;
+        world.admitted(with_role(ANN, "db", "admin")).await;
+        merge(&world).await;
+        operation(world.ask(&person(ANN), Request { is_temporary: true, ..role(ANN, "guest", 8) }).await);
+        merge(&world).await;
+        let expires_at = if names_the_end { Some(world.scalar("SELECT expires_at FROM binding", ()).await) } else { None };
+        let proposal = world.proposed(&person(CY), Request { expires_at, ..with_role(ANN, "db", "reader") }).await;
+        let shown: String = world.scalar("SELECT content FROM proposal", ()).await;
+        let shown: model::proposal::Content = serde_json::from_str(&shown).expect("a content");
+        let names_the_role = shown.asked.iter().any(|line| line.ends_with("returns, with the role \"admin\""));
+        let downgrade = approved(&world, &proposal, BOB).await;
+        let stored: String = world.scalar("SELECT content FROM operation_content WHERE operation_id = ?", (&downgrade,)).await;
+        let stored: model::request::GrantChange = serde_json::from_str(&stored).expect("a change");
+        assert_eq!([shown.request.is_temporary, names_the_role, stored.is_temporary], [!names_the_end; 3]);
+    }
 }
 
 #[tokio::test]

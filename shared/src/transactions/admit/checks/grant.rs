@@ -69,7 +69,7 @@ fn replacing(routed: &Routed<'_, '_>, access: &Access, wanted: GrantChange, part
         can_expire(&grant.writes).map_err(refused)?;
     }
     if !is_restore(routed.member) {
-        // With rules, no state returns that the request does not ask for: no rule and no approver would have judged it.
+        // With rules, a state returns only if the completed request says so. Otherwise no approver would have seen that.
         grant.is_temporary |= has_same_end && access.granted.is_temporary && !partition.has_rules;
         grant.earlier = Some(Box::new(Earlier::of(granted, access.expires_at)));
     }

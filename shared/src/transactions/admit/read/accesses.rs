@@ -93,13 +93,16 @@ impl<'n> AccessesToRead<'n> {
         let grants: Vec<GrantRow> = if self.is_revoked.is_empty() { Vec::new() } else { typed(READ_GRANTS, next())? };
         let grants: BTreeMap<(&str, &str), &GrantRow> = grants.iter().map(|row| ((&*row.subject_id, &*row.target_key), row)).collect();
         for row in accesses {
-            let mut access = row.access(state.now);
+            let mut access = row.access();
             if let Some(is_revoked) = self.is_revoked.get(&(&row.subject_id, &row.target_key)) {
                 let grant = grants.get(&(row.subject_id.as_str(), row.target_key.as_str()));
                 match grant.filter(|grant| grant.version == row.version) {
                     Some(grant) => grant.complete(&mut access, row.status, *is_revoked)?,
                     None => state.changed_while_read.push((row.subject_id.clone(), row.target_key.clone())),
                 }
+            }
+            if let Some(underway) = &mut access.underway {
+                underway.is_prolonging = row.is_prolonging(&access.granted, state.now);
             }
             if !access.status.is_reappliable() {
                 state.spellings.add_live(&row.subject_id, &row.target_key);
@@ -112,13 +115,12 @@ impl<'n> AccessesToRead<'n> {
 
 impl AccessRow {
     /// The access without the facts of its grant.
-    fn access(&self, now: Moment) -> Access {
+    fn access(&self) -> Access {
         // The version of the last request, if that is a grant.
         let grant = if self.action == Some(Action::Grant) { self.request_version } else { None };
         let is_open = matches!(self.request_status, Some(OperationStatus::Waiting | OperationStatus::InBatch));
         let waiting_row = if self.is_claimed { None } else { self.row_id };
-        let is_prolonging = self.is_prolonging(now);
-        let underway = if is_open { grant.map(|version| Underway { version, waiting_row, is_prolonging }) } else { None };
+        let underway = if is_open { grant.map(|version| Underway { version, waiting_row, is_prolonging: false }) } else { None };
         let failed_grant = match (self.status, grant, self.row_id, self.partition_key.clone()) {
             (AccessStatus::Failed, Some(version), Some(row), Some(partition)) => Some(FailedGrant { version, row, partition }),
             _ => None,
@@ -138,12 +140,14 @@ impl AccessRow {
     }
 
     /// If Muster itself restores an earlier state, the time counts from that request, and otherwise from the end of the access.
-    fn is_prolonging(&self, now: Moment) -> bool {
+    fn is_prolonging(&self, granted: &GrantChange, now: Moment) -> bool {
         let is_restore = self.requested_by.as_deref() == Some(Principal::expiry().as_str());
         let since = if is_restore { self.requested_at } else { self.expires_at };
         let Some(since) = since else { return false };
         let is_recent = since.plus_us(PROLONGING_US) > now;
-        is_recent && self.requested_until.is_none_or(|until| until > now)
+        // The earlier state can return only after this request has ended, and a revoke would remove that state, too.
+        let delays_return = granted.is_temporary && granted.earlier_at(now).is_some();
+        is_recent && (delays_return || self.requested_until.is_none_or(|until| until > now))
     }
 }
 

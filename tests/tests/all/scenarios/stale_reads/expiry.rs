@@ -1,5 +1,7 @@
 //! The end of a grant takes away only what that grant gave.
 
+use muster_tests::rules::person;
+use muster_tests::with_role;
 use shared::read::sweep::expiry::{AtEnd, Page, at_end, expired_accesses};
 
 use super::*;
@@ -48,4 +50,21 @@ async fn an_earlier_role_that_ends_during_a_sweep_does_not_end_the_access() {
     sweep(&journey.runner(|options| options.session.push(format!("timestamp = {end_s}.5")))).await;
 
     assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");
+}
+
+#[tokio::test]
+async fn the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end() {
+    let journey = team("ann").await;
+    land(&journey, temporary_admin("ann")).await;
+    journey.world.set_rules("rules: [{name: any, actions: [grant], targets: [core], callers: [everyone], roles: ['*']}]").await;
+    let asked = journey.world.ask(&person("ann"), with_role("ann", "core", "writer")).await;
+    assert!(matches!(asked, shared::transactions::admit::AdmitOutcome::Admitted(_)), "{asked:?}");
+    journey.claimed().await;
+    pass_the_end(&journey).await;
+
+    journey.sweep().await;
+    finish(&journey).await;
+    journey.sweep().await;
+
+    assert_only_readers(&journey, "ann").await;
 }
