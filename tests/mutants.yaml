@@ -2507,6 +2507,56 @@
   replacement: "false"
   killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
 
+- id: R-stale-link
+  what: "an end comes back only to the access that was read"
+  file: functions/ops/src/ends.rs
+  text: "Some(new.version)"
+  replacement: "None"
+  killers: [scenarios::stale_reads::slow::pairs::a_link_loses_no_step_of_others]
+
+- id: R-stale-implied
+  what: "a settlement revokes only the access that it has read"
+  file: crates/pipeline/src/settlement/implied.rs
+  text: "from.map(|from| from.version)"
+  replacement: "None"
+  killers: [scenarios::stale_reads::slow::settlements::a_slow_settlement_does_not_revoke_an_access_that_was_granted_again]
+
+- id: R-stale-implied-again
+  what: "a settlement reads a changed access again"
+  file: crates/pipeline/src/settlement/implied.rs
+  text: "0..READS_MAX"
+  replacement: "0..1"
+  killers: [scenarios::stale_reads::slow::settlements::a_settlement_reads_a_changed_access_again]
+
+- id: R-stale-late-merge
+  what: "a late merge revokes only an access that is still revoked"
+  file: crates/pipeline/src/settlement/implied.rs
+  within: "request, Some(version))"
+  text: "Some(version)"
+  replacement: "None"
+  killers: [scenarios::stale_reads::slow::settlements::a_late_merge_does_not_revoke_an_access_that_was_granted_again]
+
+- id: R-stale-adopt-partition
+  what: "the partition has the settings by which the branch was read"
+  file: functions/ops/src/adoption.rs
+  text: "Some(version_of_settings(relay, &reader.scope.partition).await?)"
+  replacement: "None"
+  killers: [scenarios::stale_reads::actions::adopt_records_no_access_in_a_partition_that_was_closed_meanwhile]
+
+- id: R-stale-new-target
+  what: "adopt moves no target"
+  file: shared/src/transactions/operate/set_target.rs
+  text: "self.only_if_absent"
+  replacement: "false"
+  killers: [scenarios::stale_reads::actions::adopt_does_not_take_a_target_that_another_partition_got_meanwhile]
+
+- id: R-stale-pause-all
+  what: "pause --all leaves a longer pause"
+  file: shared/src/transactions/operate/pause.rs
+  text: "is_covered(now, until, spares_revokes)"
+  replacement: "false"
+  killers: [scenarios::stale_reads::actions::a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile]
+
 - id: R-restore-limit
   what: "a restore that keeps failing ends the access"
   file: shared/src/read/sweep/expiry.rs

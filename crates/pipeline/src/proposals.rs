@@ -10,6 +10,8 @@ use shared::transactions::admit::proposals::{EndOutcome, EndProposal};
 
 /// Ends one proposal after another until `stop_at`, and returns those that this call has ended.
 ///
+/// The command does not check the cause again. A proposal that was open at a closing or an offboard must end, even if that is undone.
+///
 /// # Errors
 /// The database did not answer, or contradicts itself.
 pub async fn end_obsolete(

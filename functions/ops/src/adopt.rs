@@ -152,7 +152,13 @@ async fn create_target(relay: &Relay, scope: &Scope, target: &TargetKey, order: 
         return Ok(false);
     }
     let command = order.causing("set_target", &order.reason);
-    let transaction =
-        SetTarget { target: target.clone(), partition: Some(scope.partition.key.clone()), capacity: None, closed: None, command };
+    let transaction = SetTarget {
+        target: target.clone(),
+        partition: Some(scope.partition.key.clone()),
+        capacity: None,
+        closed: None,
+        only_if_absent: true,
+        command,
+    };
     Ok(matches!(relay.store.run(&transaction).await?, CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. }))
 }

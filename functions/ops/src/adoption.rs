@@ -9,6 +9,7 @@ use model::request;
 use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::{BranchAccess, changes};
 use serde_json::Value;
+use shared::read::partitions::{self, Partition};
 use shared::transactions::access::adopt::{Adopt, AdoptOutcome, Present};
 use shared::transactions::command::Command;
 
@@ -88,7 +89,7 @@ impl Adoption {
             tries = if self.adopted > before { 0 } else { tries + 1 };
             if tries == TRIES_MAX && self.left > 0 {
                 let cause = if branch.is_settled {
-                    "they or their targets changed at each try, or `forget` has not finished for one of the persons"
+                    "their partition has changed, they or their targets changed at each try, or `forget` has not finished for one of the persons"
                 } else {
                     "the target branch changes faster than it can be read; pause the partition until this is done"
                 };
@@ -129,8 +130,10 @@ impl Adoption {
         } else if count > 0 {
             ends::inherit(&relay.store, &mut accesses).await?;
             let partition = reader.scope.partition.key.clone();
+            let partition_version = Some(version_of_settings(relay, &reader.scope.partition).await?);
             let actor = command.actor.clone();
-            let transaction = Adopt { partition, accesses, actor, person: command.person.clone(), reason: command.reason.clone() };
+            let transaction =
+                Adopt { partition, partition_version, accesses, actor, person: command.person.clone(), reason: command.reason.clone() };
             match relay.store.run(&transaction).await? {
                 AdoptOutcome::Adopted => {}
                 AdoptOutcome::Preempted | AdoptOutcome::OtherPartition { .. } => return Ok(doubtful.len() + count),
@@ -139,6 +142,15 @@ impl Adoption {
         self.adopted += count;
         Ok(doubtful.len())
     }
+}
+
+/// The newest version of the partition that is known to have these settings. A pause or new rules also raise the version, and must not
+/// stop an adoption.
+async fn version_of_settings(relay: &Relay, read: &Partition) -> Result<u64, EffectError> {
+    Ok(match partitions::partition(&relay.store, &read.key).await? {
+        Some(now) if now.settings == read.settings => now.version,
+        Some(_) | None => read.version,
+    })
 }
 
 fn present(key: &Key, change: request::GrantChange, branch: &Branch) -> Result<Present, String> {

@@ -61,8 +61,15 @@ pub async fn bring_back(store: &Store, names: &[SubjectId], command: &Command) -
         let request = Request { ordered_by: command.person.clone(), reason, ..request };
         let operation = OperationId::new();
         let key = RequestKey::parse(format!("link:{operation}"))?;
-        let member =
-            Member { principal: command.actor.clone(), key, operation, request, is_operator: true, caller: None, read_version: None };
+        let member = Member {
+            principal: command.actor.clone(),
+            key,
+            operation,
+            request,
+            is_operator: true,
+            caller: None,
+            read_version: Some(new.version),
+        };
         let answer = admit_or_rehearse(store, &[member], Terms::STRICT_TARGETS, command.dry_run).await.pop();
         kept.push(KeptEnd {
             subject_id: new.subject_id.to_string(),

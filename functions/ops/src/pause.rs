@@ -26,8 +26,7 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
     }
     let spares_revokes = except.is_some();
     if is_for_all(&mut fields) {
-        let is_needed = |partition: &Partition| !is_covered(partition, until, spares_revokes);
-        let (answer, paused) = set_all(relay, &fields.checked(command)?, Rounds::Paused { until, spares_revokes }, is_needed).await?;
+        let (answer, paused) = set_all(relay, &fields.checked(command)?, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
         return Ok(answer.and(&PausedAll { paused }));
     }
     let key = fields.needed_id("partition", PartitionKey::parse);
@@ -86,17 +85,6 @@ async fn set_all(
         Outcome::Done
     };
     Ok((OpsAnswer::done(&Changed { outcome, audit_id: None, before: Some(before), after: Some(after), more: NoMore {} }), changed))
-}
-
-/// Whether the present pause stops at least as much, for at least as long. It then stays, because an audit may have ordered it.
-fn is_covered(partition: &Partition, until: Option<Moment>, spares_revokes: bool) -> bool {
-    let Some(pause) = partition.pause.as_ref().filter(|pause| pause.holds) else { return false };
-    let lasts = match (pause.until.as_deref().and_then(|text| Moment::parse(text).ok()), until) {
-        (None, _) => true,
-        (Some(_), None) => false,
-        (Some(end), Some(wanted)) => end >= wanted,
-    };
-    lasts && (spares_revokes || !pause.spares_revokes)
 }
 
 pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {

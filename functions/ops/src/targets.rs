@@ -31,7 +31,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let closed = fields.flag("closed");
     let (command, key) = fields.checked(command.zip(key))?;
     let actor = command.actor.clone();
-    let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, command }).await?;
+    let outcome = relay.store.run(&SetTarget { target: key.clone(), partition, capacity, closed, only_if_absent: false, command }).await?;
     let now = match &outcome {
         CommandOutcome::Refused(_) => target(&relay.store, &spellings::target(&relay.store, &key).await?).await?,
         _ => None,

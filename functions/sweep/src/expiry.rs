@@ -149,6 +149,7 @@ async fn close_withdrawn(
             }
         }
     }
+    // It needs no version: a withdrawn request never waits again, so no other batch can have carried it since the read.
     let transaction = CloseFailed { operation, actor: Principal::muster() };
     let is_closed = noted(relay.store.run(&transaction).await.map(Some), report)? == Some(CloseFailedOutcome::Closed);
     Ok(if is_closed { Handled::Counted } else { Handled::Left })

@@ -13,6 +13,8 @@ use shared::transactions::sweep::announce_due::AnnounceDue;
 use shared::transactions::sweep::announce_overdue::AnnounceOverdue;
 
 /// Returns the number of targets whose overdue reviews it has announced.
+///
+/// The commands carry no version of the rules: an event only reminds the owners, and a review reads all again.
 pub(super) async fn announce(relay: &Relay, stop_at: Instant) -> Result<usize, StoreError> {
     let mut targets = reviewed_targets(&relay.store, &rule_sets(&relay.store).await?, None, None).await?;
     if targets.is_empty() {

@@ -226,7 +226,10 @@ impl Command {
             Self::SetTarget => {
                 let target = target("db");
                 let command = ordered("set_target");
-                spawned(store, SetTarget { target, partition: None, capacity: Some(Some(20)), closed: None, command })
+                spawned(
+                    store,
+                    SetTarget { target, partition: None, capacity: Some(Some(20)), closed: None, only_if_absent: false, command },
+                )
             }
             Self::RecordCommand => {
                 let concerns = Concerns { batch: Some(batch), ..Concerns::default() };
@@ -294,6 +297,7 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
     let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None };
     Adopt {
         partition: partition_key("default"),
+        partition_version: None,
         accesses: vec![present],
         actor: principal(OPERATOR),
         person: None,

@@ -20,6 +20,7 @@ fn adoption(from: Option<AccessState>) -> Adopt {
     };
     Adopt {
         partition: partition_key("default"),
+        partition_version: None,
         accesses: vec![access],
         actor: principal(OPERATOR),
         person: None,

@@ -12,7 +12,7 @@ use shared::{Guarded, Store};
 /// Starts counting seats.
 fn count_seats(capacity: u64) -> SetTarget {
     let command = Command::new("set_target", principal(OPERATOR), "licences are short");
-    SetTarget { target: target("db"), partition: None, capacity: Some(Some(capacity)), closed: None, command }
+    SetTarget { target: target("db"), partition: None, capacity: Some(Some(capacity)), closed: None, only_if_absent: false, command }
 }
 
 async fn seats(world: &World) -> String {

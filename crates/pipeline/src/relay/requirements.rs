@@ -19,7 +19,7 @@ pub(super) async fn refused(store: &Store, learnt: &Members) -> Result<Vec<Expel
             let clearance = rules::clearances(store, &[operation]).await?.pop();
             let why = if clearance.is_some_and(|(_, cleared)| !Pattern::any_name(&cleared.requires, target.as_str())) {
                 "the rule that allowed this grant does not list that target in \"requires\""
-            } else if accesses::is_revoked_since(store, &subject, &target, operation).await? {
+            } else if accesses::revoked_since(store, &subject, &target, operation).await?.is_some() {
                 "a newer request has revoked that access"
             } else if targets::target(store, &target).await?.is_some_and(|target| target.closed_at.is_some()) {
                 "that target is closed"

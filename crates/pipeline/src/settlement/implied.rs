@@ -2,17 +2,33 @@
 //!
 //! It runs before the transaction that records the merge, and each step is idempotent. So the next settlement finishes it after a crash.
 
+use std::collections::BTreeMap;
+
 use model::decide::render::{Expelled, Members};
 use model::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
-use model::request::{Change, Request, RevokeChange, undo};
+use model::request::{Change, GrantChange, Request, RevokeChange, undo};
 use model::state::AccessStatus;
 use shared::StoreError;
 use shared::read::access::accesses;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::spellings;
 use shared::store::Store;
-use shared::transactions::access::adopt::{ACCESSES_MAX, Adopt, Present};
-use shared::transactions::admit::{Member, Terms, admit_all};
+use shared::transactions::access::adopt::{ACCESSES_MAX, Adopt, AdoptOutcome, Present};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all};
+
+/// Most reads of the implied accesses, if others change them each time.
+const READS_MAX: u32 = 3;
+
+/// The accesses that a batch has added, with their grants, and those that it has removed.
+type Implied = BTreeMap<(SubjectId, TargetKey), Option<GrantChange>>;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Recording {
+    Done,
+    /// An access has changed between the read and its command.
+    Changed,
+    BatchEnded,
+}
 
 /// Records the accesses that `requires` added or removed, and those that a revoke removed under a linked name.
 ///
@@ -26,7 +42,7 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
     }
     members.retain(|(operation, _)| missing.iter().all(|one| one.operation != *operation));
     revoke_required(store, batch, &members).await?;
-    let mut implied = std::collections::BTreeMap::new();
+    let mut implied = BTreeMap::new();
     for (_, change) in &members {
         let Some(wish) = change.wish() else { continue };
         let subject = SubjectId::parse(wish.access.subject)?;
@@ -39,14 +55,26 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
         }
     }
     let implied = spellings::as_stored(store, implied).await?;
+    for _ in 0..READS_MAX {
+        match record_as_read(store, batch, &implied).await? {
+            Recording::Done => break,
+            Recording::Changed => tracing::warn!(event = "implied_not_recorded", batch = %batch.id, error = "an access has changed"),
+            Recording::BatchEnded => return Ok(()),
+        }
+    }
+    // An offboard that has begun meanwhile may not have seen the new accesses.
+    revoke_required(store, batch, &members).await
+}
+
+async fn record_as_read(store: &Store, batch: &Batch, implied: &Implied) -> Result<Recording, StoreError> {
     let known = accesses::states(store, implied.keys().map(|(subject, target)| (subject, target))).await?;
     // Another process may have ended the batch. Then `known` may show a later revoke, which must stay in force.
     if !batch::find(store, batch.id).await?.is_some_and(|now| now.status.is_active()) {
-        return Ok(());
+        return Ok(Recording::BatchEnded);
     }
     let mut added = Vec::new();
     let mut removed = Vec::new();
-    for (number, (access, granted)) in implied.into_iter().enumerate() {
+    for (number, (access, granted)) in implied.clone().into_iter().enumerate() {
         let from = known.get(&access).cloned();
         let status = from.as_ref().map(|from| from.status);
         let (subject, target) = access;
@@ -57,26 +85,34 @@ pub async fn record(store: &Store, batch: &Batch, missing: &[Expelled]) -> Resul
             // This revoke finds no entry in the next round, and closes the access.
             None if status == Some(AccessStatus::Active) => {
                 let key = format!("implied:{}:{number}", batch.token.hex());
-                removed.push(by_muster(key, Request::expiry_revoke(subject, target))?);
+                removed.push(by_muster(key, Request::expiry_revoke(subject, target), from.map(|from| from.version))?);
             }
             Some(_) | None => {}
         }
     }
+    let mut has_changed = false;
     for accesses in added.chunks(ACCESSES_MAX) {
         let reason = format!("a grant of batch {} requires it", batch.id);
-        let transaction =
-            Adopt { partition: batch.partition.clone(), accesses: accesses.to_vec(), actor: Principal::muster(), person: None, reason };
+        let transaction = Adopt {
+            partition: batch.partition.clone(),
+            partition_version: None,
+            accesses: accesses.to_vec(),
+            actor: Principal::muster(),
+            person: None,
+            reason,
+        };
         // The batch must end in any case. `drift` shows an access that is not recorded.
-        if let Err(error) = store.run(&transaction).await {
-            tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);
+        match store.run(&transaction).await {
+            Ok(outcome) => has_changed |= outcome == AdoptOutcome::Preempted,
+            Err(error) => tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error),
         }
     }
-    admit(store, batch, &removed).await;
-    // An offboard that has begun meanwhile may not have seen the new accesses.
-    revoke_required(store, batch, &members).await
+    has_changed |= admit(store, batch, &removed).await.contains(&AdmitOutcome::AccessChanged);
+    Ok(if has_changed { Recording::Changed } else { Recording::Done })
 }
 
 /// An offboard cannot see the accesses that a grant in a batch will add by `requires`. So Muster revokes them when that grant is merged.
+/// Like all revokes of an offboard, these are meant for any state of the access.
 async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Result<(), StoreError> {
     for (grant, change) in members.iter().filter(|(_, change)| !change.implied().is_empty()) {
         let Some(access) = change.wish().filter(|wish| wish.attributes.is_some()).map(|wish| wish.access) else { continue };
@@ -84,7 +120,7 @@ async fn revoke_required(store: &Store, batch: &Batch, members: &Members) -> Res
         if accesses::is_offboarded_since(store, &subject, &TargetKey::parse(access.target)?, grant).await? {
             for (number, required) in change.implied().iter().enumerate() {
                 let request = Request::offboarding_by_places(subject.clone(), required.target.clone());
-                admit(store, batch, &[by_muster(format!("required:{}:{grant}:{number}", batch.token.hex()), request)?]).await;
+                admit(store, batch, &[by_muster(format!("required:{}:{grant}:{number}", batch.token.hex()), request, None)?]).await;
             }
         }
     }
@@ -101,24 +137,27 @@ pub(super) async fn revoke_again(store: &Store, batch: &Batch) -> Result<(), Sto
         let Some(purpose) = &granted.purpose else { continue };
         let subject = SubjectId::parse(purpose.access.subject.as_str())?;
         let target = TargetKey::parse(purpose.access.target.as_str())?;
-        if accesses::is_revoked_since(store, &subject, &target, &grant).await? {
+        if let Some(version) = accesses::revoked_since(store, &subject, &target, &grant).await? {
             let change = Change::Revoke(RevokeChange { removes_entries: true, ..undo(&granted).unwrap_or_default() });
             let request = Request { change: Some(change), ..Request::expiry_revoke(subject, target) };
-            revokes.push(by_muster(format!("late:{}:{grant}", batch.token.hex()), request)?);
+            revokes.push(by_muster(format!("late:{}:{grant}", batch.token.hex()), request, Some(version))?);
         }
     }
     admit(store, batch, &revokes).await;
     Ok(())
 }
 
-fn by_muster(key: String, request: Request) -> Result<Member, StoreError> {
+fn by_muster(key: String, request: Request, read_version: Option<u64>) -> Result<Member, StoreError> {
     let principal = Principal::muster();
     let key = RequestKey::parse(key)?;
-    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None, read_version: None })
+    Ok(Member { principal, key, operation: OperationId::new(), request, is_operator: true, caller: None, read_version })
 }
 
-async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) {
-    if let Some(error) = admit_all(store, revokes, Terms::STRICT_TARGETS).await.into_iter().find_map(Result::err) {
+/// Returns the outcomes that the database has answered.
+async fn admit(store: &Store, batch: &Batch, revokes: &[Member]) -> Vec<AdmitOutcome> {
+    let answers = admit_all(store, revokes, Terms::STRICT_TARGETS).await;
+    if let Some(error) = answers.iter().find_map(|answer| answer.as_ref().err()) {
         tracing::warn!(event = "implied_not_recorded", batch = %batch.id, %error);
     }
+    answers.into_iter().flatten().collect()
 }

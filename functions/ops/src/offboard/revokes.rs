@@ -113,6 +113,7 @@ fn revoke(access: &Unended, command: &Command, removal: Removal) -> Result<Membe
         request,
         is_operator: true,
         caller: None,
+        // An offboard ends the access in any state.
         read_version: None,
     })
 }

@@ -77,8 +77,8 @@ const LIST_UNENDED_OF_SUBJECT: &str = sql!(
 );
 
 const READ_NEWER_REVOKE: &str = sql!(
-    "/* accesses.read_newer_revoke */ \
-    SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
+    "/* accesses.read_newer_revoke */ SELECT b.version \
+    FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.subject_id = ? AND b.target_key = ? AND b.status = {AccessStatus::Closed} AND o.action = {Action::Revoke} \
         AND o.operation_id > ?"
 );
@@ -166,9 +166,14 @@ pub async fn unended(store: &Store, subject: &SubjectId) -> Result<Vec<Unended>,
     Ok(all)
 }
 
-/// Whether a revoke that was admitted after this request has ended the access.
-pub async fn is_revoked_since(store: &Store, subject: &SubjectId, target: &TargetKey, request: &OperationId) -> Result<bool, StoreError> {
-    Ok(store.first::<(i64,)>(READ_NEWER_REVOKE, (subject, target, request)).await?.is_some())
+/// The version of the access, if a revoke that was admitted after this request has ended it.
+pub async fn revoked_since(
+    store: &Store,
+    subject: &SubjectId,
+    target: &TargetKey,
+    request: &OperationId,
+) -> Result<Option<u64>, StoreError> {
+    store.first(READ_NEWER_REVOKE, (subject, target, request)).await
 }
 
 /// Whether an offboard has asked for the end of the access after this request.

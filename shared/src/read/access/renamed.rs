@@ -13,7 +13,7 @@ use crate::store::Store;
 
 const READ_ACCESSES: &str = sql!(
     "/* renamed.read_accesses */ SELECT binding.subject_id, binding.target_key, binding.status, binding.expires_at, newest.code, \
-        newest.created_at, content.content, CURRENT_TIMESTAMP(6) AS now \
+        newest.created_at, content.content, binding.version, CURRENT_TIMESTAMP(6) AS now \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', target_key {NAME} PATH '$.target')) AS asked \
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.name \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled AND binding.target_key = asked.target_key \
@@ -27,6 +27,7 @@ pub struct NamedAccess {
     pub target_key: TargetKey,
     pub status: AccessStatus,
     pub expires_at: Option<Moment>,
+    pub version: u64,
     pub now: Moment,
     /// Of its last request.
     code: Option<String>,

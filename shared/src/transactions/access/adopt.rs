@@ -1,6 +1,6 @@
 //! Stores accesses that are on the target branch and were given without Muster, as if a grant for them had merged.
 //!
-//! Guards: the requests are new, the accesses are as they were before the branch was read, the targets are as read.
+//! Guards: the requests are new, the accesses and the partition are as they were before the branch was read, the targets are as read.
 //! Refusals: `Preempted`, `OtherPartition`.
 //! Locks, in house order: new rows, accesses, histories, outbox, targets.
 
@@ -18,6 +18,7 @@ use crate::packet::{Statement, guarded, insert};
 pub use crate::read::access::accesses::AccessState;
 use crate::read::spellings::{READ_STORED, names};
 use crate::sql::{require, sql};
+use crate::transactions::admit::EXPECT_READ_PARTITION;
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
 use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, typed};
 
@@ -41,6 +42,9 @@ pub struct Present {
 #[derive(Debug, Clone)]
 pub struct Adopt {
     pub partition: PartitionKey,
+    /// The version of the settings by which the branch was read. `None`: an active batch has added the accesses, and keeps the partition
+    /// on its branch.
+    pub partition_version: Option<u64>,
     /// At most [`ACCESSES_MAX`], each access once.
     pub accesses: Vec<Present>,
     pub actor: Principal,
@@ -52,7 +56,7 @@ pub struct Adopt {
 outcomes! {
     pub enum AdoptOutcome {
         Adopted = "adopted",
-        /// An access or a target has changed since it was read.
+        /// An access, a target or the partition has changed since it was read.
         Preempted = "preempted",
         /// The target belongs to another partition, so its accesses must be read with the layout of that partition.
         OtherPartition { target: TargetKey, partition: PartitionKey } = "other_partition",
@@ -189,6 +193,7 @@ impl Adopt {
         let events: Vec<Effect> = accesses.iter().map(|one| self.event(one)).collect();
         rows.extend(outbox::insert(&events));
         rows.extend(self.seats(targets));
+        rows.extend(self.partition_version.map(|version| (EXPECT_READ_PARTITION, (partition, version).into())));
         Ok(rows)
     }
 

@@ -33,6 +33,11 @@ pub enum Rounds {
         /// Revokes are still claimed.
         spares_revokes: bool,
     },
+    /// As `Paused`, but a pause stays if it stops at least as much, for at least as long.
+    PausedAtLeast {
+        until: Option<Moment>,
+        spares_revokes: bool,
+    },
     Resumed,
     /// As `Resumed`, but a pause that reports a fault stays.
     ResumedUnlessFault,
@@ -83,7 +88,9 @@ impl Guarded for Pause {
             return refuse(CommandOutcome::Already { state: now.to_json() });
         }
         let (reason, by, until, spares_revokes) = match self.rounds {
-            Rounds::Paused { until, spares_revokes } => (Some(&self.command.reason), Some(self.command.name()), until, spares_revokes),
+            Rounds::Paused { until, spares_revokes } | Rounds::PausedAtLeast { until, spares_revokes } => {
+                (Some(&self.command.reason), Some(self.command.name()), until, spares_revokes)
+            }
             Rounds::Resumed | Rounds::ResumedUnlessFault => (None, None, None, false),
         };
         if let Some(until) = until
@@ -118,6 +125,7 @@ impl Pause {
             (Rounds::Resumed, pause) => pause.is_none(),
             (Rounds::ResumedUnlessFault, None) => true,
             (Rounds::ResumedUnlessFault, Some(pause)) => reports_fault(&pause.by, &pause.reason),
+            (Rounds::PausedAtLeast { until, spares_revokes }, _) => is_covered(now, until, spares_revokes),
             (Rounds::Paused { .. }, None) => false,
             (Rounds::Paused { .. }, Some(pause)) if self.yields_to(pause) => true,
             (Rounds::Paused { until, spares_revokes }, Some(pause)) => {
@@ -135,4 +143,15 @@ impl Pause {
         let stops_everything = present.until.is_none() && !present.spares_revokes;
         stops_everything && reports_fault(&present.by, &present.reason) && !reports_fault(self.command.name(), &self.command.reason)
     }
+}
+
+/// Whether the present pause stops at least as much, for at least as long. It then stays, because an audit may have ordered it.
+fn is_covered(partition: &Partition, until: Option<Moment>, spares_revokes: bool) -> bool {
+    let Some(pause) = partition.pause.as_ref().filter(|pause| pause.holds) else { return false };
+    let lasts = match (pause.until.as_deref().and_then(|text| Moment::parse(text).ok()), until) {
+        (None, _) => true,
+        (Some(_), None) => false,
+        (Some(end), Some(wanted)) => end >= wanted,
+    };
+    lasts && (spares_revokes || !pause.spares_revokes)
 }

@@ -23,6 +23,8 @@ pub struct SetTarget {
     pub capacity: Option<Option<u64>>,
     /// A closed target accepts no new grant. Its accesses can be revoked.
     pub closed: Option<bool>,
+    /// The sender has read that the target does not exist. If it exists now, it stays as it is.
+    pub only_if_absent: bool,
     pub command: Command,
 }
 
@@ -82,6 +84,11 @@ impl Guarded for SetTarget {
             return refuse(done);
         }
         let old = current.as_ref();
+        if self.only_if_absent
+            && let Some(now) = old
+        {
+            return refuse(CommandOutcome::Already { state: now.to_json() });
+        }
         let partition = self.partition.clone().or_else(|| old.map(|now| now.partition.clone())).unwrap_or_else(|| first_home(&self.target));
         let seats = tx.first::<(u64,)>(COUNT_SEATS, (target,)).await?.map_or(0, |(seats,)| seats);
         if let Some(refusal) = self.in_the_way(tx, old, &partition, seats).await? {

@@ -254,8 +254,14 @@ impl Scene<'_> {
         let operation = OperationId::new();
         let access = Present { subject, target, operation: operation.clone(), change: GrantChange::default(), expires_at: None, from };
         let partition = partition_key(&format!("p{}", self.number));
-        let transaction =
-            Adopt { partition, accesses: vec![access], actor: principal(OPERATOR), person: None, reason: "it was there".into() };
+        let transaction = Adopt {
+            partition,
+            partition_version: None,
+            accesses: vec![access],
+            actor: principal(OPERATOR),
+            person: None,
+            reason: "it was there".into(),
+        };
         if self.run(&transaction).await == AdoptOutcome::Adopted {
             self.operation = Some(operation);
         }

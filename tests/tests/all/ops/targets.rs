@@ -16,6 +16,7 @@ fn capacity(seats: Option<u64>) -> SetTarget {
         partition: None,
         capacity: Some(seats),
         closed: None,
+        only_if_absent: false,
         command: Command::new("set_target", principal("ann"), "why"),
     }
 }

@@ -1,6 +1,12 @@
 //! I6 between transactions: others change the state after a sweep, a settlement or an action has read it, and before its command runs.
 
+mod actions;
 mod expiry;
+
+mod slow {
+    mod pairs;
+    mod settlements;
+}
 
 use model::request::Request;
 use muster_tests::journey::{Journey, stop_at};
@@ -38,6 +44,14 @@ async fn interrupted<T>(journey: &Journey, gap: Gap, reader: impl AsyncFnOnce(&R
 
 async fn sweep(relay: &Relay) -> Value {
     json!(sweep::handle(relay, json!({}), stop_at()).await.expect("a sweep always answers"))
+}
+
+async fn act(relay: &Relay, action: &str, fields: Value) -> Value {
+    ops::handle(relay, muster_tests::journey::order(action, fields), stop_at()).await.expect("the database answers")
+}
+
+async fn adopt(relay: &Relay) -> Value {
+    act(relay, "adopt", json!({ "partition": "default", "end_at_most": 1 })).await
 }
 
 /// The team `core`, which has these readers in its file only.

@@ -1,0 +1,49 @@
+//! An action does not undo what another operator has done since its read.
+
+use super::*;
+
+async fn done(journey: &Journey, action: &str, fields: Value) {
+    let answer = act(&journey.relay, action, fields).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
+}
+
+#[tokio::test]
+async fn adopt_records_no_access_in_a_partition_that_was_closed_meanwhile() {
+    let journey = team("ann").await;
+    let closing = done(&journey, "set_partition", json!({ "partition": "default", "closed": true }));
+
+    let answer = interrupted(&journey, before("adopt"), adopt, closing).await;
+
+    assert!(answer["refused"].to_string().contains("their partition has changed"), "{answer}");
+    assert_eq!(journey.world.count("binding").await, 0);
+}
+
+#[tokio::test]
+async fn adopt_does_not_take_a_target_that_another_partition_got_meanwhile() {
+    let mut journey = team("").await;
+    journey.world = journey.world.with_partition("other").await;
+    let creating = done(&journey, "set_target", json!({ "target_key": "core", "partition": "other" }));
+
+    interrupted(&journey, before("set_target"), adopt, creating).await;
+
+    assert_eq!(journey.world.count("target WHERE target_key = 'core' AND partition_key = 'other'").await, 1);
+}
+
+#[tokio::test]
+async fn a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile() {
+    let journey = Journey::new().await;
+    let pause_all = async |relay: &Relay| act(relay, "pause", json!({ "all": true, "until": "2098-01-01T00:00:00Z" })).await;
+
+    interrupted(&journey, before("pause"), pause_all, done(&journey, "pause", json!({ "partition": "default" }))).await;
+
+    assert_eq!(journey.world.count("merge_partition WHERE pause_reason IS NOT NULL AND pause_until IS NULL").await, 1);
+}
+
+#[tokio::test]
+async fn a_pause_does_not_stop_an_adoption() {
+    let journey = team("ann").await;
+
+    interrupted(&journey, before("adopt"), adopt, done(&journey, "pause", json!({ "partition": "default" }))).await;
+
+    assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");
+}
