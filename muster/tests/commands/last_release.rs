@@ -1,4 +1,4 @@
-//! `make test-release`: the binary of release 0.2.0 runs on today's schema, beside today's binary. Each version must continue with
+//! `make test-release`: the binary of release 0.3.0 runs on today's schema, beside today's binary. Each version must continue with
 //! what the other one has stored.
 
 use std::sync::Arc;
@@ -220,28 +220,27 @@ async fn each_version_approves_and_lands_what_the_other_has_admitted() {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_refuses_a_request_that_only_a_group_can_approve() {
+async fn each_version_counts_the_approval_of_a_group_that_the_other_has_stored() {
     let mut both = Both::new().await;
-    let rules = RULES.replacen("[bob@x.org, cy@x.org]", "'group:ops'", 1);
+    let rules = RULES.replacen("[bob@x.org, cy@x.org]", "'group:ops', approvals: 2", 1);
     both.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Let a team approve").await.expect("a push");
     both.migrate("--fence").await;
-    both.expect(New, "olga", "rules on -m upgrade", 0, "").await;
-    both.expect(New, "olga", "rules show", 0, "group:ops").await;
-    both.expect(Old, "ann", "grant ann@x.org db", 3, "too few approvers").await;
-    both.expect(Old, "ann", "set SHOP tag=v41 --wait", 0, "MERGED").await;
-    let proposal = both.ask(New, "ann", "grant ann@x.org db").await;
-    let approve = format!("approve {proposal} --yes");
-    both.expect(Old, "bob", &approve, 3, "").await;
-    let done = both.call(Old, New, "bob", &approve).await;
-    assert!(done.out.contains("APPROVED"), "{done:?}");
-    both.run_servers(&[Old]).await;
-    both.expect(Old, "ann", &format!("watch {proposal}"), 0, "MERGED").await;
+    for (one, other) in [(Old, New), (New, Old)] {
+        both.expect(one, "olga", "rules on -m upgrade", 0, "").await;
+        both.expect(other, "olga", "rules show", 0, "group:ops").await;
+        let proposal = both.ask(other, "ann", &format!("grant ann@x.org db{one:?}")).await;
+        let approve = format!("approve {proposal} --yes");
+        both.expect(one, "bob", &approve, 0, "").await;
+        both.expect(other, "cy", &approve, 0, "APPROVED").await;
+        both.expect(one, "ann", &format!("watch {proposal}"), 0, "MERGED").await;
+        both.expect(one, "olga", "rules off -m next", 0, "").await;
+    }
     both.audit().await;
 }
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_works_with_a_mention_and_delivers_events_that_it_does_not_know() {
+async fn the_release_works_with_a_mention_and_delivers_the_events_of_the_new_version() {
     let mut both = Both::new().await;
     let rules = RULES.replace("{name: deploy,", "{name: deploy, mention: leads,");
     both.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Mention the leads").await.expect("a push");
@@ -505,19 +504,16 @@ async fn each_version_shows_and_rolls_back_the_values_of_the_other() {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_takes_no_change_of_a_second_branch_for_its_first_one() {
-    let both = Both::new().await;
+async fn each_command_changes_a_second_branch_through_the_server_of_the_other_version() {
+    let mut both = Both::new().await;
     both.journey.forge.git(&["branch", "release", "main"]).expect("a branch");
-    for (server, line, code) in [
-        (Old, "partition set old --project acme/access --branch release --allow access/ -m new", 0),
-        (Old, "set SHOP tag=v41 --target default-in:old", 2),
-        (Old, "get SHOP tag --repo acme/unknown", 2),
-        (Old, "get SHOP tag --repo acme/access", 0),
-        (New, "set SHOP tag=v41 --target default-in:old", 0),
-        (Old, "get SHOP tag --target default-in:old", 0),
-    ] {
-        let done = both.call(New, server, "ann", line).await;
-        assert_eq!(done.code, Some(code), "{line}: {done:?}");
+    both.expect(Old, "olga", "partition set second --project acme/access --branch release --allow access/ -m new", 0, "").await;
+    for (tag, command, server) in [("v41", New, Old), ("v42", Old, New)] {
+        let set = both.call(command, server, "ann", &format!("set SHOP tag={tag} --target default-in:second --wait")).await;
+        assert_eq!(set.code, Some(0), "{set:?}");
+        let read = both.call(command, server, "ann", "get SHOP tag --target default-in:second").await;
+        assert_eq!(read.out.trim_end(), tag, "{read:?}");
     }
-    assert_eq!(both.journey.world.count("operation WHERE partition_key = 'default'").await, 0);
+    both.assert_tag("v40");
+    both.audit().await;
 }
