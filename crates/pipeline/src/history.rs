@@ -1,12 +1,18 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
+mod line;
+
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::{Action, Edit};
+use edits::{Action, Edit, Refusal};
+use model::decide::render::Members;
 use model::moment::Moment;
 use model::request::{Change, blob_id};
 use serde_json::{Value, json};
+use shared::StoreError;
 use shared::read::marks::OwnCommits;
+use shared::read::values::current;
+use shared::store::Store;
 
 use crate::contents::texts;
 use crate::forge::trailer::carries;
@@ -22,6 +28,9 @@ pub enum Changer {
     Unknown,
 }
 
+/// The value at the place of each edit of a file.
+type Entries = Vec<Result<Option<Value>, Refusal>>;
+
 /// The target branch up to `head`. Each commit, and each content of a file, is read once.
 pub struct History<'h> {
     forge: &'h dyn Forge,
@@ -30,6 +39,10 @@ pub struct History<'h> {
     /// The reader of the branch has skipped commits, so a list of them may always fail. Then only the files are compared.
     pub has_gap: bool,
     paths: Vec<PathQuery>,
+    /// The edits of all changes, by file.
+    edits: BTreeMap<String, Vec<Edit>>,
+    /// The merges of batches, and the commits of others in which the reader of the branch has found the present values.
+    known: BTreeSet<String>,
     /// The commits that Muster made.
     ours: BTreeSet<String>,
     /// The heads of batches that are not listed yet, each with the token of its batch.
@@ -39,26 +52,51 @@ pub struct History<'h> {
     starts: BTreeSet<String>,
     files: BTreeMap<String, BTreeMap<String, ExistingFile>>,
     texts: BTreeMap<String, Option<String>>,
+    /// By path and blob id. So a text is parsed once for all changes.
+    entries: BTreeMap<(String, String), Entries>,
+    /// The result of [`line::former_heads`] for each start.
+    lines: BTreeMap<String, Option<Vec<String>>>,
 }
 
 impl<'h> History<'h> {
-    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, paths: BTreeSet<String>, batches: Vec<OwnCommits>) -> Self {
+    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, members: &Members, batches: Vec<OwnCommits>) -> Self {
         let heads = batches.iter().filter_map(|batch| Some((batch.head_sha.clone()?, batch.token.hex()))).collect();
+        let known = batches.iter().filter_map(|batch| batch.merge_sha.clone()).collect();
         let ours = batches.into_iter().flat_map(|batch| batch.merge_sha.into_iter().chain(batch.head_sha)).collect();
-        let paths = paths.into_iter().map(|path| PathQuery { path, hash: false }).collect();
+        let mut edits = BTreeMap::<String, Vec<Edit>>::new();
+        for (_, change) in members.iter().filter(|(_, change)| change.sets_values()) {
+            for file in change.files() {
+                edits.entry(file.path.clone()).or_default();
+            }
+            for file in change.edits() {
+                edits.entry(file.path.clone()).or_default().push(file.edit.clone());
+            }
+        }
+        let paths = edits.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
         Self {
             forge,
             project,
             head,
             has_gap: false,
             paths,
+            edits,
+            known,
             ours,
             heads,
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
             files: BTreeMap::new(),
             texts: BTreeMap::new(),
+            entries: BTreeMap::new(),
+            lines: BTreeMap::new(),
         }
+    }
+
+    /// Lets [`Self::changer`] find a value that came back many commits ago.
+    pub async fn read_recorded(&mut self, store: &Store) -> Result<(), StoreError> {
+        let rows = current::of_files(store, &self.edits.keys().map(String::as_str).collect()).await?;
+        self.known.extend(rows.into_iter().filter_map(|row| row.commit_sha));
+        Ok(())
     }
 
     pub async fn blob(&mut self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
@@ -68,15 +106,35 @@ impl<'h> History<'h> {
         Ok(self.files.get(commit).and_then(|files| files.get(path)).map(|file| file.blob_id.clone()))
     }
 
+    async fn read_text(&mut self, commit: &str, path: &str, blob: &str) -> ForgeResult<()> {
+        if !self.texts.contains_key(blob) {
+            let text = texts(self.project.at(self.forge, commit), &[(path.to_owned(), blob.to_owned())]).await?.pop().and_then(Result::ok);
+            self.texts.insert(blob.to_owned(), text);
+        }
+        Ok(())
+    }
+
+    /// The values that the places of the change have in this file at a commit. `None`: they cannot be read.
+    async fn values(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Vec<Option<Value>>>> {
+        let Some(blob) = self.blob(commit, path).await? else { return Ok(Some(Vec::new())) };
+        if change.files().iter().any(|file| file.path == path) {
+            return Ok(Some(vec![Some(json!(blob))]));
+        }
+        self.read_text(commit, path, &blob).await?;
+        let (Some(text), Some(all)) = (&self.texts[&blob], self.edits.get(path)) else { return Ok(None) };
+        let entries = self.entries.entry((path.to_owned(), blob)).or_insert_with(|| edits::entries_at(path, text, &Vec::from_iter(all)));
+        let own = all.iter().zip(entries).filter(|(edit, _)| change.edits().iter().any(|file| file.edit == **edit && file.path == path));
+        Ok(own.map(|(_, value)| value.clone().ok()).collect())
+    }
+
     /// What the change would replace in this file at a commit. `None`: the file already has its values.
     async fn replaced(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Value>> {
         let blob = self.blob(commit, path).await?;
         if let Some(file) = change.files().iter().find(|file| file.path == path) {
             return Ok((file.content.as_deref().map(blob_id) != blob).then(|| json!(blob)));
         }
-        if let Some(blob) = blob.as_ref().filter(|blob| !self.texts.contains_key(*blob)) {
-            let text = texts(self.project.at(self.forge, commit), &[(path.to_owned(), blob.clone())]).await?.pop().and_then(Result::ok);
-            self.texts.insert(blob.clone(), text);
+        if let Some(blob) = &blob {
+            self.read_text(commit, path, blob).await?;
         }
         let text = blob.and_then(|blob| self.texts.get(&blob)?.as_deref());
         let edits = change.edits().iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() }).collect();
@@ -108,11 +166,6 @@ impl<'h> History<'h> {
         Ok(now.is_some() && now != self.replaced(since, path, change).await?)
     }
 
-    /// The commit and its first parents, up to the first commit that was not listed.
-    fn line_of(&self, tip: &str) -> Vec<String> {
-        std::iter::successors(Some(tip.to_owned()), |id| self.commits.get(id)?.parents.first().cloned()).collect()
-    }
-
     /// Others may have added commits to the branch of a batch, so Muster's commit can lie below its head. A head that merges the target
     /// branch brings the commits of others with it.
     fn look_below_heads(&mut self) {
@@ -127,8 +180,8 @@ impl<'h> History<'h> {
         }
     }
 
-    /// Who besides Muster has changed the places of the change in this file after `since`. No file is read if all commits are Muster's.
-    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+    /// Lists the commits after `since`. Returns them with those of earlier calls.
+    pub async fn list(&mut self, since: &str) -> ForgeResult<&BTreeMap<String, Commit>> {
         if since != self.head && !self.commits.contains_key(since) && self.starts.insert(since.to_owned()) {
             let listed = match self.forge.commits_between(self.project, since, self.head).await {
                 Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) if self.has_gap => Vec::new(),
@@ -138,23 +191,54 @@ impl<'h> History<'h> {
             self.commits.extend(listed.into_iter().map(|commit| (commit.id.clone(), commit)));
             self.look_below_heads();
         }
-        let line = self.line_of(self.head);
-        let is_all_ours = line.iter().position(|id| id == since).is_some_and(|end| line[..end].iter().all(|id| self.ours.contains(id)));
-        if is_all_ours || !self.has_changed(since, path, change).await? {
-            return Ok(None);
+        Ok(&self.commits)
+    }
+
+    /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
+    /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
+    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        self.list(since).await?;
+        let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
+        let Some(line) = line.clone() else {
+            // After a rebase, old commits look like new ones. So only the two ends count.
+            if !self.has_changed(since, path, change).await? {
+                return Ok(None);
+            }
+            return self.changer_between(since, self.head, path, change).await;
+        };
+        let mut newer = 0;
+        for older in line::compared(&line, &self.ours, &self.known) {
+            let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
+            if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
+                let before = self.values(&line[older], path, change).await?;
+                // A syntax error and its repair change no value.
+                if before.is_none() && line[older] != since {
+                    continue;
+                }
+                let may_differ = before.is_none() || before != self.values(&line[newer], path, change).await?;
+                if may_differ && let Some(changer) = self.changer_between(&line[older], &line[newer], path, change).await? {
+                    return Ok(if self.has_values(path, change).await? { None } else { Some(changer) });
+                }
+            }
+            newer = older;
         }
+        Ok(None)
+    }
+
+    /// If the places have different values in two commits: who besides Muster has made that difference.
+    async fn changer_between(&mut self, since: &str, until: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
         let before = match self.replaced(since, path, change).await {
             Err(ForgeError::NotFound { .. }) => return Ok(Some(Changer::Unknown)),
             before => before?,
         };
-        let mut tip = self.head.to_owned();
+        let mut tip = until.to_owned();
         loop {
             let now = self.replaced(&tip, path, change).await?;
             if now == before {
                 return Ok(None);
             }
             // Bisects the line for a commit that has the values of the tip, while its first parent does not.
-            let line = self.line_of(&tip);
+            let line = line::first_parents(&self.commits, &tip).map(str::to_owned).collect::<Vec<_>>();
             let mut has = 0;
             let mut lacks = line.iter().position(|id| id == since).unwrap_or(line.len() - 1);
             if self.replaced(&line[lacks], path, change).await? == now {

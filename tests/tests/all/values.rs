@@ -11,6 +11,7 @@ mod proposing;
 mod recording;
 mod releasing;
 mod returning;
+mod reverts;
 mod texts;
 mod urgent;
 

@@ -60,13 +60,14 @@ impl Relay {
             Some(oldest) => marks::own_commits(&self.store, &project.path, oldest).await?,
             None => Vec::new(),
         };
-        let mut history = History::new(&*self.forge, project, head, own.iter().map(|mark| mark.path.clone()).collect(), ours);
+        let mut history = History::new(&*self.forge, project, head, members, ours);
         if oldest.is_some() {
             let position = match batch {
                 Some(_) => Some(crate::branch::position(&self.store, project).await?),
                 None => branches::position(&self.store, &project.path, &project.target_branch).await?,
             };
             history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
+            history.read_recorded(&self.store).await?;
         }
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
