@@ -49,7 +49,7 @@ async fn in_batch(relay: &Relay, request: &RequestView) -> Result<Why, StoreErro
     let id = request.batch_id.ok_or_else(missing)?;
     let mut why = batch::why(relay, id).await?.ok_or_else(missing)?;
     if let Some(at) = &request.withdraw_requested_at {
-        why.next += &format!("; its requester withdrew it at {at}, so it does not wait again if the batch fails");
+        why.next += &format!("; a revoke or its requester withdrew it at {at}, so it does not wait again if the batch fails");
     }
     Ok(Why { holder: json!({ "batch_id": id }), ..why })
 }

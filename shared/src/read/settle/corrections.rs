@@ -7,19 +7,14 @@ use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::settle::batch::Batch;
-use crate::sql::sql;
 use crate::store::Store;
 
-/// A grant that a revoke has overtaken is no reason to stop, because the revoke follows it.
-const READ_ACTIVE_BATCH: &str = sql!(
-    "/* corrections.read_active_batch */ SELECT batch.id, batch.step, EXISTS ( \
+/// A revoke also withdraws the grant that it overtakes.
+const READ_ACTIVE_BATCH: &str = "/* corrections.read_active_batch */ SELECT batch.id, batch.step, EXISTS ( \
         SELECT 1 FROM merge_batch_request claimed FORCE INDEX (idx_batch) \
         STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = claimed.operation_id \
-        LEFT JOIN binding access FORCE INDEX (PRIMARY) ON access.subject_id = request.subject_id AND access.target_key = request.target_key \
-        WHERE claimed.batch_id = batch.id AND request.withdraw_requested_at IS NOT NULL \
-            AND (request.action = {Action::Change} OR access.operation_id = request.operation_id)) AS has_withdrawn_member \
-    FROM merge_batch batch WHERE batch.partition_key = ? AND batch.active_slot = 1"
-);
+        WHERE claimed.batch_id = batch.id AND request.withdraw_requested_at IS NOT NULL) AS has_withdrawn_member \
+    FROM merge_batch batch WHERE batch.partition_key = ? AND batch.active_slot = 1";
 
 const READ_EARLIER_BATCHES: &str = "/* corrections.read_earlier_batches */ \
     SELECT earlier.id, earlier.status, earlier.fail_cause, earlier.code, earlier.mr_iid, \

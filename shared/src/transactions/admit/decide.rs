@@ -147,7 +147,10 @@ pub(super) fn enter(one: &mut Admitted<'_>, marks: Vec<Mark>, state: &mut Stored
     one.turn = take(one, state);
     one.asks_round = terms.asks_rounds && finds_idle(&one.partition, state);
     let needs_head = terms.asks_rounds && state.marks.is_first(one);
-    let asks_round = (one.asks_round || needs_head).then(|| one.partition.clone());
+    // The round closes the merge request that has the overtaken grant.
+    let stops_batch =
+        terms.asks_rounds && one.from.as_ref().and_then(|from| from.underway.as_ref()).is_some_and(|grant| grant.is_in_batch());
+    let asks_round = (one.asks_round || needs_head || stops_batch).then(|| one.partition.clone());
     let created_at = one.created_at(state.now).to_rfc3339();
     Admission { asks_round, ..Admission::new(member.operation.clone(), OperationStatus::Waiting, created_at) }
 }

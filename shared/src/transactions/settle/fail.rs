@@ -169,6 +169,9 @@ impl Verdict<'_> {
             FailCause::Content => (MemberOutcome::Requeued, Some(self.members.peer_limit(member.action, attempts, self.attempts_max))),
             FailCause::Infrastructure => (MemberOutcome::Requeued, (self.reason.code.as_deref() == Some(FAILED_ALONE)).then_some(1)),
         };
+        if outcome == MemberOutcome::Withdrawn && member.is_overtaken {
+            return MemberEnd { member, outcome, peer_limit, code: Some("revoked".into()), evidence: Some("the access is revoked".into()) };
+        }
         let code = self.reason.code.clone();
         let is_one_of_many = self.members.grants + self.members.revokes > 1;
         let evidence = match code.as_deref() {

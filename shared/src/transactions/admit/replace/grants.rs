@@ -76,7 +76,7 @@ pub(super) fn close_failed(admitted: &[Admitted<'_>], writes: &mut Beside) {
     writes.records.extend(insert(INSERT_CLOSINGS, records));
 }
 
-/// A revoke withdraws a waiting grant. A grant in a batch is not tried again if it fails, and gets its event when the batch ends. The
+/// A revoke withdraws a waiting grant. For a grant in a batch it stores that wish, and a round makes the batch again without it. The
 /// revoke is claimed after it, because that batch holds the partition's slot.
 pub(super) fn withdraw_underway(admitted: &[Admitted<'_>], writes: &mut Beside) {
     let mut rows = Vec::new();
