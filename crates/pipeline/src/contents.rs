@@ -37,7 +37,22 @@ enum Purpose {
     Writing,
 }
 
+/// As [`base`], without the texts.
+pub(crate) async fn base_ids(at: At<'_>, places: &Places, members: &Members) -> ForgeResult<BaseFiles> {
+    Ok(ids_for(Purpose::Reading, at, places, members).await?.0)
+}
+
 async fn base_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Members) -> ForgeResult<BaseFiles> {
+    let (mut found, edited) = ids_for(purpose, at, places, members).await?;
+    let unexplained = unexplained(members, &found);
+    let hashed: Vec<PathQuery> = unexplained.into_iter().map(|path| PathQuery { path, hash: true }).collect();
+    found.extend(exist(at, &hashed).await?);
+    read_texts(at, &mut found, &edited).await?;
+    Ok(found)
+}
+
+/// Also returns the paths whose texts rendering needs.
+async fn ids_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Members) -> ForgeResult<(BaseFiles, BTreeSet<String>)> {
     let changes = || members.iter().map(|(_, change)| change);
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
@@ -70,11 +85,7 @@ async fn base_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Membe
         let of_revokes = changes().filter(|change| change.wish().is_some()).flat_map(Change::files);
         edited.extend(of_revokes.map(|file| file.path.clone()).filter(|path| places.is_source(path, None)));
     }
-    let unexplained = unexplained(members, &found);
-    let hashed: Vec<PathQuery> = unexplained.into_iter().map(|path| PathQuery { path, hash: true }).collect();
-    found.extend(exist(at, &hashed).await?);
-    read_texts(at, &mut found, &edited).await?;
-    Ok(found)
+    Ok((found, edited))
 }
 
 pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {

@@ -12,6 +12,7 @@ mod look;
 pub mod newer_values;
 mod red_target;
 pub mod resting;
+pub mod start;
 mod waiting;
 
 use std::time::{Duration, Instant};

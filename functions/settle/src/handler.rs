@@ -101,7 +101,7 @@ async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Ve
 async fn perform(relay: &Relay, asked: Asked, stop_at: Instant) -> bool {
     let done = match asked {
         Asked::Admitted(partition) => branches::after_admission(relay, &partition).await,
-        Asked::Push { project_id, branch } => branches::after_push(relay, project_id, &branch).await,
+        Asked::Push { project_id, branch } => branches::after_push(relay, project_id, &branch, stop_at).await,
         Asked::Batch(batch) => Ok(settle_one(relay, batch, stop_at).await),
         Asked::Nothing => Ok(true),
     };

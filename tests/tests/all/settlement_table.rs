@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use model::decide::settlement::{
-    BatchState, FetchedFacts, Head, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Stuck, Target, decide,
+    BatchState, FetchedFacts, Head, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Start, Stuck, Target, decide,
 };
 use model::state::BatchStatus;
 use muster_tests::reviewed::{assert_reviewed, with_section};
@@ -57,7 +57,7 @@ fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
 const ANSWERS: FetchedFacts = FetchedFacts {
     on_target: None,
     head: Some(Head::OtherEdits),
-    start_on_target: Some(true),
+    start: Some(Start::Fits),
     dropped_before: Some(false),
     jobs: Some(Jobs::Script { runs: 2 }),
     target: Some(Target::Green),
@@ -87,7 +87,7 @@ fn act(batch: &BatchState, merge_request: &MergeRequestState, on_target: OnTarge
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = Some(on_target),
             Next::AskHead => asked.head = answers.head,
-            Next::AskStart => asked.start_on_target = answers.start_on_target,
+            Next::AskStart => asked.start = answers.start,
             Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
@@ -153,7 +153,7 @@ fn table() -> String {
 
 type Also = (&'static str, fn(&mut BatchState, &mut FetchedFacts));
 
-const ALSO: [Also; 16] = [
+const ALSO: [Also; 18] = [
     ("the head differs from the target branch only by the batch's edits and generated paths", |_, answers| {
         answers.head = Some(Head::SameEdits)
     }),
@@ -173,7 +173,9 @@ const ALSO: [Also; 16] = [
         answers.dropped_before = Some(true);
         answers.jobs = Some(Jobs::Script { runs: 1 });
     }),
-    ("its start commit is no longer on the target branch", |_, answers| answers.start_on_target = Some(false)),
+    ("its start commit is no longer on the target branch", |_, answers| answers.start = Some(Start::Removed)),
+    ("a newer commit has touched the place of a member", |_, answers| answers.start = Some(Start::Outdated)),
+    ("a newer commit has made a file of the batch invalid", |_, answers| answers.start = Some(Start::Unreadable)),
     ("runners, quotas or the forge failed its jobs", |_, answers| answers.jobs = Some(Jobs::Infrastructure)),
     ("the target's own pipeline is red", |_, answers| answers.target = Some(Target::Red)),
     ("the target was red at our start, and has passed since", |_, answers| answers.target = Some(Target::Recovered)),

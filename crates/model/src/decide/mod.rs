@@ -4,6 +4,7 @@ pub mod apply;
 pub mod belongs;
 pub mod bisect;
 pub mod claim_set;
+pub mod fit;
 pub mod forgotten;
 pub mod job_output;
 pub mod landed;

@@ -6,10 +6,18 @@
 mod facts;
 
 use crate::state::{BatchStatus, FailCause};
-pub use facts::{BatchState, FetchedFacts, Head, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Stuck, Target};
+pub use facts::{
+    BatchState, FetchedFacts, Head, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Start, Stuck, Target,
+};
 
 /// Code of a batch that is on the target branch with other content than was rendered: its partition is paused.
-const MERGED_OTHER_CONTENT: &str = "merged_other_content";
+pub const MERGED_OTHER_CONTENT: &str = "merged_other_content";
+
+/// Code of a batch that the forge calls merged, while Git does not find it.
+pub const MERGED_NOT_ON_TARGET: &str = "merged_not_on_target";
+
+/// Code of a batch whose merge the forge has begun, and has not finished in time.
+pub const LOCKED_PAST_DEADLINE: &str = "locked_past_deadline";
 
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
@@ -200,11 +208,11 @@ fn run(batch: &BatchState, merge_request: &MergeRequestState, asked: FetchedFact
         },
         MergeRequestState::Opened { pipeline, stuck, .. } => opened(batch, *pipeline, *stuck, asked),
         MergeRequestState::Locked => match batch.overdue {
-            Some(_) => Next::Block { code: "locked_past_deadline" },
+            Some(_) => Next::Block { code: LOCKED_PAST_DEADLINE },
             None => Next::Wait,
         },
         MergeRequestState::Merged => match (asked.on_target, batch.overdue) {
-            (Some(OnTarget::No), Some(_)) => Next::Block { code: "merged_not_on_target" },
+            (Some(OnTarget::No), Some(_)) => Next::Block { code: MERGED_NOT_ON_TARGET },
             (Some(OnTarget::OtherContent), _) => Next::Block { code: MERGED_OTHER_CONTENT },
             _ => Next::AskTarget,
         },
@@ -218,8 +226,11 @@ fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: F
     match (pipeline, stuck) {
         // In these cases the pipeline has not tested the batch with the present target branch, so its result does not count.
         (_, Some(Stuck::OtherTarget)) => infrastructure(batch, TARGET_CHANGED),
-        _ if asked.start_on_target.is_none() => Next::AskStart,
-        _ if asked.start_on_target == Some(false) => infrastructure(batch, TARGET_REWRITTEN),
+        _ if asked.start.is_none() => Next::AskStart,
+        _ if asked.start == Some(Start::Removed) => infrastructure(batch, TARGET_REWRITTEN),
+        // A new batch would reject the members, and the file may be repaired before the review ends.
+        (Pipeline::Open, Some(Stuck::Person)) if asked.start == Some(Start::Unreadable) => Next::WaitForPeople,
+        _ if asked.start != Some(Start::Fits) => infrastructure(batch, "conflict"),
         (Pipeline::Failed | Pipeline::Canceled, _) if batch.unblocked => within_limits(batch, Next::RunAgain),
         (Pipeline::Failed, _) => failed(batch, asked),
         (Pipeline::FailedOnTrain, _) => failed_on_train(batch, asked),

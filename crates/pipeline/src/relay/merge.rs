@@ -1,6 +1,7 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
 use model::decide::render::Members;
+use model::decide::settlement::Start;
 use model::decide::values::secrets::SecretFiles;
 use model::secrets::depends_on_file;
 use model::state::BatchStatus;
@@ -9,10 +10,10 @@ use shared::transactions::deliveries::Delivery;
 use shared::transactions::settle::note_progress::NoteProgress;
 
 use super::open::trailer;
-use super::{Effected, Performed, Relay, message, project_of};
+use super::{EffectError, Effected, Performed, Relay, message, project_of};
 use crate::contents::base;
 use crate::forge::{ArmAnswer, ForgeResult, MrFacts, MrState, PipelineState, Rerun};
-use crate::settlement::RUN_AGAIN;
+use crate::settlement::{RUN_AGAIN, start};
 
 impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
@@ -28,7 +29,7 @@ impl Relay {
             return Ok(Performed::Done);
         }
         // Without auto-merge, this check comes directly before the merge.
-        if self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await? {
+        if self.forge.has_auto_merge() && self.is_outdated(&batch).await? {
             return Ok(Performed::Done);
         }
         if batch.is_unblocked() {
@@ -86,18 +87,12 @@ impl Relay {
         Ok(SecretFiles::of_batch(&doubtful, &files, &[]))
     }
 
-    /// After a force-push, the batch's commit can have ancestors that were removed from the target branch. A merge would bring them back.
-    pub(crate) async fn is_start_on_target(&self, batch: &Batch) -> ForgeResult<bool> {
-        let Some(start_sha) = &batch.start_sha else { return Ok(true) };
-        self.forge.is_on_target(&project_of(batch), start_sha).await
-    }
-
-    /// Whether a force-push forbids the merge. The settlement then reads the same facts, and makes the batch again.
-    pub(super) async fn refuses_rewritten_target(&self, batch: &Batch) -> ForgeResult<bool> {
-        if self.is_start_on_target(batch).await? {
+    /// Whether a push to the target branch forbids the merge. The settlement then reads the same facts, and makes the batch again.
+    pub(super) async fn is_outdated(&self, batch: &Batch) -> Result<bool, EffectError> {
+        if start::compare(self, batch).await? == Start::Fits {
             return Ok(false);
         }
-        tracing::info!(event = "arming_refused", batch = %batch.id, reason = "its start commit is no longer on the target branch");
+        tracing::info!(event = "arming_refused", batch = %batch.id, reason = "it no longer fits the target branch");
         self.outbound.remind(batch.project_id, &batch.branch()).await;
         Ok(true)
     }

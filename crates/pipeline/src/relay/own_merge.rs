@@ -22,7 +22,11 @@ impl Relay {
             Some(carried) => self.forge.target_contains(&project, &carried).await? != Containment::No,
             None => false,
         };
-        if !has_landed && self.refuses_rewritten_target(batch).await? {
+        if !has_landed && self.is_outdated(batch).await? {
+            return Ok(Performed::Done);
+        }
+        // A revoke or a hold may have arrived during the calls of the forge.
+        if !has_landed && self.gives_way(&batch.partition, batch.id).await? {
             return Ok(Performed::Done);
         }
         // The attempt is recorded for a landed batch too, because it makes the settlement ask Git about an open merge request.

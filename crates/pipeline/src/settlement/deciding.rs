@@ -1,14 +1,14 @@
 //! Reads the facts that the decision asks for, until it can act.
 
-use model::decide::settlement::{FetchedFacts, Jobs, Next, OnTarget, Target, decide, undecided};
+use model::decide::settlement::{FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided};
 use shared::StoreError;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::convictions::was_dropped_before;
 use shared::transactions::settle::record_render::Expelled;
 
-use super::look::{Observed, ask_target, report};
+use super::look::{Observed, ask_target, observe, report};
 use super::pause;
-use super::{convictions, head};
+use super::{convictions, head, start};
 use crate::forge::{ForgeError, JobFailure};
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -18,7 +18,7 @@ pub(super) struct Decided {
     pub merge_sha: Option<String>,
     /// The members with a change that is not on the target branch as rendered.
     pub missing: Vec<Expelled>,
-    /// Why its jobs failed, if its content is not the cause; or what is wrong with its head.
+    /// Why its jobs failed, if its content is not the cause; or what is wrong with its head or its start.
     pub said: Option<String>,
     /// The base of a new head of its branch.
     pub start_sha: Option<String>,
@@ -53,12 +53,22 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                     Err(EffectError::Store(error)) => return Err(error),
                 }
             }
-            Next::AskStart if asked.start_on_target.is_none() && observed.orders_first_merge(&*relay.forge, batch) => {
-                asked.start_on_target = Some(true);
-            }
-            Next::AskStart if asked.start_on_target.is_none() => match relay.is_start_on_target(batch).await {
-                Ok(is_there) => asked.start_on_target = Some(is_there),
-                Err(error) => return Ok(unanswered(&error, batch)),
+            Next::AskStart if asked.start.is_none() && observed.orders_first_merge(&*relay.forge, batch) => asked.start = Some(Start::Fits),
+            Next::AskStart if asked.start.is_none() => match start::compare(relay, batch).await {
+                // The newer commit may be the merge itself. Only a new look has its facts.
+                Ok(Start::Outdated) if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) => {
+                    return Ok(unknown(batch));
+                }
+                Ok(start) => {
+                    asked.start = Some(start);
+                    said = match start {
+                        Start::Outdated => Some("a newer commit has touched its keys, entries or files".to_owned()),
+                        Start::Unreadable => Some("a newer commit has made one of its files invalid".to_owned()),
+                        Start::Fits | Start::Removed => None,
+                    };
+                }
+                Err(EffectError::Forge(error)) => return Ok(unanswered(&error, batch)),
+                Err(EffectError::Store(error)) => return Err(error),
             },
             Next::AskDrops if asked.dropped_before.is_none() => {
                 asked.dropped_before = Some(was_dropped_before(&relay.store, batch).await?);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::decide::fit::is_untouched;
 use model::decide::render::{Members, RenderedFile, render_with_places};
 use model::decide::settlement::Head;
 use model::paths::is_generated;
@@ -53,7 +54,8 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     let places = batch.layout.places();
     let mut members = batch::contents(&relay.store, batch.id).await?;
     Box::pin(crate::rollback::prepare_again(relay, &project, &mut members)).await?;
-    let rendered = render_with_places(&places, &members, &base(start, &places, &members).await?, &[String::new()]);
+    let files = base(start, &places, &members).await?;
+    let rendered = render_with_places(&places, &members, &files, &[String::new()]);
     let differing = difference::between(start, At { commit: head_sha, ..start }).await?;
     let mut wrong: Vec<&str> = rendered.files.iter().filter(|file| !has_file(&differing, file)).map(|file| file.path.as_str()).collect();
     let old_start = batch.start_sha.as_deref().unwrap_or(&start_sha);
@@ -74,7 +76,9 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     // If the target branch has changed a file of the batch, a merge by Git can give another text than the edits.
     let may_conflict = has_moved && wrong.iter().all(|path| is_edited(path));
     let head = if wrong.is_empty() && rendered.expelled.is_empty() {
-        if has_moved && !keeps_order(relay, batch, &start_sha, &members).await? { Head::Outdated } else { Head::SameEdits }
+        let is_touched =
+            has_moved && !is_untouched(&places, &members, &base(At { commit: old_start, ..start }, &places, &members).await?, &files);
+        if is_touched || has_moved && !keeps_order(relay, batch, &start_sha, &members).await? { Head::Outdated } else { Head::SameEdits }
     } else if may_conflict && all_differ(At { commit: old_start, ..start }, start, &wrong).await? {
         Head::Outdated
     } else {

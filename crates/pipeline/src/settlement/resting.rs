@@ -49,8 +49,10 @@ async fn digest_if_resting(relay: &Relay, batch: &Batch) -> Result<Option<String
     if batch.step == WAITS_FOR_APPROVAL && newer_values::are_due(&relay.store, batch).await? {
         return Ok(None);
     }
+    // Only a full look compares the batch with a new head of the target branch.
+    if branch::position(&relay.store, &project_of(batch)).await?.head_sha.as_ref() != batch.fits_sha.as_ref().or(batch.start_sha.as_ref()) {
+        return Ok(None);
+    }
     let Ok(Some(activity)) = relay.forge.activity(&project_of(batch), iid).await else { return Ok(None) };
-    // After a force-push, auto-merge would bring the removed commits back. Only a full look prevents that.
-    let head = if relay.forge.has_auto_merge() { branch::position(&relay.store, &project_of(batch)).await?.head_sha } else { None };
-    Ok(Some(blob_id(&json!([activity, head, batch.step, batch.target_branch, batch.required_checks]).to_string())))
+    Ok(Some(blob_id(&json!([activity, batch.step, batch.target_branch, batch.required_checks]).to_string())))
 }

@@ -31,6 +31,8 @@ pub struct Batch {
     pub mr_url: Option<String>,
     pub start_sha: Option<String>,
     pub head_sha: Option<String>,
+    /// The last head of the target branch that the batch was found to fit.
+    pub fits_sha: Option<String>,
     pub step: String,
     /// Seconds since the step began.
     pub step_age_s: i64,
@@ -118,7 +120,7 @@ impl Batch {
 const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
     SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.fail_cause, b.code, b.message, \
-           b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.step, \
+           b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.fits_sha, b.step, \
            CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
                     THEN {Overdue::NotStarted} \

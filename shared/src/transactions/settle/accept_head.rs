@@ -28,7 +28,8 @@ outcomes! {
 const REPLACE_READ_HEAD: &str = sql!(
     "/* accept_head.replace_read_head */ \
     UPDATE merge_batch SET runs_since = IF(LEFT(step, 6) = 'waits_', CURRENT_TIMESTAMP(6), runs_since), step = 'head_accepted', \
-        head_sha = ?, start_sha = ?, updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        head_sha = ?, start_sha = ?, fits_sha = NULL, \
+        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND head_sha = ?"
 );
 

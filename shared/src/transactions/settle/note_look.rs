@@ -1,6 +1,6 @@
 //! Stores what a look at the merge request of a waiting batch has found.
 //!
-//! Guard: the batch is RUNNING, and a note is new. Refusal: `Unchanged`. Lock: batch.
+//! Guard: the batch is RUNNING, a note is new, and a compared start commit is still that of the batch. Refusal: `Unchanged`. Lock: batch.
 
 use model::ids::BatchId;
 
@@ -19,6 +19,8 @@ pub enum Found {
     Note(Option<String>),
     /// The hash of the merge request before a full look.
     Digest(String),
+    /// The batch, made on `start_sha`, fits this head of the target branch.
+    Fit { start_sha: String, target_sha: String },
 }
 
 outcomes! {
@@ -40,6 +42,11 @@ const SET_DIGEST: &str = sql!(
     WHERE id = ? AND status = {BatchStatus::Running}"
 );
 
+const SET_FIT: &str = sql!(
+    "/* note_look.set_fit_of_compared_batch */ \
+    UPDATE merge_batch SET fits_sha = ?, version = version + 1 WHERE id = ? AND status = {BatchStatus::Running} AND start_sha = ?"
+);
+
 impl Guarded for NoteLook {
     const NAME: &'static str = "note_look";
     type Outcome = NoteLookOutcome;
@@ -48,6 +55,7 @@ impl Guarded for NoteLook {
         let changed = match &self.found {
             Found::Note(note) => tx.write(SET_NOTE, (note, self.batch, note)).await?,
             Found::Digest(digest) => tx.write(SET_DIGEST, (digest, self.batch)).await?,
+            Found::Fit { start_sha, target_sha } => tx.write(SET_FIT, (target_sha, self.batch, start_sha)).await?,
         };
         if changed == 0 { refuse(NoteLookOutcome::Unchanged) } else { commit(NoteLookOutcome::Noted) }
     }

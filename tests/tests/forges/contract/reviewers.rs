@@ -7,6 +7,7 @@ use model::ids::OperationId;
 use model::state::BatchStatus;
 use muster_tests::deadline::until;
 use muster_tests::forge::TestForge;
+use muster_tests::probes::{At, Meddle};
 use muster_tests::set;
 use pipeline::settlement::newer_values::REVIEW_S;
 use pipeline::settlement::settle;
@@ -48,6 +49,15 @@ impl Team {
 
     pub async fn opened_after(&self, earlier: Option<&Batch>) -> Batch {
         self.batch_when("a new merge request", |now| now.mr_iid.is_some() && earlier.is_none_or(|earlier| earlier.id != now.id)).await
+    }
+
+    async fn let_next_look_merge(&self, batch: &Batch) {
+        let TestForge { forge, project, .. } = &self.tested;
+        self.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
+        until("a mergeable pull request", async || {
+            forge.observe(project, &batch.branch(), batch.mr_iid).await.expect("an answer").filter(|facts| facts.is_due_to_merge())
+        })
+        .await;
     }
 
     async fn land(&self, batch: &Batch) {
@@ -116,6 +126,60 @@ pub async fn a_bot_may_add_generated_paths_and_no_other_file(kind: ForgeKind) {
 }
 
 /// A person updates the branch, and resolves the conflict in favour of the batch.
+#[tokio::test]
+async fn muster_does_not_merge_into_a_file_that_has_moved() {
+    let team = Team::new(ForgeKind::GitHub).await;
+    let change = team.deploy("shop", "v2").await;
+    let batch = team.opened_after(None).await;
+    team.tested.push("main", &[(SHOP, None), ("access/apps/store.yaml", Some("tag: v1\n"))]).await;
+    team.let_next_look_merge(&batch).await;
+    team.batch_when("the end of the change", |now| now.status == BatchStatus::Blocked || now.id != batch.id && !now.status.is_active())
+        .await;
+    assert_eq!((team.muster.status_of(&change).await, team.file("access/apps/store.yaml").await.as_str()), ("REJECTED", "tag: v1"));
+}
+
+#[tokio::test]
+async fn a_withdrawal_during_the_last_comparison_stops_the_merge() {
+    let mut team = Team::new(ForgeKind::GitHub).await;
+    let change = team.deploy("shop", "v2").await;
+    let batch = team.opened_after(None).await;
+    team.tested.push("main", &[(CART, Some("tag: v9\n"))]).await;
+    team.let_next_look_merge(&batch).await;
+    let withdrawal = "UPDATE operation SET withdraw_requested_at = CURRENT_TIMESTAMP(6)";
+    let meddle = Meddle::new("note_look", At::Named("note_look.set_fit_of_compared_batch"), team.muster.world.session().await, withdrawal);
+    team.muster.relay.store = team.muster.world.store_probed(meddle);
+    team.batch_when("the end of the batch", |now| !now.status.is_active()).await;
+    assert_eq!((team.muster.status_of(&change).await, team.file(SHOP).await.as_str()), ("WITHDRAWN", "tag: v1"));
+}
+
+#[tokio::test]
+async fn an_update_of_the_branch_hides_no_commit_to_the_key() {
+    for (tags, end) in [(&["v2"][..], "MERGED"), (&["hotfix", "v1"], "REJECTED")] {
+        let team = Team::new(ForgeKind::GitHub).await;
+        let change = team.deploy("shop", "v2").await;
+        let batch = team.opened_after(None).await;
+        for tag in tags {
+            team.tested.push("main", &[(SHOP, Some(&format!("tag: {tag}\n")))]).await;
+        }
+        team.update_by_hand(&batch).await;
+        let next =
+            team.batch_when("a decision", |now| now.head_sha != batch.head_sha && (now.id == batch.id || !now.status.is_active())).await;
+        assert_eq!((team.muster.status_of(&change).await, next.mr_iid), (end, None));
+    }
+}
+
+#[tokio::test]
+async fn a_commit_to_another_key_keeps_the_pull_request_and_its_approval() {
+    let team = Team::new(ForgeKind::Gitea).await;
+    team.tested.push("main", &[(SHOP, Some("tag: v1\nname: shop\nreplicas: 1\n"))]).await;
+    team.deploy("shop", "v2").await;
+    let batch = team.opened_after(None).await;
+    team.tested.approve(iid(&batch)).await;
+    team.tested.push("main", &[(SHOP, Some("tag: v1\nname: shop\nreplicas: 5\n"))]).await;
+    team.land(&batch).await;
+    assert_eq!(team.file(SHOP).await, "tag: v2\nname: shop\nreplicas: 5");
+}
+
 pub async fn a_hotfix_in_the_new_base_stays(kind: ForgeKind) {
     let team = Team::new(kind).await;
     let change = team.deploy("shop", "v2").await;

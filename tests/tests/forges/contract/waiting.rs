@@ -115,6 +115,16 @@ async fn a_force_push_ends_a_long_wait_with_auto_merge_at_once() {
 }
 
 #[tokio::test]
+async fn no_review_is_awaited_for_a_value_that_a_person_has_committed() {
+    let (team, batch) = resting(ForgeKind::GitHub).await;
+    team.tested.push("main", &[(SHOP, Some("tag: v2\n"))]).await;
+    team.muster.sweep().await;
+    assert_eq!(team.muster.batch(batch.id).await.fail_code.as_deref(), Some("conflict"));
+    let next = team.batch_when("the next batch", |now| now.status == BatchStatus::Succeeded).await;
+    assert_eq!((next.code.as_deref(), next.mr_iid), (Some("already_applied"), None));
+}
+
+#[tokio::test]
 async fn a_newer_value_ends_a_long_wait_at_once() {
     let (team, batch) = resting(ForgeKind::GitHub).await;
     team.deploy("shop", "v3").await;

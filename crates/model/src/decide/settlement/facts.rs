@@ -112,6 +112,19 @@ pub enum Head {
     OtherEdits,
 }
 
+/// What has happened on the target branch since the batch's start commit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Start {
+    /// Nothing that concerns the batch.
+    Fits,
+    /// A newer commit has touched the place of a member, or a merge would give a wrong text.
+    Outdated,
+    /// A newer commit has made a file of the batch invalid.
+    Unreadable,
+    /// A force-push has removed the start commit. A merge would bring the removed commits back.
+    Removed,
+}
+
 /// Git's answer to the question whether the batch's commit is on the target branch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OnTarget {
@@ -150,8 +163,7 @@ pub enum Target {
 pub struct FetchedFacts {
     pub on_target: Option<OnTarget>,
     pub head: Option<Head>,
-    /// Whether the target branch still contains the batch's start commit.
-    pub start_on_target: Option<bool>,
+    pub start: Option<Start>,
     /// Whether a merge train has dropped an earlier batch with one of the members. For a single member, it was alone there, too.
     pub dropped_before: Option<bool>,
     pub jobs: Option<Jobs>,

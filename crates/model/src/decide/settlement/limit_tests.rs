@@ -8,7 +8,9 @@ fn results(batch: &BatchState, merge_request: &MergeRequestState, asked: Fetched
     let jobs = [Jobs::Script { runs: 1 }, Jobs::Script { runs: 2 }, Jobs::Infrastructure, Jobs::Running];
     let answered: Vec<FetchedFacts> = match decide(batch, merge_request, asked) {
         Next::AskTarget => ANSWERS.map(|answer| FetchedFacts { on_target: Some(answer), ..asked }).into(),
-        Next::AskStart => [true, false].map(|answer| FetchedFacts { start_on_target: Some(answer), ..asked }).into(),
+        Next::AskStart => [Start::Fits, Start::Outdated, Start::Unreadable, Start::Removed]
+            .map(|answer| FetchedFacts { start: Some(answer), ..asked })
+            .into(),
         Next::AskDrops => [true, false].map(|answer| FetchedFacts { dropped_before: Some(answer), ..asked }).into(),
         Next::AskJobs => jobs.map(|answer| FetchedFacts { jobs: Some(answer), ..asked }).into(),
         Next::AskTargetPipeline => {

@@ -62,7 +62,7 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
 const CONVICTED: FetchedFacts = FetchedFacts {
     head: Some(Head::OtherEdits),
     on_target: None,
-    start_on_target: Some(true),
+    start: Some(Start::Fits),
     dropped_before: Some(false),
     jobs: Some(Jobs::Script { runs: 2 }),
     target: Some(Target::Green),
@@ -80,7 +80,7 @@ fn act_on(batch: &BatchState, merge_request: &MergeRequestState, answers: Fetche
         match decide(batch, merge_request, asked) {
             Next::AskTarget => asked.on_target = answers.on_target,
             Next::AskHead => asked.head = answers.head,
-            Next::AskStart => asked.start_on_target = answers.start_on_target,
+            Next::AskStart => asked.start = answers.start,
             Next::AskDrops => asked.dropped_before = answers.dropped_before,
             Next::AskJobs => asked.jobs = answers.jobs,
             Next::AskTargetPipeline => asked.target = answers.target,
