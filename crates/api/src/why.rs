@@ -65,11 +65,14 @@ pub struct WhyFacts {
     /// The code and the message with which the batch is blocked, fails or has ended.
     pub cause: Option<String>,
     pub message: Option<String>,
-    /// What the forge says about the pipeline, or that the batch was merged after its failure.
+    /// What the forge says about the pipeline, what a merge lacks, or that the batch was merged after its failure.
     pub note: Option<String>,
     /// Why Muster expects to reject a waiting change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
+    /// What an operator can do about a batch that the forge has merged or is merging, line by line.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cures: Vec<String>,
 }
 
 /// An intended effect that is not performed yet, or was given up.

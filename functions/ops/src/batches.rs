@@ -1,17 +1,21 @@
 //! Actions on batches: abort, requeue, unblock.
 
 mod confirmed;
+pub(crate) mod cures;
 
 use std::time::Instant;
 
 use api::ops::batches::{BatchState, Settlement};
 use model::decide::job_output::Findings;
+use model::decide::settlement::{MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
+use pipeline::forge::MrState;
 use pipeline::relay::Relay;
 use pipeline::settlement::{PATIENCE, settle};
 use serde_json::{Value, json};
 use shared::read::operate::ops_show;
+use shared::read::settle::batch;
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::commanded::{Commanded, Subject};
 use shared::transactions::settle::batch_row::SettleOutcome;
@@ -51,6 +55,9 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
     if is_confirmed && let Some(answer) = confirmed::end(relay, batch, &command, ending, stop_at).await? {
         return Ok(answer);
     }
+    if !is_confirmed && let Some(reason) = refusal_as_merged(relay, batch).await? {
+        return Ok(OpsAnswer::refused(reason, snapshot(relay, batch).await?));
+    }
     let transaction = BeginFail {
         batch,
         // The id of the audit record, which names actor and reason. A principal may be too long for this column.
@@ -74,6 +81,20 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         Ok((progress, after)) => answer.with("after", after).and(&Settlement { settlement: json!(progress).as_str().map(str::to_owned) }),
         Err(error) => answer.and(&unfinished(&error)),
     })
+}
+
+/// A merged merge request cannot be withdrawn, so its batch would fail for ever.
+async fn refusal_as_merged(relay: &Relay, id: BatchId) -> Result<Option<String>, StoreError> {
+    let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(None) };
+    if batch.status != BatchStatus::Blocked || !matches!(batch.code.as_deref(), Some(MERGED_OTHER_CONTENT | MERGED_NOT_ON_TARGET)) {
+        return Ok(None);
+    }
+    // A merge that was cut off can leave the merge request open.
+    if crate::why::facts(relay, id).await?.is_some_and(|facts| facts.state == MrState::Opened) {
+        return Ok(None);
+    }
+    let cures = cures::after_merge(batch.code.as_deref(), &batch).unwrap_or_default();
+    Ok(Some(format!("the forge has merged batch {id}, so Muster cannot withdraw it; {}", cures.join(". "))))
 }
 
 fn unfinished(error: &StoreError) -> Settlement {

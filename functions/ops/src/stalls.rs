@@ -32,7 +32,7 @@ async fn of_batch(store: &Store, batch: &ActiveBatch) -> Result<Option<(String, 
     Ok(match Wait::of_batch(batch) {
         Wait::Operator { .. } => {
             let cause = codes::explained(batch.code.as_deref(), None).unwrap_or_default();
-            let todo = format!("read `muster why {id}`, remove the cause, and then unblock, requeue or abort the batch");
+            let todo = format!("read `muster why {id}`, which names the cause and the orders that end the block");
             Some((format!("batch {id} is BLOCKED: {cause}"), todo))
         }
         // A batch that fails because it could not be opened is still reported.

@@ -3,23 +3,29 @@
 mod batch;
 mod request;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::waits::Wait;
 use api::{Why, WhyAnswer, WhyFacts};
+use model::decide::settlement::{MERGED_OTHER_CONTENT, OnTarget};
 use model::ids::BatchId;
 use pipeline::forge::MrFacts;
 use pipeline::relay::{Relay, project_of};
+use pipeline::settlement::look;
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::claim::plan::asked;
 use shared::transactions::operate::commanded::Subject;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::batches::cures;
 use crate::fields::Fields;
 
 /// Time for one call to the forge.
 const FORGE_LIMIT: Duration = Duration::from_secs(5);
+/// Most differences of a merge that an answer names.
+const DIFFERENCES_MAX: usize = 5;
 
 /// An explanation without its status, which the caller adds.
 fn held(name: &str, holder: Value, since: Option<&str>, reason: String, next: impl Into<String>) -> Why {
@@ -43,7 +49,7 @@ fn cause_of(code: Option<&str>, message: Option<&str>) -> String {
 }
 
 /// The merge request of a batch; `None` if the forge does not answer in time.
-async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
+pub(crate) async fn facts(relay: &Relay, batch: BatchId) -> Result<Option<MrFacts>, StoreError> {
     let Some(batch) = shared::read::settle::batch::find(&relay.store, batch).await? else { return Ok(None) };
     let project = project_of(&batch);
     let branch = batch.branch();
@@ -56,6 +62,33 @@ async fn awaited(relay: &Relay, batch: BatchId) -> Result<String, StoreError> {
         return Ok("; Muster could not ask the forge who must act".to_owned());
     };
     Ok(format!("; {}", facts.people_note().as_deref().unwrap_or("the forge does not say what is missing")))
+}
+
+/// Advises on a stopped batch that the forge has merged. Git says which files differ. Their paths can name people, so they are not
+/// stored in the message of the batch, which each caller can read.
+async fn add_cures(relay: &Relay, why: &mut Why) -> Result<(), StoreError> {
+    let Some(facts) = &mut why.facts else { return Ok(()) };
+    let Some(id) = facts.batch_id else { return Ok(()) };
+    let Some(batch) = shared::read::settle::batch::find(&relay.store, id).await? else { return Ok(()) };
+    if !batch.status.is_active() || batch.may_proceed() {
+        return Ok(());
+    }
+    let mut code = batch.code.as_deref();
+    // The merge can also have come after the batch had stopped for another cause.
+    if let Some(seen) = tokio::time::timeout(FORGE_LIMIT, look(relay, &batch)).await.ok().transpose()?
+        && seen.on_target == OnTarget::OtherContent
+    {
+        code = Some(MERGED_OTHER_CONTENT);
+        let reasons: BTreeSet<&str> = seen.missing.iter().map(|one| one.reason.as_str()).collect();
+        let note = Vec::from_iter(reasons.into_iter().take(DIFFERENCES_MAX)).join("; ");
+        why.reason += &format!("; {note}");
+        facts.note = Some(note);
+    }
+    if let Some(cures) = cures::after_merge(code, &batch) {
+        why.next = cures.join(". ");
+        facts.cures = cures;
+    }
+    Ok(())
 }
 
 pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
@@ -85,5 +118,6 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
         why.reason += &format!("; {note}");
         why.facts.get_or_insert_default().note = Some(note);
     }
+    add_cures(relay, &mut why).await?;
     Ok(OpsAnswer::done(&WhyAnswer { why }))
 }

@@ -109,6 +109,9 @@ fn next(why: &Why, id: &str, request: Option<&RequestAnswer>) -> Option<String> 
 
 fn next_of_batch(facts: &WhyFacts) -> Option<String> {
     let batch = facts.batch_id?;
+    if !facts.cures.is_empty() {
+        return Some(facts.cures.join("\n"));
+    }
     Some(match facts.batch_code.as_deref()? {
         "blocked" => format!(
             "an operator decides, unless the change reaches the target branch.\n{}\
