@@ -2165,8 +2165,8 @@
 - id: R-order-hotfix
   what: "a commit of somebody else rejects a change"
   file: crates/pipeline/src/history.rs
-  text: "!self.has_changed(since, path, change).await?"
-  replacement: "true"
+  text: "!is_all_ours"
+  replacement: "false"
   killers: [values::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
 
 - id: R-order-first-run
@@ -4124,14 +4124,133 @@
 - id: R-start-on-target
   what: "a batch whose start commit has left the target branch is made again"
   file: crates/model/src/decide/settlement.rs
-  text: "asked.start_on_target == Some(false)"
+  text: "asked.start == Some(Start::Removed)"
   replacement: "false"
   killers: [scenarios::rewrites::a_merge_does_not_bring_back_a_commit_that_a_force_push_removed]
+
+- id: R-since-each-commit
+  what: "the newest commits of others are compared one by one"
+  file: crates/pipeline/src/history/line.rs
+  text: "number < SINGLE_COMMITS_MAX"
+  replacement: "false"
+  killers: [values::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
+
+- id: R-since-recorded
+  what: "an older commit is compared if the history of values has it"
+  file: crates/pipeline/src/history/line.rs
+  text: "known.contains(&line[position])"
+  replacement: "false"
+  killers: [values::reverts::a_waiting_build_does_not_replace_a_revert]
+
+- id: R-since-pull
+  what: "a merge by git pull hides no commit"
+  file: crates/pipeline/src/history/line.rs
+  text: "known.contains(id)"
+  replacement: "false"
+  killers: [values::reverts::a_revert_counts_also_behind_the_merge_of_a_git_pull]
+
+- id: R-since-repair
+  what: "a syntax error and its repair reject no change"
+  file: crates/pipeline/src/history.rs
+  text: "line[older] != since"
+  replacement: "false"
+  killers: [values::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
+
+- id: R-since-outdated
+  what: "a batch that no longer fits the branch is made again"
+  file: crates/model/src/decide/settlement.rs
+  text: "asked.start != Some(Start::Fits)"
+  replacement: "false"
+  killers: [scenarios::open_batches::a_person_who_is_added_by_hand_too_gets_one_entry]
+
+- id: R-since-came-back
+  what: "a value that came back stops an open batch"
+  file: crates/pipeline/src/settlement/start.rs
+  text: "commits.len() > 1"
+  replacement: "false"
+  killers: [scenarios::open_batches::a_value_that_came_back_stays]
+
+- id: R-since-values
+  what: "the keys of an open batch are untouched"
+  file: crates/model/src/decide/fit.rs
+  text: "has_same_values(members, start, head)"
+  replacement: "true"
+  killers: [scenarios::open_batches::a_hotfix_stays_also_in_a_key_that_the_batch_did_not_have_to_change]
+
+- id: R-since-entries
+  what: "the entries of an open batch are untouched"
+  file: crates/model/src/decide/fit.rs
+  text: "has_same_entries(places, members, start, head)"
+  replacement: "true"
+  killers: [scenarios::open_batches::another_entry_of_the_person_also_stops_a_grant_with_its_own_change]
+
+- id: R-since-work
+  what: "a new batch would do the same work"
+  file: crates/model/src/decide/fit.rs
+  text: "does_same_work(&made, &again)"
+  replacement: "true"
+  killers: [scenarios::open_batches::a_grant_does_not_land_without_the_access_that_it_requires]
+
+- id: R-since-merged-text
+  what: "the merged text is valid"
+  file: crates/model/src/decide/fit.rs
+  text: "survives_merge(file, &again, start, head)"
+  replacement: "true"
+  killers: [scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice]
+
+- id: R-since-own-merge
+  what: "Muster compares the batch directly before its own merge"
+  file: crates/pipeline/src/relay/own_merge.rs
+  text: "self.is_outdated(batch).await?"
+  replacement: "false"
+  killers: [contract::reviewers::muster_does_not_merge_into_a_file_that_has_moved]
+
+- id: R-since-push
+  what: "a push settles the batches that it has outdated"
+  file: functions/settle/src/branches.rs
+  text: "crate::settle_one(relay, batch, stop_at).await"
+  replacement: "true"
+  killers: [scenarios::open_batches::a_push_that_moves_the_file_closes_the_merge_request_at_once]
+
+- id: R-since-revoke-round
+  what: "a revoke of a grant in a batch starts a round"
+  file: shared/src/transactions/admit/decide.rs
+  text: "grant.is_in_batch()"
+  replacement: "false"
+  killers: [scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
+
+- id: S-since-revoke
+  what: "a grant that a revoke has overtaken stops its batch"
+  statement: corrections.read_active_batch
+  text: "request.withdraw_requested_at IS NOT NULL"
+  replacement: "FALSE"
+  killers: [scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
+
+- id: S-since-start
+  what: "the batch still has the start commit that was compared"
+  statement: note_look.set_fit_of_compared_batch
+  text: " AND start_sha = ?"
+  replacement: " AND ? IS NOT NULL"
+  killers: [scenarios::open_batches::the_entry_of_another_person_keeps_the_merge_request_and_is_compared_once]
+
+- id: R-since-late-withdrawal
+  what: "a withdrawal during the last calls stops the merge"
+  file: crates/pipeline/src/relay/own_merge.rs
+  text: "self.gives_way(&batch.partition, batch.id).await?"
+  replacement: "false"
+  killers: [contract::reviewers::a_withdrawal_during_the_last_comparison_stops_the_merge]
+
+- id: R-since-merged-requeue
+  what: "a merged batch refuses a plain requeue"
+  file: functions/ops/src/batches.rs
+  text: "batch.status != BatchStatus::Blocked"
+  replacement: "true"
+  killers: [scenarios::open_batches::why_names_the_file_of_a_wrong_merge_and_each_of_its_cures_works]
 
 - id: R-arm-after-rewrite
   what: "auto-merge is not set after a force-push"
   file: crates/pipeline/src/relay/merge.rs
-  text: "self.forge.has_auto_merge() && self.refuses_rewritten_target(&batch).await?"
+  text: "self.forge.has_auto_merge() && self.is_outdated(&batch).await?"
   replacement: "false"
   killers: [scenarios::rewrites::auto_merge_is_not_set_after_a_force_push]
 
@@ -5351,7 +5470,15 @@
   file: crates/pipeline/src/settlement/head.rs
   text: "!keeps_order(relay, batch, &start_sha, &members).await?"
   replacement: "false"
-  killers: [contract::gitlab::a_hotfix_in_the_new_base_stays]
+  killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
+
+- id: R-since-updated
+  what: "the places of the members are untouched in the new base"
+  file: crates/pipeline/src/settlement/head.rs
+  within: "if is_touched ||"
+  text: "is_touched"
+  replacement: "false"
+  killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
 
 - id: R-review-time
   what: "a reviewer gets time before the next replacement"

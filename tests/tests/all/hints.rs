@@ -14,7 +14,7 @@ use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 /// Delivers hints to `settle` in one event of the queue; all must be acknowledged.
-async fn deliver(journey: &Journey, hints: &[Value]) {
+pub async fn deliver(journey: &Journey, hints: &[Value]) {
     let record = |(at, hint): (usize, &Value)| {
         json!({ "messageId": at.to_string(), "receiptHandle": "r", "body": hint.to_string(), "attributes": {}, "messageAttributes": {},
             "eventSource": "aws:sqs" })

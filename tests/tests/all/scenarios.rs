@@ -10,6 +10,7 @@ mod killed;
 mod neighbours;
 mod never_blocked;
 pub mod obstructions;
+mod open_batches;
 mod rewrites;
 mod rights;
 mod rounds;
