@@ -1,6 +1,7 @@
 //! Today's functions continue with the database of a released version.
 
 mod history;
+mod open_work;
 mod order;
 
 use std::fs::File;
