@@ -92,6 +92,16 @@ impl Server {
         self.lines.recv().await.expect("the server still runs")
     }
 
+    /// The lines of its log that nobody has taken yet.
+    pub fn new_lines(&mut self) -> Vec<String> {
+        std::iter::from_fn(|| self.lines.try_recv().ok()).collect()
+    }
+
+    /// As `kill -9`.
+    pub async fn kill(&mut self) {
+        self.process.kill().await.expect("it is ours");
+    }
+
     /// Asks the server to end, and returns its exit code.
     pub async fn end(mut self) -> Option<i32> {
         let id = self.process.id().expect("it runs").to_string();

@@ -12,7 +12,6 @@ mod e2e {
 
 mod slow {
     mod cases;
-    mod histories;
     mod moments;
     mod returning;
 }

@@ -192,6 +192,13 @@ impl StandIn {
         self.app.push(branch, changes, message, &Person::named(person)).await
     }
 
+    /// A person pushes a commit that is already in the repository, by force if necessary.
+    pub async fn move_branch(&self, branch: &str, commit: &str) -> Result<()> {
+        let _gate = self.app.gate.lock().await;
+        self.app.repo.force_ref(&format!("refs/heads/{branch}"), commit).await?;
+        self.app.refresh_all().await
+    }
+
     /// Adds a pipeline of a branch at its current head; returns its id.
     pub async fn add_branch_pipeline(&self, branch: &str, status: Status) -> Result<u64> {
         self.app.add_branch_pipeline(branch, status, None).await

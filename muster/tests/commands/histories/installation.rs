@@ -1,209 +1,192 @@
-//! Muster with a repository, as callers and operators reach it. Nothing happens here unless the test causes it.
+//! The program under test: `muster serve` with its database, and the commands that call it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use admit::AdmitState;
-use axum::Router;
-use axum::body::{Body, to_bytes};
-use axum::extract::{Request, State};
-use axum::response::Response;
-use local::gitlab::{MrState, PipelinePlan, PipelineStatus};
-use muster_tests::journey::{Journey, order, stop_at};
-use muster_tests::partition_key;
-use muster_tests::rules::person;
-use pipeline::rounds::{asked_event, follow_up_event};
+use api::deploys::HistoryPage;
+use muster_tests::World;
+use reqwest::{Client, RequestBuilder, StatusCode};
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use shared::read::settle::batch::active_batches;
-use tokio::net::TcpListener;
-use tokio::task::JoinHandle;
 
-use super::seen::Tested;
-use super::steps::{Author, FILES, FileIndex};
-use crate::running::{Done, muster, run};
+use super::files::Place;
+use super::forge::Forge;
+use crate::issuer::Issuer;
+use crate::running::{Done, Server, command_of, run};
 
-pub const FIRST_VALUE: &str = "first";
-pub const OWNER: &str = "owner@x.org";
-
-const RULES: &str = "rules:
-  - {name: on-call, actions: change, targets: default, subjects: '*', paths: apps/, callers: 'person:on-call@x.org', hold: true}
+pub const RULES: &str = "rules:
+  - {name: on-call, actions: change, targets: default, subjects: '*', paths: apps/, callers: operators, hold: true}
   - {name: reviewed, actions: change, targets: default, subjects: '*', paths: apps/, callers: 'person:proposer@x.org', approvers: owner@x.org}
-  - {name: direct, actions: change, targets: default, subjects: '*', paths: apps/, callers: everyone}
+  - {name: jobs, actions: change, targets: default, subjects: '*', paths: apps/, callers: everyone}
+  - {name: give, actions: grant, targets: '*', subjects: '*', roles: '*', callers: operators}
+  - {name: ask, actions: grant, targets: '*', subjects: '*', roles: '*', callers: everyone, approvers: owner@x.org}
+  - {name: remove, actions: revoke, targets: '*', subjects: '*', callers: operators}
 ";
 
-pub fn name_of(author: Author) -> &'static str {
-    match author {
-        Author::Job => "job@x.org",
-        Author::Person | Author::Committer => "ann@x.org",
-        Author::Proposer => "proposer@x.org",
-        Author::OnCall => "on-call@x.org",
-    }
-}
+/// The exit code for "Muster cannot answer now". An overloaded machine can cause it, so the caller tries again.
+const UNAVAILABLE: i32 = 5;
+const TRIES: u32 = 30;
+const TRY_AGAIN_AFTER: Duration = Duration::from_secs(1);
 
-/// The real handler of the API on a port.
-struct Api {
-    url: String,
-    task: JoinHandle<()>,
-}
-
-impl Api {
-    async fn start(journey: &Journey) -> Self {
-        let state = AdmitState { call_limit: muster_tests::deadline::DEADLINE, ..AdmitState::on(journey.relay.store.clone()) };
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let url = format!("http://{}", listener.local_addr().expect("its address"));
-        let routes = Router::new().fallback(answer).with_state(state);
-        Self { url, task: tokio::spawn(async move { axum::serve(listener, routes).await.expect("the API serves") }) }
-    }
-}
-
-impl Drop for Api {
-    fn drop(&mut self) {
-        self.task.abort();
-    }
-}
-
-/// The token of a call is the name of its caller.
-async fn answer(State(state): State<AdmitState>, request: Request) -> Response {
-    let (mut parts, body) = request.into_parts();
-    let caller = person(parts.headers["authorization"].to_str().expect("a token").trim_start_matches("Bearer "));
-    parts.extensions.insert(Arc::new(caller));
-    let body = Vec::from(to_bytes(body, usize::MAX).await.expect("a body"));
-    admit::respond(&state, Request::from_parts(parts, body)).await.map(Body::from)
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Caller {
+    Operator,
+    Job,
+    /// Its requests need the approval of the owner.
+    Proposer,
+    Owner,
 }
 
 pub struct Installation {
-    api: Api,
-    journey: Journey,
-    /// The values that the commit of each merge request writes.
-    written: BTreeMap<u64, Vec<(FileIndex, String)>>,
+    pub server: Server,
+    pub world: World,
+    settings: Vec<(&'static str, String)>,
+    tokens: BTreeMap<Caller, String>,
+    http: Client,
+    _issuer: Arc<Issuer>,
+}
+
+/// It reads no root certificates, which would take longer than most steps.
+pub fn http_client() -> Client {
+    Client::builder().no_proxy().tls_certs_only([]).build().expect("a client")
+}
+
+fn program() -> String {
+    local::environment::variable("PROGRAM").unwrap_or_else(|| env!("CARGO_BIN_EXE_muster").to_owned())
+}
+
+async fn serve(settings: &[(&'static str, String)]) -> Server {
+    let mut command = command_of(&program(), &["serve", "--listen", "127.0.0.1:0"]);
+    command.current_dir("/").envs(settings.iter().cloned());
+    Server::of(command).await
 }
 
 impl Installation {
-    pub async fn new() -> Self {
-        let journey = Journey::new().await;
-        journey.forge.stop_clock();
-        // With a stopped clock, such a pipeline runs until the test ends it.
-        journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(1)));
-        let first = format!("tag: {FIRST_VALUE}\n");
-        let mut files = FILES.map(|file| (file, Some(first.as_str()))).to_vec();
-        files.push((model::rules::FILE, Some(RULES)));
-        journey.forge.push_as("ann", "main", &files, "Add the applications").await.expect("a push");
-        let installation = Self { api: Api::start(&journey).await, journey, written: BTreeMap::new() };
-        // One failed pipeline fails a single request. No number of failures blocks a batch or pauses a partition.
-        let settings = json!({
-            "allowed_prefixes": ["access/", "apps/"], "gather_ms": 0, "job_retries": 0, "infra_attempts": 100, "convictions": 100,
-            "apply_checks": ["apps/**=deploy"],
+    pub async fn start(forge: &Forge) -> Self {
+        let world = World::new().await;
+        world.sql("DELETE FROM merge_partition", ()).await;
+        let issuer = Issuer::start().await;
+        let own = [
+            ("DATABASE_URL", world.url()),
+            // `PROGRAM` may be newer than this test.
+            ("MIGRATE", "true"),
+            ("JWT_ISSUER", &issuer.url),
+            ("JWT_AUDIENCE", "muster"),
+            ("PERSON_CLAIM", "email"),
+            ("OPERATOR_CLAIM", "groups"),
+            ("OPERATOR_VALUE", "operator"),
+        ];
+        let mut settings = forge.settings();
+        settings.extend(own.map(|(name, value)| (name, value.to_owned())));
+        let tokens = [Caller::Operator, Caller::Job, Caller::Proposer, Caller::Owner].map(|caller| {
+            let name = format!("{caller:?}").to_lowercase();
+            (caller, issuer.sign(&json!({ "sub": format!("00u{name}"), "email": format!("{name}@x.org"), "groups": [name] })))
         });
-        installation.must_order("set_partition", "default", settings).await;
-        installation.journey.world.set_rules(RULES).await;
-        installation
+        let muster = Self { server: serve(&settings).await, world, settings, tokens: tokens.into(), http: http_client(), _issuer: issuer };
+        muster.set_up(forge.project()).await;
+        muster
     }
 
-    /// Runs the real command.
-    pub async fn command(&self, caller: &str, line: &str) -> Done {
-        let mut command = muster(&line.split(' ').chain(["--url", &self.api.url]).collect::<Vec<_>>());
-        // Outside a checkout, a file starts at the root of the repository.
-        command.current_dir("/").env("MUSTER_TOKEN", caller);
-        run(command).await
+    async fn set_up(&self, project: &str) {
+        // One failed pipeline fails a single request. No number of failures blocks a batch or pauses a partition.
+        let partition = json!({
+            "partition": "default", "project": project, "target_branch": "main", "allowed_prefixes": ["apps/", "teams/", "groups/"],
+            "gather_ms": 0, "job_retries": 0, "infra_attempts": 100, "convictions": 100,
+            "places": [
+                { "path": "teams/{target_key}.yaml", "at": ["members", "{subject_id}"], "value": "{role}" },
+                { "path": "groups/{target_key}.yaml", "at": ["{role:admin|writer|reader}"] },
+            ],
+        });
+        self.must_order("set_partition", partition).await;
+        let adopted = self.command(Caller::Operator, "adopt --reason first").await;
+        assert_eq!(adopted.code, Some(0), "{adopted:?}");
+        // `muster rules on` would need the fence, for which the database copies a table.
+        self.world.set_rules(RULES).await;
     }
 
-    pub async fn order(&self, action: &str, partition: &str, mut fields: Value) -> Value {
-        fields["partition"] = json!(partition);
-        ops::handle(&self.journey.relay, order(action, fields), stop_at()).await.expect("the database answers")
+    pub async fn command(&self, caller: Caller, line: &str) -> Done {
+        for _ in 0..TRIES {
+            let mut command = command_of(&program(), &line.split_whitespace().chain(["--url", &self.server.url]).collect::<Vec<_>>());
+            // Outside a checkout, a file starts at the root of the repository.
+            command.current_dir("/").env("MUSTER_TOKEN", &self.tokens[&caller]);
+            let done = run(command).await;
+            if done.code != Some(UNAVAILABLE) {
+                return done;
+            }
+            tokio::time::sleep(TRY_AGAIN_AFTER).await;
+        }
+        panic!("Muster stays unavailable for `muster {line}`");
     }
 
-    pub async fn must_order(&self, action: &str, partition: &str, fields: Value) {
-        let answer = self.order(action, partition, fields).await;
-        assert!(answer["outcome"] == "done" || answer["outcome"] == "already", "{answer}");
+    async fn call(&self, request: RequestBuilder) -> (StatusCode, String) {
+        let request = request.bearer_auth(&self.tokens[&Caller::Operator]);
+        for _ in 0..TRIES {
+            match request.try_clone().expect("no stream").send().await {
+                Ok(answer) if answer.status() != StatusCode::SERVICE_UNAVAILABLE => {
+                    return (answer.status(), answer.text().await.expect("a body"));
+                }
+                _ => tokio::time::sleep(TRY_AGAIN_AFTER).await,
+            }
+        }
+        panic!("Muster stays unavailable for {request:?}");
     }
 
-    /// The window lasts from yesterday to tomorrow.
-    pub async fn freeze(&self, partition: &str) {
-        let days = "SELECT CONCAT(DAYNAME(CURRENT_DATE - INTERVAL 1 DAY), '-', DAYNAME(CURRENT_DATE + INTERVAL 1 DAY))";
-        let window: String = self.journey.world.scalar(days, ()).await;
-        self.must_order("set_partition", partition, json!({ "freeze_windows": [window], "freeze_time_zone": "UTC" })).await;
+    async fn read_text(&self, route: &str) -> String {
+        let (status, body) = self.call(self.http.get(format!("{}{route}", self.server.url))).await;
+        assert!(status.is_success(), "{route}: {body}");
+        body
     }
 
-    /// Only the database and the forge keep their state.
-    pub async fn restart(&mut self) {
-        self.journey.relay = self.journey.runner(|_| {});
-        self.api = Api::start(&self.journey).await;
+    pub async fn read<T: DeserializeOwned>(&self, route: &str) -> T {
+        serde_json::from_str(&self.read_text(route).await).unwrap_or_else(|why| panic!("{route}: {why}"))
     }
 
-    /// The invocation that follows an admission or a proposal, up to the moment at which it waits for more requests.
-    pub async fn follow_admission(&self, partition: &str) {
-        self.invoke_round(asked_event(&partition_key(partition))).await;
-    }
-
-    pub async fn round(&self, partition: &str) {
-        self.invoke_round(follow_up_event(&partition_key(partition))).await;
-    }
-
-    async fn invoke_round(&self, event: Value) {
-        let report = claim_round::handle(&self.journey.relay, event, stop_at()).await.expect("a round always answers");
-        assert!(report.problems.is_empty() && report.rounds.iter().all(|round| round.error.is_none()), "{report:?}");
-    }
-
-    /// Does what the forge's webhooks cause.
-    pub async fn settle(&self) {
-        let relay = &self.journey.relay;
-        for batch in active_batches(&relay.store).await.expect("the database answers") {
-            let _ = pipeline::settlement::settle(relay, batch, Duration::ZERO, stop_at()).await.expect("the database answers");
+    pub async fn history(&self, place: Place) -> HistoryPage {
+        let url = format!("{}/values/history?limit=100&path={}&key={}", self.server.url, place.file.path(), place.full_key());
+        match self.call(self.http.get(url)).await {
+            (StatusCode::NOT_FOUND, _) => HistoryPage { present: Vec::new(), changes: Vec::new(), next_cursor: None },
+            (_, body) => serde_json::from_str(&body).unwrap_or_else(|why| panic!("{why}: {body}")),
         }
     }
 
-    pub async fn sweep(&self) {
-        let report = self.journey.sweep().await;
-        assert_eq!(report["problems"], json!([]));
+    pub async fn order(&self, action: &str, mut fields: Value) -> Value {
+        fields["action"] = json!(action);
+        let (status, body) = self.call(self.http.post(format!("{}/ops", self.server.url)).json(&fields)).await;
+        assert!(!status.is_server_error(), "{action}: {body}");
+        serde_json::from_str(&body).expect("JSON")
     }
 
-    pub async fn let_two_hours_pass(&self) {
-        self.journey.world.age_seconds(2 * 3_600).await;
+    pub async fn must_order(&self, action: &str, mut fields: Value) {
+        fields["reason"] = json!("planned");
+        let answer = self.order(action, fields).await;
+        assert!(answer["outcome"] == "done" || answer["outcome"] == "already", "{action}: {answer}");
     }
 
-    pub async fn pass_pipelines(&self) {
-        self.journey.forge.step().await.expect("the forge goes on");
+    /// The number of sweeps since the start of the server.
+    pub async fn sweeps(&self) -> u64 {
+        let metrics = self.read_text("/metrics").await;
+        metrics.lines().find_map(|line| line.strip_prefix("muster_sweeps_total ")?.parse().ok()).unwrap_or(0)
     }
 
-    pub fn fail_pipeline(&self, pipeline: u64) {
-        self.journey.forge.end_pipeline(pipeline, PipelineStatus::Failed);
-    }
-
-    pub async fn push(&self, place: FileIndex, value: &str) {
-        let text = format!("tag: {value}\n");
-        self.journey.forge.push_as("ann", "main", &[(FILES[place], Some(&text))], "Repair by hand").await.expect("a push");
-    }
-
-    /// The value of each place on the target branch.
-    pub fn values(&self) -> Vec<String> {
-        let names = FILES.map(|file| format!("main:{file}"));
-        let words: Vec<&str> = ["show"].into_iter().chain(names.iter().map(String::as_str)).collect();
-        let texts = self.journey.forge.git(&words).expect("the files exist");
-        texts.lines().map(|line| line.strip_prefix("tag: ").expect("only a tag").to_owned()).collect()
-    }
-
-    /// The values in the open merge requests.
-    pub fn tested(&mut self) -> Vec<Tested> {
-        let forge = &self.journey.forge;
-        let mut tested = Vec::new();
-        for open in forge.merge_requests().into_iter().filter(|one| one.state == MrState::Opened) {
-            let pipeline = open.pipeline.expect("a pipeline").id;
-            let read = || written_by(&forge.git(&["show", "--format=", &open.sha]).expect("a commit"));
-            let written = self.written.entry(open.iid).or_insert_with(read);
-            tested.extend(written.iter().map(|(place, value)| Tested { place: *place, value: value.clone(), pipeline }));
+    /// The leases of the dead process end at once, so that the history need not wait for them.
+    pub async fn kill_and_start(&mut self) {
+        self.server.kill().await;
+        for table in ["outbox", "branch_position"] {
+            self.world.sql(&format!("UPDATE {table} SET leased_until = CURRENT_TIMESTAMP(6) WHERE leased_until IS NOT NULL"), ()).await;
         }
-        tested.sort_by_key(|one| one.place);
-        tested
+        self.server = serve(&self.settings).await;
     }
 
-    pub async fn assert_invariants(&self) {
-        self.journey.world.assert_invariants().await;
+    /// Moves the end of an access to now, if it has one. With a real wait, the speed of the machine would decide.
+    pub async fn bring_end_forward(&self, access: Place) {
+        let update = "UPDATE binding SET expires_at = CURRENT_TIMESTAMP(6) \
+                      WHERE LOWER(subject_id) = ? AND target_key = ? AND expires_at IS NOT NULL";
+        self.world.sql(update, (access.key, access.file.stem())).await;
     }
-}
 
-fn written_by(diff: &str) -> Vec<(FileIndex, String)> {
-    let files = diff.lines().filter_map(|line| line.strip_prefix("+++ b/"));
-    let places = files.map(|path| FILES.iter().position(|file| *file == path).expect("a known file"));
-    places.zip(diff.lines().filter_map(|line| line.strip_prefix("+tag: ")).map(str::to_owned)).collect()
+    /// A freeze window from yesterday to tomorrow.
+    pub async fn these_days(&self) -> String {
+        self.world.scalar("SELECT CONCAT(DAYNAME(CURRENT_DATE - INTERVAL 1 DAY), '-', DAYNAME(CURRENT_DATE + INTERVAL 1 DAY))", ()).await
+    }
 }

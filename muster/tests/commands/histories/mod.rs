@@ -1,80 +1,100 @@
-//! Random histories of deploy jobs and incidents, judged only by the promises to callers.
+//! A random team works with the real program, and a judge compares the results with the manual and with Git.
 //!
-//! The callers run the real command. The test causes each round, sweep and end of a pipeline, so a seed always gives the same history.
+//! `docs/internals/HISTORIES.md` says how to run it, and how to read a fault.
 
+mod branch;
+mod files;
+mod forge;
 mod generator;
+mod git;
 mod installation;
-mod looks;
-mod pairs;
-mod player;
-mod promises;
+mod judge;
 mod seen;
 mod steps;
+mod team;
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Mutex;
 
-use generator::{Generator, STEERED_SEEDS, seed_of};
-use pairs::{KINDS, KindsByPlace, Pairs};
-use player::Player;
-use promises::{Broken, Verdict};
-use steps::Step;
+use generator::steps_of;
+use judge::Fault;
+use local::environment::variable;
+use steps::{Kind, Step, read_story, write_story};
+use team::Team;
 
-/// Seeds of `make histories`.
-const ALL_SEEDS: u64 = 150;
-/// Histories that run at the same time.
-const THREADS: usize = 2;
-/// The futures of the handlers are large in a build without optimization.
+const FEW_SEEDS: Range<u64> = 0..4;
+/// More than 5,000 steps.
+const MANY_SEEDS: Range<u64> = 0..110;
+/// A history often waits for a sweep, so several fit on one core.
+const SIDE_BY_SIDE: u64 = 4;
+/// Futures are large in a build without optimization.
 const STACK_BYTES: usize = 16 << 20;
 
-/// A history that has ended, or has broken a promise.
+fn number_of(setting: &str, default: u64) -> u64 {
+    variable(setting).map_or(default, |text| text.parse().unwrap_or_else(|_| panic!("{setting} is no number")))
+}
+
+/// A history up to its end, or up to its first fault.
+#[derive(Default)]
 struct Played {
-    /// The steps before the end, which is the same for all histories.
-    chosen: Vec<Step>,
+    /// Without the steps that have found nothing to act on.
+    story: Vec<Step>,
+    /// The waits for a merge request do not count.
     steps: usize,
-    story: Vec<String>,
-    kinds: KindsByPlace,
-    verdict: Verdict,
+    steps_beside_batch: usize,
+    diary: Vec<String>,
+    fault: Option<Fault>,
 }
 
 impl Played {
-    fn report(&self, seed: u64, Broken { promise, rule, details }: &Broken) -> String {
-        format!("Seed {seed} breaks promise {promise}: {rule}: {details}.\n{}\n", self.story.join("\n"))
+    fn report(&self, name: &str) -> String {
+        let diary = self.diary.join("\n");
+        let Some(Fault { rule, details }) = &self.fault else { return diary };
+        format!("{diary}\nFAULT in {name}: {rule}: {details}\nTo play it again: make histories STORY='{}'\n", write_story(&self.story))
+    }
+
+    async fn play(&mut self, steps: &[Step]) {
+        let mut team = Team::new().await;
+        for step in steps.iter().chain([&Step::of(Kind::Rest)]) {
+            let was_open = team.has_open_batch();
+            self.story.push(step.clone());
+            let verdict = team.play(step).await;
+            self.diary.append(&mut team.diary);
+            match verdict {
+                Err(fault) => return self.fault = Some(fault),
+                Ok(_) if step.kind == Kind::Open => {}
+                Ok(false) => drop(self.story.pop()),
+                Ok(true) => {
+                    self.steps += 1;
+                    self.steps_beside_batch += usize::from(was_open);
+                }
+            }
+            self.story.dedup_by(|next, last| next.kind == Kind::Open && last.kind == Kind::Open);
+        }
     }
 }
 
-/// Plays the steps that `next` chooses, on a new installation.
-fn play(mut next: impl FnMut(&Player) -> Option<Step>) -> Played {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(Box::pin(async {
-        let mut player = Player::new().await;
-        let mut chosen = Vec::new();
-        let verdict = loop {
-            let Some(step) = next(&player) else { break player.finish().await };
-            let verdict = player.play(&step).await;
-            chosen.push(step);
-            if verdict.is_err() {
-                break verdict;
-            }
-        };
-        Played { chosen, steps: player.steps, story: player.story.clone(), kinds: player.kinds.clone(), verdict }
-    }))
+/// Plays the steps on a new installation. A panic ends only this history.
+fn play(steps: &[Step]) -> Played {
+    let mut played = Played::default();
+    let work = || tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(played.play(steps));
+    let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+    if let Err(panic) = std::thread::scope(|scope| thread.spawn_scoped(scope, work).expect("a thread").join()) {
+        played.fault =
+            Some(Fault { rule: "the history cannot go on", details: panic.downcast_ref::<String>().cloned().unwrap_or_default() });
+    }
+    played
 }
 
-fn play_seed(seed: u64) -> Played {
-    let mut generator = Generator::new(seed);
-    play(|player| generator.next_step(&player.seen))
-}
-
-/// Leaves out steps for as long as the history breaks the same rule.
-fn shrink(mut shortest: Played, rule: &str) -> Played {
-    for length in [8, 4, 2, 1, 1] {
+/// Leaves out steps for as long as the history has the same fault.
+fn shorten(mut shortest: Played, rule: &str) -> Played {
+    for length in [32, 16, 8, 4, 2, 1] {
         let mut start = 0;
-        while start < shortest.chosen.len() {
-            let mut steps = shortest.chosen[..start].iter().chain(shortest.chosen.iter().skip(start + length)).cloned();
-            let shorter = play(|_| steps.next());
-            if shorter.verdict.as_ref().is_err_and(|broken| broken.rule == rule) {
+        while start + length < shortest.story.len() {
+            let shorter = play(&[&shortest.story[..start], &shortest.story[start + length..]].concat());
+            if shorter.story.len() < shortest.story.len() && shorter.fault.as_ref().is_some_and(|fault| fault.rule == rule) {
+                println!("Shorter: {}", write_story(&shorter.story));
                 shortest = shorter;
             } else {
                 start += length;
@@ -84,74 +104,63 @@ fn shrink(mut shortest: Played, rule: &str) -> Played {
     shortest
 }
 
-/// The thread has the seed as its name, so a panic names the seed.
-fn in_thread<T: Send>(seed: u64, work: impl FnOnce() -> T + Send) -> T {
-    let thread = std::thread::Builder::new().name(format!("seed {seed}")).stack_size(STACK_BYTES);
-    let ended = std::thread::scope(|scope| thread.spawn_scoped(scope, work).expect("a thread").join());
-    ended.unwrap_or_else(|_| panic!("the history of seed {seed} could not go on"))
-}
-
-fn play_seeds(seeds: impl Iterator<Item = u64> + Send) -> BTreeMap<u64, Played> {
+fn check_seeds(seeds: Range<u64>) {
     let seeds = Mutex::new(seeds);
-    let played = Mutex::new(BTreeMap::new());
+    let all = Mutex::new(Vec::new());
     let next_seed = || seeds.lock().expect("no panic").next();
     std::thread::scope(|scope| {
-        for _ in 0..THREADS {
+        for _ in 0..number_of("SIDE_BY_SIDE", SIDE_BY_SIDE) {
             scope.spawn(|| {
                 while let Some(seed) = next_seed() {
-                    let history = in_thread(seed, || play_seed(seed));
-                    if let Err(Broken { promise, rule, details }) = &history.verdict {
-                        println!("Seed {seed} breaks promise {promise} at step {}: {rule}: {details}", history.steps);
+                    let played = play(&steps_of(seed));
+                    match played.fault {
+                        Some(_) => println!("\nSeed {seed}:\n{}", played.report(&format!("seed {seed}"))),
+                        None => println!("Seed {seed} has no fault in {} steps", played.steps),
                     }
-                    played.lock().expect("no panic").insert(seed, history);
+                    all.lock().expect("no panic").push(played);
                 }
             });
         }
     });
-    played.into_inner().expect("no panic")
+    let all = all.into_inner().expect("no panic");
+    let steps: usize = all.iter().map(|played| played.steps).sum();
+    let beside_batch: usize = all.iter().map(|played| played.steps_beside_batch).sum();
+    let rules: BTreeSet<&str> = all.iter().filter_map(|played| Some(played.fault.as_ref()?.rule)).collect();
+    let rate = 1_000.0 * rules.len() as f64 / steps as f64;
+    println!(
+        "histories: {} with {steps} steps, {beside_batch} of them beside an open batch; {} different faults, {rate:.1} in 1,000 steps",
+        all.len(),
+        rules.len()
+    );
+    assert!(rules.is_empty(), "{rules:#?}\nTo shorten the story of a seed: make histories SEED=NUMBER");
 }
 
-fn check_seeds(seeds: Range<u64>) {
-    let mut played = play_seeds(seeds);
-    let mut pairs = Pairs::default();
-    played.values().for_each(|history| pairs.add(&history.kinds));
-    // The steps that prepare a step can separate it from the planned step before it.
-    for (seed, history) in play_seeds(pairs.missing().into_iter().map(seed_of)) {
-        pairs.add(&history.kinds);
-        played.insert(seed, history);
+fn check_one_seed(seed: u64) {
+    let name = format!("seed {seed}");
+    let played = play(&steps_of(seed));
+    println!("{}", played.report(&name));
+    if let Some(Fault { rule, .. }) = played.fault {
+        panic!("\n{}", shorten(played, rule).report(&name));
     }
-    let mut shortest_first: Vec<(&u64, &Played)> = played.iter().collect();
-    shortest_first.sort_by_key(|(_, history)| history.steps);
-    let mut reports = BTreeMap::new();
-    for (seed, history) in shortest_first {
-        if let Err(broken) = &history.verdict {
-            reports.entry((broken.promise, broken.rule)).or_insert_with(|| history.report(*seed, broken));
-        }
-    }
-    println!("{}", pairs.table());
-    let reports = Vec::from_iter(reports.into_values()).join("\n");
-    assert!(reports.is_empty(), "\n{reports}\nTo play one history again and shorten it: make histories SEED=NUMBER");
-    assert_eq!(pairs.missing(), [], "these pairs of steps never met on one place");
-    let steps: usize = played.values().map(|history| history.steps).sum();
-    println!("histories: {} with {steps} steps and all {} ordered pairs of steps, no promise broken", played.len(), KINDS.len().pow(2));
 }
 
 #[test]
-fn each_pair_of_steps_keeps_the_promises() {
-    check_seeds(0..STEERED_SEEDS);
+fn a_few_histories_keep_the_promises() {
+    check_seeds(FEW_SEEDS);
 }
 
 #[test]
-#[ignore = "five minutes: `make histories`"]
+#[ignore = "a quarter of an hour: `make histories`"]
 fn many_histories_keep_the_promises() {
-    let Some(wanted) = local::environment::variable("SEED") else { return check_seeds(0..ALL_SEEDS) };
-    if let Some((first, end)) = wanted.split_once("..") {
-        return check_seeds(first.parse().expect("SEED begins with a number")..end.parse().expect("SEED ends with a number"));
+    if let Some(story) = variable("STORY") {
+        let played = play(&read_story(&story));
+        println!("{}", played.report("this story"));
+        return assert!(played.fault.is_none(), "the story has a fault");
     }
-    let seed = wanted.parse().expect("SEED is a number, or a range such as 200..400");
-    let history = in_thread(seed, || play_seed(seed));
-    let Err(broken) = history.verdict.clone() else { return println!("{}", history.story.join("\n")) };
-    println!("{}\nShortening this history.", history.report(seed, &broken));
-    let shortest = in_thread(seed, || shrink(history, broken.rule));
-    panic!("\n{}", shortest.report(seed, shortest.verdict.as_ref().expect_err("it breaks the same rule")));
+    let Some(wanted) = variable("SEED") else { return check_seeds(MANY_SEEDS) };
+    let number = |text: &str| text.parse().expect("SEED is a number, or a range such as 200..400");
+    match wanted.split_once("..") {
+        Some((first, end)) => check_seeds(number(first)..number(end)),
+        None => check_one_seed(number(&wanted)),
+    }
 }

@@ -1,82 +1,168 @@
-//! What the callers have done and seen: their commands, the exit codes, the branch and the pipelines.
+//! What the team has asked for, and what Muster and Git have shown to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::installation::FIRST_VALUE;
-use super::steps::{Author, Change, FILES, FileIndex};
+use api::batches::Member;
+use api::requests::RequestAnswer;
 
-/// Counts the events of a history.
-pub type Time = u32;
+use super::branch::{Branch, Time};
+use super::files::{Files, Place};
+use super::installation::Caller;
 
-/// One `muster set --wait`.
-#[derive(Debug, Clone)]
-pub struct Run {
-    pub change: Change,
-    pub started: Time,
-    /// The id of its request or proposal. `None`: Muster has not accepted it.
-    pub id: Option<String>,
-    /// `None`: the command still waits.
-    pub exit: Option<Exit>,
-    /// The owner has tried to approve or to deny it.
-    pub is_decided: bool,
-    pub is_approved: bool,
-    /// Muster has accepted its withdrawal while no merge request had its value.
-    pub is_withdrawn: bool,
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Wish {
+    /// No two jobs have the same number, so the runs with one number are retries.
+    Change {
+        number: Option<u64>,
+    },
+    Hold,
+    Rollback,
+    /// `end` is the word of the step.
+    Grant {
+        end: &'static str,
+    },
+    Revoke,
 }
 
-#[derive(Debug, Clone, Copy)]
-pub struct Exit {
-    pub at: Time,
-    pub code: i32,
+/// One command that sends a request.
+#[derive(Debug, Clone)]
+pub struct Run {
+    pub line: String,
+    pub caller: Caller,
+    pub wish: Wish,
+    /// `None`: no entry, item or key.
+    pub values: BTreeMap<Place, Option<String>>,
+    pub sent: Time,
+    pub proposal: Option<String>,
+    pub request: Option<String>,
+    /// The exit code of `--wait`, and when the team has seen it.
+    pub exit: Option<(i32, Time)>,
+    pub landed: BTreeMap<Place, Time>,
+    /// The team has done something that may end it: a red pipeline, a close, a denial or a withdrawal.
+    pub had_setback: bool,
+    pub is_withdrawn: bool,
+    /// When a hold was released, or a grant was revoked.
+    pub lifted: Option<Time>,
 }
 
 impl Run {
+    pub fn new(caller: Caller, line: String, wish: Wish, values: BTreeMap<Place, Option<String>>) -> Self {
+        let landed = BTreeMap::new();
+        Self {
+            line,
+            caller,
+            wish,
+            values,
+            sent: 0,
+            proposal: None,
+            request: None,
+            exit: None,
+            landed,
+            had_setback: false,
+            is_withdrawn: false,
+            lifted: None,
+        }
+    }
+
+    /// `None`: Muster has refused it.
+    pub fn id(&self) -> Option<&String> {
+        self.request.as_ref().or(self.proposal.as_ref())
+    }
+
     pub fn waits(&self) -> bool {
         self.exit.is_none()
     }
 
-    pub fn needs_approval(&self) -> bool {
-        self.change.author == Author::Proposer && !self.is_approved
+    pub fn lacks_approval(&self) -> bool {
+        self.caller == Caller::Proposer && self.request.is_none()
+    }
+
+    pub fn number(&self) -> Option<u64> {
+        if let Wish::Change { number } = self.wish { number } else { None }
+    }
+
+    pub fn is_hold(&self) -> bool {
+        matches!(self.wish, Wish::Hold | Wish::Rollback)
+    }
+
+    pub fn is_grant(&self) -> bool {
+        matches!(self.wish, Wish::Grant { .. })
+    }
+
+    pub fn places(&self) -> impl Iterator<Item = Place> {
+        self.values.keys().copied()
+    }
+
+    pub fn meets(&self, other: &Self) -> bool {
+        self.places().any(|place| other.values.contains_key(&place))
+    }
+
+    pub fn is_same_job(&self, other: &Self) -> bool {
+        self.sent == other.sent || (self.number().is_some() && self.number() == other.number())
     }
 }
 
-/// A value in an open merge request.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Tested {
-    pub place: FileIndex,
-    pub value: String,
-    pub pipeline: u64,
+/// A batch with its merge request.
+#[derive(Clone)]
+pub struct Batch {
+    pub id: String,
+    pub partition: String,
+    pub merge_request: u64,
+    pub start: String,
+    pub head: String,
+    /// At its head.
+    pub files: Files,
+    pub members: Vec<Member>,
+}
+
+/// An access as the manual describes it after the merged requests.
+#[derive(Debug, Clone)]
+pub struct Access {
+    pub role: String,
+    pub has_end: bool,
+    /// What returns at the end.
+    pub earlier: Option<Box<Access>>,
 }
 
 pub struct Seen {
-    now: Time,
+    pub now: Time,
+    pub branch: Branch,
     pub runs: Vec<Run>,
-    /// When each value was first accepted by Muster, or pushed.
-    pub born: BTreeMap<String, Time>,
-    /// The changes whose values each place has had, the present one last.
-    pub landed: [Vec<Change>; FILES.len()],
-    pub tested: Vec<Tested>,
-    /// When a value was in a pipeline that failed, was withdrawn, or was denied.
-    pub setbacks: Vec<(Time, String)>,
-    pub releases: Vec<(Time, FileIndex)>,
-    pub partitions: [String; FILES.len()],
-    pub paused: BTreeSet<String>,
-    pub frozen: BTreeSet<String>,
+    /// By id, which is also by age. It includes the requests that Muster has made by itself.
+    pub requests: BTreeMap<String, RequestAnswer>,
+    pub accesses: BTreeMap<Place, Access>,
+    /// The accesses whose end has come, until a request for them is merged.
+    pub due: BTreeSet<Place>,
+    /// When the team last made a request of this access fail.
+    pub setbacks: BTreeMap<Place, Time>,
+    /// When each name was last offboarded.
+    pub offboarded: BTreeMap<&'static str, Time>,
+    pub locked_out: BTreeSet<&'static str>,
+    /// At these times, Muster had read all commits and had nothing left to do.
+    pub rests: Vec<Time>,
+    /// When a batch was last merged although people had touched a place of its members.
+    pub disturbed_merge: Option<Time>,
+    pub is_linked: bool,
+    pub is_split: bool,
 }
 
 impl Seen {
-    pub fn new() -> Self {
+    pub fn new(branch: Branch) -> Self {
+        let adopted = |place| Some((place, Access { role: branch.files().value(place)?.to_owned(), has_end: false, earlier: None }));
         Self {
             now: 0,
+            accesses: Place::all().filter(|place| !place.file.is_app()).filter_map(adopted).collect(),
+            branch,
             runs: Vec::new(),
-            born: BTreeMap::new(),
-            landed: Default::default(),
-            tested: Vec::new(),
-            setbacks: Vec::new(),
-            releases: Vec::new(),
-            partitions: FILES.map(|_| "default".to_owned()),
-            paused: BTreeSet::new(),
-            frozen: BTreeSet::new(),
+            requests: BTreeMap::new(),
+            due: BTreeSet::new(),
+            setbacks: BTreeMap::new(),
+            offboarded: BTreeMap::new(),
+            locked_out: BTreeSet::new(),
+            rests: Vec::new(),
+            disturbed_merge: None,
+            is_linked: false,
+            is_split: false,
         }
     }
 
@@ -86,61 +172,65 @@ impl Seen {
         self.now
     }
 
-    pub fn note_birth(&mut self, change: &Change) {
+    pub fn rest_before(&self, time: Time) -> Time {
+        self.rests.iter().copied().rfind(|rest| *rest <= time).unwrap_or(0)
+    }
+
+    pub fn accepted(&self) -> impl Iterator<Item = &Run> {
+        self.runs.iter().filter(|run| run.id().is_some())
+    }
+
+    pub fn run_of(&self, request: &str) -> Option<&Run> {
+        self.runs.iter().find(|run| run.request.as_deref() == Some(request))
+    }
+
+    pub fn request_of(&self, run: &Run) -> Option<&RequestAnswer> {
+        self.requests.get(run.request.as_ref()?)
+    }
+
+    pub fn requests_for(&self, access: Place) -> impl Iterator<Item = &RequestAnswer> {
+        let entries = self.entries_of(access);
+        self.requests
+            .values()
+            .filter(move |one| Place::of_access(&one.subject_id, &one.target_key).is_some_and(|own| entries.contains(&own)))
+    }
+
+    /// Whether the member is the request of this run, or may be one by which Muster sends its value again.
+    pub fn may_carry(&self, member: &Member, run: &Run) -> bool {
+        match self.run_of(&member.operation_id) {
+            Some(own) => own.sent == run.sent,
+            None => self.request_of(run).is_some_and(|own| own.superseded_by.is_some() && own.subject_id == member.subject_id),
+        }
+    }
+
+    pub fn names_of(&self, name: &'static str) -> Vec<&'static str> {
+        let of_ben = vec!["ben", "owl"];
+        if self.is_linked && of_ben.contains(&name) { of_ben } else { vec![name] }
+    }
+
+    /// The place under each name of its person.
+    pub fn entries_of(&self, access: Place) -> Vec<Place> {
+        self.names_of(access.key).into_iter().map(|key| Place { key, ..access }).collect()
+    }
+
+    pub fn places_of(&self, member: &Member) -> Vec<Place> {
+        match Place::of_access(&member.subject_id, &member.target_key) {
+            Some(access) => self.entries_of(access),
+            None => self.runs.iter().filter(|run| self.may_carry(member, run)).flat_map(Run::places).collect(),
+        }
+    }
+
+    pub fn note_setback(&mut self, members: &[Member]) {
         let now = self.tick();
-        self.born.entry(change.value.clone()).or_insert(now);
+        for member in members {
+            self.setbacks.extend(self.places_of(member).into_iter().map(|place| (place, now)));
+            for index in 0..self.runs.len() {
+                self.runs[index].had_setback |= self.may_carry(member, &self.runs[index]);
+            }
+        }
     }
 
-    pub fn note_setback(&mut self, value: &str) {
-        let now = self.tick();
-        self.setbacks.push((now, value.to_owned()));
-    }
-
-    /// The runs that Muster has accepted for this place, the oldest first.
-    pub fn accepted(&self, place: FileIndex) -> impl Iterator<Item = &Run> {
-        self.runs.iter().filter(move |run| run.id.is_some() && run.change.places.contains(&place))
-    }
-
-    /// The name of the change that writes this value now.
-    pub fn writer_of(&self, place: FileIndex, value: &str) -> String {
-        let rollbacks = self.accepted(place).filter(|run| run.waits() && run.change.rollback.is_some() && run.change.written() == value);
-        let is_tested = |run: &&Run| self.is_tested(&run.change);
-        let rollbacks: Vec<&Run> = rollbacks.collect();
-        rollbacks.iter().copied().find(is_tested).or(rollbacks.last().copied()).map_or(value, |run| &run.change.value).to_owned()
-    }
-
-    pub fn present(&self, place: FileIndex) -> &str {
-        self.landed[place].last().map_or(FIRST_VALUE, Change::written)
-    }
-
-    pub fn is_tested(&self, change: &Change) -> bool {
-        self.tested.iter().any(|tested| tested.value == change.value)
-    }
-
-    pub fn is_paused(&self, place: FileIndex) -> bool {
-        self.paused.contains(&self.partitions[place])
-    }
-
-    pub fn is_frozen(&self, place: FileIndex) -> bool {
-        self.frozen.contains(&self.partitions[place])
-    }
-
-    /// The places that share a partition with this one, and the place itself.
-    pub fn neighbours(&self, place: FileIndex) -> Vec<FileIndex> {
-        (0..FILES.len()).filter(|other| self.partitions[*other] == self.partitions[place]).collect()
-    }
-
-    pub fn spans_partitions(&self, change: &Change) -> bool {
-        change.places.iter().any(|place| self.partitions[*place] != self.partitions[change.places[0]])
-    }
-
-    /// The first release after the start of this hold.
-    pub fn release_of(&self, hold: &Run) -> Option<Time> {
-        self.releases.iter().find(|(at, place)| *at > hold.started && hold.change.places.contains(place)).map(|(at, _)| *at)
-    }
-
-    /// The accepted holds of this place that nobody has released. They may have failed.
-    pub fn unreleased_holds(&self, place: FileIndex) -> impl Iterator<Item = &Run> {
-        self.accepted(place).filter(|run| run.change.is_hold() && self.release_of(run).is_none())
+    pub fn had_setback(&self, access: Place, after: Time) -> bool {
+        self.setbacks.get(&access).is_some_and(|at| *at > after)
     }
 }

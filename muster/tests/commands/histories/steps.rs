@@ -1,128 +1,175 @@
-//! The steps of a history.
+//! The steps of a history, and their words in a story such as `deploy shop tag; open; commit shop tag; pass`.
 
 use std::fmt;
 
-/// The index of a file in [`FILES`]. Each file has one key, `tag`.
-pub type FileIndex = usize;
-
-pub const FILES: [&str; 3] = ["apps/eu/shop.yaml", "apps/eu/cart.yaml", "apps/us/shop.yaml"];
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Author {
-    Job,
-    Person,
-    /// Its changes need an approval.
-    Proposer,
-    /// Its changes are holds.
-    OnCall,
-    /// It pushes to the branch, without Muster.
-    Committer,
-}
-
-/// No two changes of a history have the same value or the same number. So the value in a file names its change, unless a
-/// rollback has written it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Change {
-    pub value: String,
-    pub places: Vec<FileIndex>,
-    pub number: Option<u64>,
-    pub author: Author,
-    /// Only of a rollback, whose `value` is just a name.
-    pub rollback: Option<Rollback>,
-}
-
-/// What `muster rollback` has shown before it was sent.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Rollback {
-    pub from: String,
-    pub to: String,
-}
-
-impl Change {
-    pub fn meets(&self, other: &Self) -> bool {
-        self.places.iter().any(|place| other.places.contains(place))
-    }
-
-    /// The value that it writes into its files.
-    pub fn written(&self) -> &str {
-        self.rollback.as_ref().map_or(&self.value, |rollback| &rollback.to)
-    }
-
-    pub fn is_hold(&self) -> bool {
-        self.author == Author::OnCall
-    }
-
-    pub fn command(&self) -> String {
-        let files: Vec<&str> = self.places.iter().map(|place| FILES[*place]).collect();
-        if self.rollback.is_some() {
-            return format!("rollback {} tag --yes --reason incident", files[0]);
-        }
-        let sequence = self.number.map(|number| format!(" --sequence {number}")).unwrap_or_default();
-        let hold = if self.is_hold() { " --hold --reason incident" } else { "" };
-        format!("set {} tag={}{sequence}{hold}", files.join(" "), self.value)
-    }
-}
-
-#[derive(Debug, Clone)]
-pub enum Step {
-    /// `muster set --wait`. A repeated job sends the same change again.
-    Send(Change),
-    /// `muster rollback --wait`. Muster chooses the value of this hold.
-    RollBack(Change),
-    Push(Change),
-    Release(FileIndex),
-    // These three concern the newest run of the change that has an id.
-    Approve(Change),
-    Deny(Change),
-    Withdraw(Change),
-    /// The running pipeline that tests this place fails.
-    Fail(FileIndex),
-    // These five concern the partition of the place.
-    Freeze(FileIndex),
-    Unfreeze(FileIndex),
-    Pause(FileIndex),
-    Resume(FileIndex),
-    Split(FileIndex),
-    Restart,
-    /// All running pipelines pass.
+pub enum Kind {
+    /// A job with the highest number so far.
+    Deploy,
+    /// A job with a lower number.
+    Late,
+    /// One of the last jobs runs again.
+    Retry,
+    /// A person's `muster set`, without a number.
+    Set,
+    /// A job that needs an approval.
+    Propose,
+    Hold,
+    Rollback,
+    Release,
+    Grant,
+    /// A grant that needs an approval.
+    Ask,
+    Revoke,
+    /// The ends of all accesses in force come now.
+    Expire,
+    Offboard,
+    Unlock,
+    /// Ben gets his second name.
+    Link,
+    Adopt,
+    Approve,
+    Deny,
+    Withdraw,
+    /// A person commits a new value.
+    Commit,
+    /// The same, by the merge of an old side branch.
+    Side,
+    /// A person commits the value that the key had before.
+    Revert,
+    /// A person adds, changes or removes an entry.
+    Entry,
+    /// A person reverts the whole last commit.
+    Undo,
+    /// A person commits one of the changes of the open merge request.
+    Copy,
+    Move,
+    Delete,
+    /// A person brings the deleted files back.
+    Restore,
+    /// A force-push removes the last commit.
+    Force,
+    /// The team waits for a merge request, if one can come.
+    Open,
+    /// The pipeline passes, but an outdated merge request first gets the time to close.
     Pass,
-    /// The same, but Muster gets no webhook.
-    PassUnnoticed,
-    Round,
-    Sweep,
-    TwoHours,
+    /// The pipeline passes at once.
+    Rush,
+    Fail,
+    /// A person merges the merge request.
+    Merge,
+    Close,
+    Pause,
+    Freeze,
+    /// A pause or a freeze ends.
+    Resume,
+    /// One application gets its own partition.
+    Split,
+    /// Webhooks are lost until the next rest.
+    Mute,
+    /// `kill -9`, and a new start.
+    Kill,
+    /// Everything lands that still can. Then the judge compares Muster's lists with Git.
+    Rest,
+}
+
+/// The possible words for each argument of a step.
+pub type Choices = &'static [&'static str];
+
+pub const APPS: Choices = &["shop", "cart"];
+pub const KEYS: Choices = &["tag", "version"];
+/// One key, an item of a list, both keys, or the tags of both files.
+pub const EDITS: Choices = &["tag", "version", "add", "remove", "keys", "files"];
+pub const TEAMS: Choices = &["core", "web"];
+/// `owl` is the login of Ben.
+pub const PERSONS: Choices = &["ann", "ben", "owl"];
+pub const FILES: Choices = &["shop", "cart", "core", "web"];
+const HAND_EDITS: Choices = &["tag", "version", "add", "remove"];
+const ROLES: Choices = &["reader", "writer", "admin"];
+const HAND_ROLES: Choices = &["reader", "writer", "admin", "none"];
+/// `keep`: the grant names no end.
+const ENDS: Choices = &["keep", "for", "until", "never"];
+
+/// Each kind with its arguments, and with its weights while the team works on values and on accesses.
+pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
+    (Kind::Deploy, &[APPS, EDITS], [60, 5]),
+    (Kind::Late, &[APPS, EDITS], [10, 0]),
+    (Kind::Retry, &[], [12, 0]),
+    (Kind::Set, &[APPS, EDITS], [14, 0]),
+    (Kind::Propose, &[APPS, EDITS], [10, 0]),
+    (Kind::Hold, &[APPS, KEYS], [4, 1]),
+    (Kind::Rollback, &[APPS, KEYS], [8, 0]),
+    (Kind::Release, &[], [2, 0]),
+    (Kind::Grant, &[TEAMS, PERSONS, ROLES, ENDS], [5, 70]),
+    (Kind::Ask, &[TEAMS, PERSONS, ROLES, ENDS], [0, 10]),
+    (Kind::Revoke, &[TEAMS, PERSONS], [1, 20]),
+    (Kind::Expire, &[], [1, 16]),
+    (Kind::Offboard, &[PERSONS], [0, 9]),
+    (Kind::Unlock, &[], [0, 1]),
+    (Kind::Link, &[], [0, 4]),
+    (Kind::Adopt, &[], [0, 4]),
+    (Kind::Approve, &[], [3, 3]),
+    (Kind::Deny, &[], [8, 8]),
+    (Kind::Withdraw, &[], [8, 6]),
+    (Kind::Commit, &[APPS, HAND_EDITS], [9, 1]),
+    (Kind::Side, &[APPS, HAND_EDITS], [4, 0]),
+    (Kind::Revert, &[APPS, KEYS], [14, 0]),
+    (Kind::Entry, &[TEAMS, PERSONS, HAND_ROLES], [1, 12]),
+    (Kind::Undo, &[], [5, 3]),
+    (Kind::Copy, &[], [3, 2]),
+    (Kind::Move, &[FILES], [3, 2]),
+    (Kind::Delete, &[FILES], [2, 1]),
+    (Kind::Restore, &[], [0, 0]),
+    (Kind::Force, &[], [3, 2]),
+    (Kind::Open, &[], [0, 0]),
+    (Kind::Pass, &[], [40, 50]),
+    (Kind::Rush, &[], [8, 8]),
+    (Kind::Fail, &[], [10, 7]),
+    (Kind::Merge, &[], [5, 5]),
+    (Kind::Close, &[], [3, 3]),
+    (Kind::Pause, &[], [2, 2]),
+    (Kind::Freeze, &[], [2, 1]),
+    (Kind::Resume, &[], [0, 0]),
+    (Kind::Split, &[], [2, 0]),
+    (Kind::Mute, &[], [1, 1]),
+    (Kind::Kill, &[], [3, 3]),
+    (Kind::Rest, &[], [5, 5]),
+];
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Step {
+    pub kind: Kind,
+    pub words: Vec<&'static str>,
+}
+
+impl Step {
+    pub fn of(kind: Kind) -> Self {
+        Self { kind, words: Vec::new() }
+    }
+
+    fn parse(text: &str) -> Option<Self> {
+        let given: Vec<&str> = text.split_whitespace().collect();
+        let (name, given) = given.split_first()?;
+        let (kind, arguments, _) = KINDS.iter().find(|(kind, ..)| Self::of(*kind).to_string() == *name)?;
+        if given.len() != arguments.len() {
+            return None;
+        }
+        let words = arguments.iter().zip(given).map(|(choices, word)| choices.iter().copied().find(|choice| choice == word));
+        Some(Self { kind: *kind, words: words.collect::<Option<_>>()? })
+    }
 }
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Send(change) => {
-                let who = match change.author {
-                    Author::Job => "a job",
-                    Author::Proposer => "a job that needs approval",
-                    Author::OnCall => "the person on call",
-                    Author::Person | Author::Committer => "a person",
-                };
-                write!(f, "{who} runs `muster {} --wait`", change.command())
-            }
-            Self::RollBack(change) => write!(f, "the person on call rolls {} back ({})", FILES[change.places[0]], change.value),
-            Self::Push(change) => write!(f, "a person pushes {} to {}", change.value, FILES[change.places[0]]),
-            Self::Release(place) => write!(f, "the person on call releases {}", FILES[*place]),
-            Self::Approve(change) => write!(f, "the owner approves {}", change.value),
-            Self::Deny(change) => write!(f, "the owner denies {}", change.value),
-            Self::Withdraw(change) => write!(f, "its author withdraws {}", change.value),
-            Self::Fail(place) => write!(f, "the pipeline that tests {} fails", FILES[*place]),
-            Self::Freeze(place) => write!(f, "a freeze begins for the partition of {}", FILES[*place]),
-            Self::Unfreeze(place) => write!(f, "the freeze ends for the partition of {}", FILES[*place]),
-            Self::Pause(place) => write!(f, "an operator pauses the partition of {}", FILES[*place]),
-            Self::Resume(place) => write!(f, "an operator resumes the partition of {}", FILES[*place]),
-            Self::Split(place) => write!(f, "an operator splits the partition of {}", FILES[*place]),
-            Self::Restart => f.write_str("Muster restarts"),
-            Self::Pass => f.write_str("the pipelines pass"),
-            Self::PassUnnoticed => f.write_str("the pipelines pass, and their webhooks are lost"),
-            Self::Round => f.write_str("a round runs"),
-            Self::Sweep => f.write_str("a sweep runs"),
-            Self::TwoHours => f.write_str("two hours pass"),
-        }
+        f.write_str(&format!("{:?}", self.kind).to_lowercase())?;
+        self.words.iter().try_for_each(|word| write!(f, " {word}"))
     }
+}
+
+pub fn read_story(story: &str) -> Vec<Step> {
+    story.split(';').map(|text| Step::parse(text).unwrap_or_else(|| panic!("`{text}` is no step: see {}", file!()))).collect()
+}
+
+pub fn write_story(steps: &[Step]) -> String {
+    steps.iter().map(Step::to_string).collect::<Vec<_>>().join("; ")
 }

@@ -1,0 +1,97 @@
+//! Each state that the main branch has had, also those that a force-push has removed.
+
+use std::collections::BTreeSet;
+
+use super::files::{File, Files, Place};
+
+/// Counts the commands of the team and the moves of the branch.
+pub type Time = u64;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Cause {
+    Commit,
+    ForcePush,
+    Batch,
+    /// The forge or a person has merged an outdated batch before Muster could close it. Git alone has decided its result.
+    OutdatedBatch,
+}
+
+pub struct State {
+    pub at: Time,
+    pub cause: Cause,
+    pub commit: String,
+    pub files: Files,
+    /// The differences from the state before.
+    pub changed: BTreeSet<Place>,
+    pub is_removed: bool,
+}
+
+/// The oldest state comes first.
+pub struct Branch(pub Vec<State>);
+
+impl Branch {
+    pub fn new(commit: String, files: Files) -> Self {
+        Self(vec![State { at: 0, cause: Cause::Commit, commit, files, changed: BTreeSet::new(), is_removed: false }])
+    }
+
+    pub fn head(&self) -> &State {
+        self.0.last().expect("the first state")
+    }
+
+    pub fn files(&self) -> &Files {
+        &self.head().files
+    }
+
+    /// The first parent of the head.
+    pub fn parent(&self) -> Option<&State> {
+        self.0.iter().rev().find(|state| !state.is_removed && state.commit != self.head().commit)
+    }
+
+    pub fn add(&mut self, at: Time, cause: Cause, commit: String, files: Files) {
+        let changed = self.files().differences(&files);
+        if cause == Cause::ForcePush {
+            self.0.iter_mut().rev().take_while(|state| state.commit != commit).for_each(|state| state.is_removed = true);
+        }
+        self.0.push(State { at, cause, commit, files, changed, is_removed: false });
+    }
+
+    pub fn state_of(&self, commit: &str) -> &State {
+        self.0.iter().find(|state| state.commit == commit).unwrap_or_else(|| panic!("the branch has never been at {commit}"))
+    }
+
+    pub fn after(&self, time: Time) -> impl Iterator<Item = &State> {
+        self.0.iter().filter(move |state| state.at > time)
+    }
+
+    /// The state at that time, and all later ones.
+    fn since(&self, time: Time) -> &[State] {
+        &self.0[self.0.iter().rposition(|state| state.at <= time).expect("the first state")..]
+    }
+
+    pub fn has_had(&self, place: Place, value: Option<&str>, since: Time) -> bool {
+        let has = |files: &Files| value.map_or_else(|| files.value(place).is_none(), |value| files.values(place).contains(&value));
+        self.since(since).iter().any(|state| has(&state.files))
+    }
+
+    pub fn has_lacked(&self, file: File, since: Time) -> bool {
+        self.since(since).iter().any(|state| !state.files.has(file))
+    }
+
+    pub fn has_had_duplicate(&self, file: File, since: Time) -> bool {
+        self.since(since).iter().any(|state| state.files.duplicates().iter().any(|place| place.file == file))
+    }
+
+    /// Whether a later commit of a person has changed the place, and is still on the branch. Muster must know of it.
+    pub fn has_commit(&self, place: Place, after: Time) -> bool {
+        self.after(after).any(|state| state.cause == Cause::Commit && !state.is_removed && state.changed.contains(&place))
+    }
+
+    /// Whether anything but an ordinary batch has changed the place later. Muster may know of it.
+    pub fn was_touched(&self, place: Place, after: Time) -> bool {
+        self.after(after).any(|state| state.cause != Cause::Batch && state.changed.contains(&place))
+    }
+
+    pub fn was_rewritten(&self, after: Time) -> bool {
+        self.after(after).any(|state| state.cause == Cause::ForcePush)
+    }
+}

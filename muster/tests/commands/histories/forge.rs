@@ -1,0 +1,163 @@
+//! What people and the CI do on the forge: on the stand-in for GitLab, or with `FORGE=gitea` on a real Gitea.
+
+use local::gitea::{Gitea, Repository, Status, User};
+use local::gitlab::{PipelinePlan, PipelineStatus, Webhook};
+use muster_tests::forge::{GitLabServer, PROJECT, PROJECT_ID, PipelineEnd, TOKEN};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use super::git::Git;
+use super::installation::http_client;
+
+const SECRET: &str = "secret-of-the-webhook";
+
+enum Host {
+    GitLab(GitLabServer),
+    Gitea { repository: Repository, _clone: TempDir },
+}
+
+pub struct Forge {
+    host: Host,
+    /// It has all commits of the forge.
+    pub git: Git,
+    /// The server that gets the webhooks.
+    listener: Option<String>,
+}
+
+impl Forge {
+    pub async fn start() -> Self {
+        match local::environment::variable("FORGE").as_deref() {
+            None | Some("gitlab") => {
+                let stand_in = GitLabServer::start(PipelinePlan::Hang).await;
+                stand_in.stop_clock();
+                Self { git: Git(stand_in.repository().to_owned()), host: Host::GitLab(stand_in), listener: None }
+            }
+            Some("gitea") => Self::on_gitea().await,
+            Some(other) => panic!("FORGE is {other}; give gitlab or gitea"),
+        }
+    }
+
+    async fn on_gitea() -> Self {
+        let repository = Gitea::from_environment().expect("Gitea runs").repository(&[]).await.expect("a repository");
+        call(&repository, User::Admin, "PATCH", "/branch_protections/main", json!({ "enable_force_push": true })).await;
+        let clone = tempfile::tempdir().expect("a folder");
+        let git = Git(clone.path().to_owned());
+        git.run(&["init", "--bare", "--template="], "").await;
+        let objects = repository.path().join("objects").display().to_string();
+        std::fs::write(clone.path().join("objects/info/alternates"), objects).expect("a file");
+        Self { git, host: Host::Gitea { repository, _clone: clone }, listener: None }
+    }
+
+    pub fn has_auto_merge(&self) -> bool {
+        matches!(self.host, Host::GitLab(_))
+    }
+
+    pub fn project(&self) -> &str {
+        match &self.host {
+            Host::GitLab(_) => PROJECT,
+            Host::Gitea { repository, .. } => repository.project(),
+        }
+    }
+
+    /// For `muster serve`. A call of Gitea costs much more processor time, so sweeps and rounds are rarer there.
+    pub fn settings(&self) -> Vec<(&'static str, String)> {
+        let (kind, url, token, every_s) = match &self.host {
+            Host::GitLab(stand_in) => ("gitlab", stand_in.url(), TOKEN, "1"),
+            Host::Gitea { repository, .. } => ("gitea", repository.gitea().url().to_owned(), repository.gitea().token(User::Muster), "4"),
+        };
+        let forge = [("FORGE", kind), ("FORGE_URL", &url), ("FORGE_TOKEN", token), ("WEBHOOK_TOKEN", SECRET)];
+        let periods = [("SWEEP_EVERY_S", every_s), ("ROUND_EVERY_S", every_s)];
+        forge.into_iter().chain(periods).map(|(name, value)| (name, value.to_owned())).collect()
+    }
+
+    /// It reads Git's own file, because a wait asks often.
+    pub fn head(&self) -> String {
+        let folder = match &self.host {
+            Host::GitLab(stand_in) => stand_in.repository().to_owned(),
+            Host::Gitea { repository, .. } => repository.path(),
+        };
+        std::fs::read_to_string(folder.join("refs/heads/main")).expect("the branch is not packed").trim().to_owned()
+    }
+
+    pub async fn send_webhooks_to(&mut self, server: Option<&str>) {
+        if self.listener.as_deref() == server {
+            return;
+        }
+        self.listener = server.map(str::to_owned);
+        match &self.host {
+            Host::GitLab(stand_in) => {
+                stand_in.set_webhook(server.map(|url| Webhook { url: format!("{url}/webhooks/gitlab"), secret: SECRET.into() }));
+            }
+            Host::Gitea { repository, .. } => {
+                for hook in call(repository, User::Admin, "GET", "/hooks", Value::Null).await.as_array().expect("a list") {
+                    call(repository, User::Admin, "DELETE", &format!("/hooks/{}", hook["id"]), Value::Null).await;
+                }
+                if let Some(url) = server {
+                    repository.add_webhook(&format!("{url}/webhooks/gitea"), SECRET).await.expect("a webhook");
+                }
+            }
+        }
+    }
+
+    /// Moves the main branch, by force if necessary.
+    pub async fn push(&self, commit: &str) {
+        match &self.host {
+            Host::GitLab(stand_in) => {
+                stand_in.move_branch("main", commit).await.expect("a push");
+                // The stand-in has no events for pushes.
+                let Some(url) = &self.listener else { return };
+                let project = json!({ "id": PROJECT_ID, "path_with_namespace": PROJECT });
+                let event = json!({ "object_kind": "push", "ref": "refs/heads/main", "after": commit, "project": project });
+                let post = http_client().post(format!("{url}/webhooks/gitlab")).header("x-gitlab-token", SECRET);
+                post.header("x-gitlab-event", "Push Hook").json(&event).send().await.expect("the server answers");
+            }
+            Host::Gitea { repository, .. } => {
+                let signed_in = format!("http.extraHeader=Authorization: token {}", repository.gitea().token(User::Person));
+                self.git.run(&["-c", &signed_in, "push", &repository.url(), &format!("+{commit}:refs/heads/main")], "").await;
+            }
+        }
+    }
+
+    pub async fn end_pipeline(&self, commit: &str, end: PipelineEnd) {
+        let (on_gitlab, on_gitea) = match end {
+            PipelineEnd::Passed => (PipelineStatus::Success, Status::Success),
+            PipelineEnd::Failed => (PipelineStatus::Failed, Status::Failure),
+        };
+        match &self.host {
+            Host::GitLab(stand_in) => {
+                stand_in.step().await.expect("the pipeline starts");
+                // A merge request that was closed at once has no pipeline.
+                if let Some(pipeline) = stand_in.merge_requests().into_iter().filter_map(|one| one.pipeline).find(|one| one.sha == commit) {
+                    stand_in.end_pipeline(pipeline.id, on_gitlab);
+                }
+                stand_in.step().await.expect("the auto-merge runs");
+            }
+            Host::Gitea { repository, .. } => repository.post_status(commit, on_gitea).await.expect("a status"),
+        }
+    }
+
+    /// A person merges without a pipeline. The forge refuses that after a conflict or a close.
+    pub async fn try_merge(&self, number: u64) {
+        match &self.host {
+            Host::GitLab(stand_in) => drop(stand_in.merge_as(number, User::Person.name()).await.expect("an answer")),
+            Host::Gitea { repository, .. } => {
+                let order = json!({ "Do": "merge", "force_merge": true });
+                repository.call(User::Admin, "POST", &format!("/pulls/{number}/merge"), order).await.expect("an answer");
+            }
+        }
+    }
+
+    /// The forge may refuse it if Muster has just closed the merge request.
+    pub async fn try_close(&self, number: u64) {
+        match &self.host {
+            Host::GitLab(stand_in) => drop(stand_in.close_as(number, User::Person.name()).await),
+            Host::Gitea { repository, .. } => {
+                repository.call(User::Person, "PATCH", &format!("/pulls/{number}"), json!({ "state": "closed" })).await.expect("an answer");
+            }
+        }
+    }
+}
+
+async fn call(repository: &Repository, user: User, method: &str, route: &str, body: Value) -> Value {
+    repository.call(user, method, route, body).await.and_then(|answer| answer.ok()).expect("Gitea accepts the call")
+}

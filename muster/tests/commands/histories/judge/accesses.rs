@@ -1,0 +1,165 @@
+//! Judges grants, revokes and ends by `docs/guides/ACCESS.md` and `docs/reference/API.md`.
+
+use api::requests::RequestAnswer;
+use model::state::{Action, OperationStatus};
+
+use super::{DONE, FAILED, Verdict, exempt, fault};
+use crate::histories::files::Place;
+use crate::histories::seen::{Access, Batch, Run, Seen, Wish};
+
+/// Whether the manual and the merged requests say exactly which end this access has, and what follows it.
+///
+/// They do not after Muster had to undo a grant that was merged against a withdrawal or a revoke, or if a person has two entries.
+pub fn is_predictable(seen: &Seen, access: Place) -> bool {
+    let is_undone = |run: &Run| {
+        let is_merged = !run.landed.is_empty() || seen.request_of(run).is_some_and(|request| request.status == OperationStatus::Merged);
+        let was_overtaken = run.lifted.is_some_and(|at| seen.had_setback(access, at));
+        run.values.contains_key(&access) && (was_overtaken || (run.is_withdrawn && is_merged))
+    };
+    let names = seen.entries_of(access).into_iter().filter(|entry| seen.branch.0.iter().any(|state| state.files.value(*entry).is_some()));
+    !exempt::entry_by_hand(seen, access) && !seen.runs.iter().any(is_undone) && names.count() < 2
+}
+
+/// Muster shows a grant or a revoke for the first time that no run has sent.
+pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
+    let details = format!("{} {} {} by {}", request.action, request.subject_id, request.target_key, request.requested_by);
+    // `adopt` records what is on the branch, and changes no file.
+    if matches!(request.code.as_deref(), Some("adopted" | "absent")) {
+        return Ok(());
+    }
+    let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else {
+        return fault("Muster changes an access that nobody asked for", details);
+    };
+    let rest = seen.rest_before(seen.now);
+    let is_revoke = request.action == Action::Revoke;
+    let entries = seen.entries_of(access);
+    let is_offboarded = entries.iter().any(|entry| seen.offboarded.get(entry.key).is_some_and(|at| *at > rest));
+    let is_revoked = seen
+        .accepted()
+        .any(|run| run.wish == Wish::Revoke && run.sent > rest && run.places().any(|own| own != access && entries.contains(&own)));
+    if (is_revoke && (is_offboarded || is_revoked)) || !is_predictable(seen, access) {
+        return Ok(());
+    }
+    if !seen.due.contains(&access) {
+        return fault("Muster changes an access that nobody asked for", details);
+    }
+    let returns = seen.accesses.get(&access).is_some_and(|known| known.earlier.is_some());
+    match (is_revoke, returns) {
+        (true, true) if !seen.had_setback(access, rest) => fault("the end of a temporary role takes the earlier role away", details),
+        (false, false) => fault("an access stays after its end", details),
+        _ => Ok(()),
+    }
+}
+
+/// Notes what a MERGED grant or revoke means for its access.
+pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
+    let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else { return };
+    seen.due.remove(&access);
+    let before = seen.accesses.remove(&access);
+    let after = match seen.run_of(&request.operation_id) {
+        _ if request.action == Action::Revoke => None,
+        Some(Run { wish: Wish::Grant { end }, values, .. }) => {
+            let role = values.values().flatten().next().expect("a role").clone();
+            Some(match (*end, before) {
+                ("for", before) => Access { role, has_end: true, earlier: before.map(Box::new) },
+                ("keep", Some(before)) => Access { role, ..before },
+                (end, _) => Access { role, has_end: end == "until", earlier: None },
+            })
+        }
+        _ => before.and_then(|before| before.earlier).map(|earlier| *earlier),
+    };
+    seen.accesses.extend(after.map(|after| (access, after)));
+}
+
+/// The batch gives an entry this role, or removes it. Returns the index of the run that has asked for it, if Muster itself has not.
+pub fn judge_landing(seen: &Seen, batch: &Batch, entry: Place, role: Option<&str>) -> Verdict<Option<usize>> {
+    for member in batch.members.iter().filter(|member| seen.places_of(member).contains(&entry)) {
+        let index = seen.runs.iter().position(|run| run.request.as_ref() == Some(&member.operation_id));
+        let earlier = seen.accesses.get(&entry).and_then(|access| access.earlier.as_ref());
+        let has_asked = match index {
+            Some(index) => seen.runs[index].values.values().any(|wanted| wanted.as_deref() == role),
+            None if member.action == Action::Revoke => role.is_none(),
+            None if is_predictable(seen, entry) => earlier.is_some_and(|earlier| Some(earlier.role.as_str()) == role),
+            None => role.is_some(),
+        };
+        if has_asked {
+            return Ok(index);
+        }
+    }
+    fault("an entry has changed that nobody asked for", format!("{entry} is now {role:?}"))
+}
+
+/// The command of this grant or revoke has ended.
+pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
+    let details = format!("`{}` exits {code}", run.line);
+    let (access, role) = run.values.first_key_value().expect("an access");
+    match code {
+        _ if run.id().is_none() => judge_refusal(seen, run, *access, details),
+        DONE if seen.branch.has_had(*access, role.as_deref(), run.sent) => Ok(()),
+        DONE => fault("a request is MERGED, but never was on the branch", details),
+        FAILED if may_fail(seen, run, *access) => Ok(()),
+        _ => fault("a good grant or revoke was given up", details),
+    }
+}
+
+fn judge_refusal(seen: &Seen, run: &Run, access: Place, details: String) -> Verdict {
+    let rest = seen.rest_before(run.sent);
+    let entries = seen.entries_of(access);
+    let has_entry = entries.iter().any(|entry| seen.branch.files().value(*entry).is_some());
+    let is_unfinished = |request: &RequestAnswer| !request.has_ended() || request.status == OperationStatus::Failed;
+    let has_reason = if run.is_grant() {
+        // An access takes one request at a time, and no grant that changes nothing.
+        let was_asked = seen.accepted().any(|other| other.sent > rest && other.places().any(|own| entries.contains(&own)));
+        let was_changed = seen.branch.after(rest).any(|state| entries.iter().any(|entry| state.changed.contains(entry)));
+        has_entry || was_asked || was_changed || seen.offboarded.keys().any(|name| seen.names_of(name).contains(&access.key))
+    } else {
+        let is_revoking = seen.requests_for(access).any(|request| request.action == Action::Revoke && is_unfinished(request));
+        !has_entry || is_revoking || seen.had_setback(access, rest)
+    };
+    if has_reason || exempt::entry_by_hand(seen, access) { Ok(()) } else { fault("a good grant or revoke was refused", details) }
+}
+
+fn may_fail(seen: &Seen, run: &Run, access: Place) -> bool {
+    let branch = &seen.branch;
+    let is_unreadable = branch.has_lacked(access.file, run.sent) || branch.has_had_duplicate(access.file, run.sent);
+    // Ids grow with time. A proposal does not outlive another request for its access, and a grant does not outlive a revoke.
+    let is_replaced = seen.requests_for(access).any(|other| {
+        run.lacks_approval()
+            || (run.is_grant() && other.action == Action::Revoke && Some(&other.operation_id) > run.proposal.as_ref().or(run.id()))
+    });
+    run.had_setback || run.lifted.is_some() || is_unreadable || is_replaced || branch.was_rewritten(run.sent)
+}
+
+/// Nothing waits any more.
+pub fn judge_rest(seen: &Seen) -> Verdict {
+    if let Some(access) = seen.due.iter().find(|access| is_predictable(seen, **access) && !seen.had_setback(**access, 0)) {
+        return fault("an access stays after its end", access);
+    }
+    for entry in Place::all().filter(|entry| seen.branch.files().value(*entry).is_some()) {
+        let Some(&at) = seen.offboarded.get(entry.key) else { continue };
+        let is_granted =
+            seen.accepted().any(|run| run.is_grant() && run.sent > at && run.places().any(|own| seen.entries_of(entry).contains(&own)));
+        if !is_granted && !seen.branch.was_touched(entry, at) && !seen.had_setback(entry, at) {
+            return fault("an entry stays after `offboard`", entry);
+        }
+    }
+    Ok(())
+}
+
+/// `adopt` has run at a rest, and then `drift` has ended with this code. Only the entry of a person who is locked out may still differ.
+pub fn judge_drift(seen: &Seen, code: i32, listed: &[api::accesses::Access]) -> Verdict {
+    let files = seen.branch.files();
+    let mut wanted = DONE;
+    for entry in Place::all().filter(|entry| !entry.file.is_app() && seen.branch.was_touched(*entry, 0)) {
+        let Some(role) = files.value(entry) else { continue };
+        let is_locked_out = seen.names_of(entry.key).iter().any(|name| seen.locked_out.contains(name));
+        let has_other_role = super::lists::find(listed, entry).is_some_and(|access| super::lists::role_of(access) != Some(role));
+        if (is_locked_out || has_other_role) && exempt::entry_by_hand(seen, entry) {
+            return Ok(());
+        }
+        if is_locked_out {
+            wanted = FAILED;
+        }
+    }
+    if code == wanted { Ok(()) } else { fault("`drift` has the wrong result after `adopt`", format!("it exits {code}")) }
+}

@@ -1,0 +1,128 @@
+//! The steps in which people change the branch without Muster.
+
+use std::collections::BTreeMap;
+
+use jsonwebtoken::get_current_timestamp;
+
+use super::Team;
+use crate::histories::branch::Cause;
+use crate::histories::files::{Files, Place};
+use crate::histories::judge::Verdict;
+use crate::histories::steps::FILES;
+
+const DAY_S: u64 = 86_400;
+
+type Values = BTreeMap<Place, Option<String>>;
+
+fn with_values(files: &Files, values: &Values) -> Files {
+    let mut files = files.clone();
+    values.iter().for_each(|(place, value)| files.set(*place, value.as_deref()));
+    files
+}
+
+impl Team {
+    /// The differences from the head, in words.
+    pub(super) fn describe(&self, files: &Files) -> String {
+        let before = self.seen.branch.files();
+        let words = |place: Place| match (before.has(place.file), files.has(place.file)) {
+            (true, false) => format!("{} is gone", place.file.path()),
+            (false, true) => format!("{} is new", place.file.path()),
+            _ => format!("{place} = {:?}", files.values(place)),
+        };
+        let mut all: Vec<String> = before.differences(files).into_iter().map(words).collect();
+        all.dedup();
+        all.join(", ")
+    }
+
+    async fn push(&mut self, cause: Cause, commit: String, files: Files) {
+        self.act(&format!("a person pushes {commit:.8}: {}", self.describe(&files)));
+        self.forge.push(&commit).await;
+        let now = self.seen.tick();
+        self.seen.branch.add(now, cause, commit, files);
+    }
+
+    async fn commit(&mut self, mut files: Files, side_branch: Option<&str>) {
+        for place in files.duplicates() {
+            let value = files.value(place).map(str::to_owned);
+            files.set(place, value.as_deref());
+        }
+        if files == *self.seen.branch.files() {
+            return;
+        }
+        let parents: Vec<&str> = [self.seen.branch.head().commit.as_str()].into_iter().chain(side_branch).collect();
+        // A commit with the date of a request may count as the earlier one.
+        let date_s = get_current_timestamp().max(self.last_sent_s + 1);
+        let commit = self.forge.git.commit(&parents, &files, &format!("Edit {} by hand", self.seen.now), date_s).await;
+        self.push(Cause::Commit, commit, files).await;
+    }
+
+    /// A person removes the second entry that the merge of an outdated batch has left.
+    pub(super) async fn repair(&mut self) {
+        self.commit(self.seen.branch.files().clone(), None).await;
+    }
+
+    pub(super) async fn commit_values(&mut self, values: Values) {
+        self.commit(with_values(self.seen.branch.files(), &values), None).await;
+    }
+
+    /// The side branch has an old start and an old date. Its merge makes it the later change.
+    pub(super) async fn merge_side_branch(&mut self, values: Values) {
+        let start = self.seen.branch.parent().unwrap_or(self.seen.branch.head());
+        let files = with_values(&start.files, &values);
+        let side = self.forge.git.commit(&[&start.commit], &files, "Edit on a side branch", get_current_timestamp() - DAY_S).await;
+        self.commit(with_values(self.seen.branch.files(), &values), Some(&side)).await;
+    }
+
+    pub(super) async fn revert(&mut self, place: Place) {
+        let present = self.seen.branch.files().value(place);
+        let mut values = self.seen.branch.0.iter().rev().filter_map(|state| state.files.value(place));
+        let Some(earlier) = values.find(|value| Some(*value) != present) else { return };
+        self.commit_values([(place, Some(earlier.to_owned()))].into()).await;
+    }
+
+    pub(super) async fn undo(&mut self) {
+        let Some(parent) = self.seen.branch.parent() else { return };
+        self.commit(parent.files.clone(), None).await;
+    }
+
+    pub(super) async fn copy(&mut self) -> Verdict {
+        let Some(batch) = self.open_batch().await? else { return Ok(()) };
+        let written = self.seen.branch.state_of(&batch.start).files.differences(&batch.files);
+        self.commit_values(written.into_iter().take(1).map(|place| (place, batch.files.value(place).map(str::to_owned))).collect()).await;
+        Ok(())
+    }
+
+    pub(super) async fn move_file(&mut self, name: &'static str) {
+        let mut files = self.seen.branch.files().clone();
+        let from = files.find(name);
+        let Some(text) = files.0.remove(&from.path()) else { return };
+        files.0.insert(from.at_other_path().path(), text);
+        self.commit(files, None).await;
+        for (old, new) in from.places().zip(from.at_other_path().places()) {
+            if let Some(access) = self.seen.accesses.remove(&old) {
+                self.seen.accesses.insert(new, access);
+            }
+        }
+    }
+
+    pub(super) async fn delete(&mut self, name: &'static str) {
+        let mut files = self.seen.branch.files().clone();
+        files.0.remove(&files.find(name).path());
+        self.commit(files, None).await;
+    }
+
+    pub(super) async fn restore(&mut self) {
+        let mut files = self.seen.branch.files().clone();
+        for name in FILES {
+            let mut states = self.seen.branch.0.iter().rev().map(|state| &state.files);
+            files.0.extend(states.find_map(|old| Some((old.find(name).path(), old.text(old.find(name))?.clone()))));
+        }
+        self.commit(files, None).await;
+    }
+
+    pub(super) async fn force_push(&mut self) {
+        let Some(parent) = self.seen.branch.parent() else { return };
+        self.push(Cause::ForcePush, parent.commit.clone(), parent.files.clone()).await;
+        self.repair().await;
+    }
+}

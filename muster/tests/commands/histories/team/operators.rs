@@ -1,0 +1,166 @@
+//! The steps of operators and of the machine, and what an operator does about a stop.
+
+use api::batches::BatchAnswer;
+use model::state::{Action, OperationStatus};
+use serde_json::json;
+
+use super::Team;
+use super::patience::Patience;
+use crate::histories::files::Place;
+use crate::histories::installation::Caller::Operator;
+use crate::histories::judge::{DONE, Verdict, accesses, batches, fault, lists};
+
+const BAD_ADVICE: &str = "the advice of `why` does not end a stop";
+
+impl Team {
+    fn partitions(&self) -> &'static [&'static str] {
+        if self.seen.is_split { &["default", "us"] } else { &["default"] }
+    }
+
+    pub(super) async fn pause(&mut self) {
+        self.command(Operator, "pause --all --reason maintenance").await;
+        self.is_paused = true;
+    }
+
+    pub(super) async fn resume(&mut self) {
+        if std::mem::take(&mut self.is_paused) {
+            self.command(Operator, "resume --all --reason done").await;
+        }
+        self.set_frozen(false).await;
+    }
+
+    pub(super) async fn set_frozen(&mut self, is_frozen: bool) {
+        if std::mem::replace(&mut self.is_frozen, is_frozen) == is_frozen {
+            return;
+        }
+        self.act(if is_frozen { "a freeze begins" } else { "the freeze ends" });
+        let mut settings = json!({ "freeze_windows": null });
+        if is_frozen {
+            settings = json!({ "freeze_windows": [self.muster.these_days().await], "freeze_time_zone": "UTC" });
+        }
+        for partition in self.partitions() {
+            settings["partition"] = json!(partition);
+            self.muster.must_order("set_partition", settings.clone()).await;
+        }
+    }
+
+    pub(super) async fn split(&mut self) {
+        if !self.seen.is_split {
+            self.seen.is_split = self.command(Operator, "partition split us --folder apps/us --reason busy").await.0 == DONE;
+        }
+    }
+
+    pub(super) async fn mute(&mut self) {
+        self.act("webhooks are lost from now on");
+        self.forge.send_webhooks_to(None).await;
+    }
+
+    pub(super) async fn kill(&mut self) {
+        self.act("the server is killed, and starts again");
+        self.forge.send_webhooks_to(None).await;
+        self.muster.kill_and_start().await;
+        self.forge.send_webhooks_to(Some(&self.muster.server.url)).await;
+    }
+
+    /// It leaves out an access with a request under way, because the judge could not tell which of two ends has come.
+    pub(super) async fn expire(&mut self) -> Verdict {
+        self.read_requests().await?;
+        let seen = &self.seen;
+        let is_calm = |place: &Place| !seen.due.contains(place) && seen.requests_for(*place).all(|request| request.has_ended());
+        let ending: Vec<Place> =
+            seen.accesses.iter().filter(|(_, access)| access.has_end).map(|(place, _)| *place).filter(is_calm).collect();
+        for access in ending {
+            self.act(&format!("the end of {access} has come"));
+            self.muster.bring_end_forward(access).await;
+            self.seen.due.insert(access);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn offboard(&mut self, person: &'static str) -> Verdict {
+        let (code, _) = self.command(Operator, &format!("offboard {person} --no-wait --reason left")).await;
+        let names = self.seen.names_of(person);
+        let now = self.seen.tick();
+        self.seen.offboarded.extend(names.iter().map(|name| (*name, now)));
+        self.seen.locked_out.insert(person);
+        self.lift(|run| run.is_grant() && run.places().any(|place| names.contains(&place.key)));
+        if code != DONE {
+            // The command has said that an access may stay.
+            self.seen.setbacks.extend(Place::all().filter(|place| names.contains(&place.key)).map(|place| (place, self.seen.now)));
+        }
+        self.read_requests().await
+    }
+
+    pub(super) async fn unlock(&mut self) {
+        if let Some(person) = self.seen.locked_out.pop_first() {
+            self.command(Operator, &format!("unlock {person} --reason back")).await;
+        }
+    }
+
+    pub(super) async fn link(&mut self) {
+        if !self.seen.is_linked {
+            self.seen.is_linked = self.command(Operator, "link ben owl --yes --reason login").await.0 == DONE;
+        }
+    }
+
+    /// The first `adopt` races with the open batch. The result of the second one is certain.
+    pub(super) async fn adopt(&mut self) -> Verdict {
+        self.command(Operator, "adopt --reason edited").await;
+        self.rest().await?;
+        if self.command(Operator, "adopt --reason edited").await.0 != DONE {
+            return Ok(());
+        }
+        let (code, done) = self.command(Operator, "drift").await;
+        self.tell(&done.out.trim().replace('\n', " | "));
+        accesses::judge_drift(&self.seen, code, &lists::accesses(&self.muster).await)
+    }
+
+    /// The first command that `why` names among those with these verbs.
+    async fn advice(&self, id: &str, verbs: &[&str]) -> Option<String> {
+        let said = self.muster.command(Operator, &format!("why {id}")).await.out;
+        let mut commands = said.split("muster ").skip(1).filter_map(|rest| rest.split(['`', '\n']).next());
+        let command = commands.find(|command| verbs.iter().any(|verb| command.starts_with(verb)))?;
+        Some(format!("{} -m advised", command.replace(" -m REASON", "")))
+    }
+
+    /// `unblock` is no cure here, because the team does not remove the cause.
+    pub(super) async fn end_blocked_batch(&mut self, batch: &BatchAnswer) -> Verdict {
+        let details = format!("batch {} is BLOCKED: {}", batch.batch_id, batch.cause().unwrap_or_default());
+        self.tell(&details);
+        batches::judge_stop(&self.seen, &details)?;
+        self.note_decided(&batch.batch_id);
+        self.seen.note_setback(batch.members.as_deref().unwrap_or_default());
+        if let Some(cure) = self.advice(&batch.batch_id, &["accept", "requeue", "abort"]).await {
+            self.command(Operator, &cure).await;
+        }
+        let mut patience = Patience::new();
+        while self.read_batch(&batch.batch_id).await.settled_at.is_none() {
+            patience.wait(&self.muster, BAD_ADVICE, &details).await?;
+        }
+        Ok(())
+    }
+
+    /// The pause stays until it stops a request. If `why` names no cure then, that request does not end.
+    pub(super) async fn end_pause(&mut self, partition: &str, reason: &str) -> Verdict {
+        batches::judge_stop(&self.seen, reason)?;
+        self.read_requests().await?;
+        let is_stopped =
+            |request: &&api::requests::RequestAnswer| request.status == OperationStatus::Waiting && request.partition == partition;
+        let Some(waiting) = self.seen.requests.values().rfind(is_stopped) else { return Ok(()) };
+        if let Some(cure) = self.advice(&waiting.operation_id, &["resume"]).await {
+            self.tell(&format!("Muster has paused `{partition}`: {reason:.100}"));
+            self.command(Operator, &cure).await;
+        }
+        Ok(())
+    }
+
+    /// Muster would try it again by itself, but only after minutes. The fault lasts while there is such a revoke.
+    pub(super) async fn retry_failed_revoke(&mut self) -> Verdict {
+        let mut revokes = self.seen.requests.values().filter(|request| request.action == Action::Revoke);
+        let Some(failed) = revokes.find(|request| request.status == OperationStatus::Failed).cloned() else { return Ok(()) };
+        if let Some(cure) = self.advice(&failed.operation_id, &["recover"]).await {
+            self.command(Operator, &cure).await;
+        }
+        fault(BAD_ADVICE, format!("the revoke of {} {} is FAILED", failed.subject_id, failed.target_key))
+    }
+}
