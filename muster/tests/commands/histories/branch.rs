@@ -7,6 +7,9 @@ use super::files::{File, Files, Place};
 /// Counts the commands of the team and the moves of the branch.
 pub type Time = u64;
 
+/// Muster looks for a value that went away and came back in so many commits of others.
+const COMPARED_COMMITS: usize = 10;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
     Commit,
@@ -81,9 +84,17 @@ impl Branch {
         self.since(since).iter().any(|state| state.files.duplicates().iter().any(|place| place.file == file))
     }
 
-    /// Whether a later commit of a person has changed the place, and is still on the branch. Muster must know of it.
-    pub fn has_commit(&self, place: Place, after: Time) -> bool {
-        self.after(after).any(|state| state.cause == Cause::Commit && !state.is_removed && state.changed.contains(&place))
+    /// Whether a person has changed the place by a later commit that Muster must find. At `read`, it had read all commits.
+    pub fn has_commit(&self, place: Place, after: Time, read: Time) -> bool {
+        let is_commit = |state: &State| state.at > after && state.cause == Cause::Commit && !state.is_removed;
+        let newest = self.0.iter().rev().filter(|state| state.cause != Cause::Batch).take(COMPARED_COMMITS);
+        if !self.was_rewritten(read) && newest.filter(|state| is_commit(state)).any(|state| state.changed.contains(&place)) {
+            return true;
+        }
+        // Beyond these limits, Muster compares only the old and the present value.
+        let mut earlier = self.since(read).iter().filter(|state| state.at <= after);
+        let is_new = earlier.all(|state| state.files.value(place) != self.files().value(place));
+        is_new && self.0.iter().rfind(|state| state.changed.contains(&place)).is_some_and(is_commit)
     }
 
     /// Whether anything but an ordinary batch has changed the place later. Muster may know of it.

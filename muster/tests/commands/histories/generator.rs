@@ -31,12 +31,24 @@ fn scene(random: &mut StdRng) -> Vec<Step> {
         if random.random_bool(0.7) {
             steps.push(Step::of(Kind::Open));
         }
-        steps.push(step);
+        steps.push(step.clone());
+        if !is_about_access && random.random_bool(0.3) {
+            steps.extend(reaction(step, focus));
+        }
         steps.extend(sequels.extract_if(.., |_| random.random_bool(0.35)));
         sequels.extend(sequel(*kind).map(Step::of));
     }
     steps.extend(sequels);
     steps
+}
+
+/// Builds come in rows, and people revert what has just landed.
+fn reaction(step: Step, focus: [&'static str; 2]) -> Vec<Step> {
+    match step.kind {
+        Kind::Deploy => vec![Step::of(Kind::Open), step],
+        Kind::Pass | Kind::Rush | Kind::Commit => vec![Step { kind: Kind::Revert, words: focus.into() }],
+        _ => Vec::new(),
+    }
 }
 
 /// The step that follows a little later, so that an obstacle does not stop the rest of the history.

@@ -185,6 +185,11 @@ impl Installation {
         self.world.sql(update, (access.key, access.file.stem())).await;
     }
 
+    /// Lets the batch exceed the limit `total_s`.
+    pub async fn pass_time_limit(&self, batch: &str) {
+        self.world.sql("UPDATE merge_batch SET runs_since = CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY WHERE id = ?", (batch,)).await;
+    }
+
     /// A freeze window from yesterday to tomorrow.
     pub async fn these_days(&self) -> String {
         self.world.scalar("SELECT CONCAT(DAYNAME(CURRENT_DATE - INTERVAL 1 DAY), '-', DAYNAME(CURRENT_DATE + INTERVAL 1 DAY))", ()).await

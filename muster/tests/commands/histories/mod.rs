@@ -9,6 +9,7 @@ mod generator;
 mod git;
 mod installation;
 mod judge;
+mod polling;
 mod seen;
 mod steps;
 mod team;

@@ -45,7 +45,7 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     }
     let returns = seen.accesses.get(&access).is_some_and(|known| known.earlier.is_some());
     match (is_revoke, returns) {
-        (true, true) if !seen.had_setback(access, rest) => fault("the end of a temporary role takes the earlier role away", details),
+        (true, true) if !seen.had_setback(access, 0) => fault("the end of a temporary role takes the earlier role away", details),
         (false, false) => fault("an access stays after its end", details),
         _ => Ok(()),
     }
@@ -54,13 +54,14 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
 /// Notes what a MERGED grant or revoke means for its access.
 pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
     let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else { return };
-    seen.due.remove(&access);
+    let was_due = seen.due.remove(&access);
     let before = seen.accesses.remove(&access);
     let after = match seen.run_of(&request.operation_id) {
         _ if request.action == Action::Revoke => None,
         Some(Run { wish: Wish::Grant { end }, values, .. }) => {
             let role = values.values().flatten().next().expect("a role").clone();
             Some(match (*end, before) {
+                ("for", Some(ended)) if was_due => Access { role, ..ended },
                 ("for", before) => Access { role, has_end: true, earlier: before.map(Box::new) },
                 ("keep", Some(before)) => Access { role, ..before },
                 (end, _) => Access { role, has_end: end == "until", earlier: None },

@@ -43,7 +43,7 @@ fn runs_in<'s>(seen: &'s Seen, batch: &'s Batch) -> impl Iterator<Item = &'s Run
 }
 
 pub fn has_hold(seen: &Seen, batch: &Batch) -> bool {
-    runs_in(seen, batch).any(Run::is_hold)
+    seen.accepted().any(|run| run.is_hold() && batch.members.iter().any(|member| seen.may_carry(member, run)))
 }
 
 pub fn outdated(seen: &Seen, batch: &Batch) -> Option<Outdated> {
@@ -54,7 +54,7 @@ pub fn outdated(seen: &Seen, batch: &Batch) -> Option<Outdated> {
     let written = start.files.differences(&batch.files);
     let differing = start.files.differences(seen.branch.files());
     // Only for a value does it count that it went away and came back.
-    let is_touched = |place: &&Place| differing.contains(place) || (place.file.is_app() && seen.branch.has_commit(**place, start.at));
+    let is_touched = |place: &&Place| differing.contains(place) || (place.file.is_app() && seen.branch.has_commit(**place, start.at, 0));
     if let Some(place) = written.iter().find(is_touched) {
         return Some(Outdated::Touched(*place));
     }
@@ -138,9 +138,9 @@ fn judge_content(seen: &Seen, batch: &Batch, files: &Files) -> Verdict<Vec<(Plac
 pub fn judge_failure(seen: &Seen, batch: &Batch, ended: &BatchAnswer) -> Verdict {
     let start = seen.branch.state_of(&batch.start).at;
     let places: Vec<Place> = batch.members.iter().flat_map(|member| seen.places_of(member)).collect();
-    let shares_file = |changed: &Place| places.iter().any(|place| place.file == changed.file);
+    let shares_file = |changed: &Place| !changed.file.is_app() && places.iter().any(|place| place.file == changed.file);
     let has_reason = match ended.cause() {
-        // Git also finds a conflict between neighbouring lines.
+        // Git also finds a conflict between neighbouring lines. Only entries can be neighbours here.
         Some("conflict") => seen.branch.after(start).any(|state| state.changed.iter().any(shares_file)),
         Some("held") => seen.accepted().any(Run::is_hold),
         Some("lost_merges") => seen.branch.was_rewritten(0),

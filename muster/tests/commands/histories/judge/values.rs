@@ -63,7 +63,7 @@ fn may_land(seen: &Seen, run: &Run, place: Place) -> Verdict {
     if !run.waits() {
         return fault("a change has landed after its job had ended", details);
     }
-    if seen.branch.has_commit(place, age(seen, run)) {
+    if seen.branch.has_commit(place, age(seen, run), seen.rest_before(age(seen, run))) {
         return fault("an older change has replaced a commit", details);
     }
     let last_change = seen.branch.after(0).filter(|state| state.changed.contains(&place)).last().map(|state| state.at);
@@ -93,6 +93,7 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     match code {
         FAILED | NOT_FOUND if run.wish == Wish::Rollback && run.id().is_none() => Ok(()),
         DONE | LATE if is_complete => Ok(()),
+        LATE if run.places().all(|place| is_served(seen, run, place) || seen.branch.was_touched(place, age(seen, run))) => Ok(()),
         DONE | LATE => fault("a job was told of a value that never was on the branch", details),
         _ if is_impossible => Ok(()),
         FAILED | HELD if !run.landed.is_empty() && !run.had_setback && !seen.branch.was_rewritten(run.sent) => {

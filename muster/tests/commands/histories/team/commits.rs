@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use jsonwebtoken::get_current_timestamp;
+use muster_tests::deadline::until;
 
 use super::Team;
 use crate::histories::branch::Cause;
@@ -51,7 +52,7 @@ impl Team {
         }
         let parents: Vec<&str> = [self.seen.branch.head().commit.as_str()].into_iter().chain(side_branch).collect();
         // A commit with the date of a request may count as the earlier one.
-        let date_s = get_current_timestamp().max(self.last_sent_s + 1);
+        let date_s = until("the next second", async || Some(get_current_timestamp()).filter(|now| *now > self.last_sent_s)).await;
         let commit = self.forge.git.commit(&parents, &files, &format!("Edit {} by hand", self.seen.now), date_s).await;
         self.push(Cause::Commit, commit, files).await;
     }

@@ -1,27 +1,20 @@
 //! Reads requests and batches as an operator does, and shows each change in them to the judge.
 
-use std::collections::BTreeSet;
-
-use api::PartitionStatus;
 use api::batches::BatchAnswer;
 use api::proposals::ProposalAnswer;
-use api::requests::{RequestAnswer, RequestPage};
+use api::requests::RequestAnswer;
 use model::state::{Action, BatchStatus, OperationStatus, ProposalStatus};
-use serde::Deserialize;
 
 use super::{Team, result_of};
 use crate::histories::judge::{STILL_WAITS, Verdict, accesses, batches, fault, values};
 use crate::histories::seen::{Batch, Run, Wish};
 
-#[derive(Deserialize)]
-struct Status {
-    partitions: Vec<PartitionStatus>,
-}
-
 impl Team {
     pub(super) async fn read_requests(&mut self) -> Verdict {
-        let page: RequestPage = self.muster.read("/requests?adopted=false&limit=100").await;
-        for request in page.requests.into_iter().rev() {
+        let all = self.lists.requests.read(&self.muster).await.requests.iter().rev();
+        let changed: Vec<RequestAnswer> =
+            all.filter(|request| self.seen.requests.get(&request.operation_id) != Some(request)).cloned().collect();
+        for request in changed {
             let before = self.seen.requests.insert(request.operation_id.clone(), request.clone());
             if request.action == Action::Change {
                 continue;
@@ -72,7 +65,12 @@ impl Team {
         }
     }
 
-    pub(super) async fn read_batch(&self, id: &str) -> BatchAnswer {
+    pub(super) async fn state_of_batch(&mut self, id: &str) -> BatchAnswer {
+        self.lists.batches.read(&self.muster).await.batches.iter().find(|batch| batch.batch_id == id).expect("a listed batch").clone()
+    }
+
+    /// With its members.
+    async fn read_batch(&self, id: &str) -> BatchAnswer {
         self.muster.read(&format!("/batches/{id}")).await
     }
 
@@ -81,21 +79,24 @@ impl Team {
         if self.forge.head() != self.seen.branch.head().commit {
             return fault("the branch has moved although no pipeline has passed", self.forge.head());
         }
-        let Status { partitions } = self.muster.read("/status").await;
-        let mut ids: BTreeSet<String> = partitions.iter().filter_map(|one| Some(one.active_batch.as_ref()?.batch_id.to_string())).collect();
-        self.has_active_batch = !ids.is_empty();
-        ids.extend(self.open.keys().cloned());
-        for id in ids {
-            let batch = self.read_batch(&id).await;
+        let all = self.lists.batches.read(&self.muster).await.batches.iter().rev();
+        let watched: Vec<BatchAnswer> =
+            all.filter(|batch| batch.settled_at.is_none() || self.open.contains_key(&batch.batch_id)).cloned().collect();
+        self.has_active_batch = watched.iter().any(|batch| batch.settled_at.is_none());
+        for batch in watched {
+            let id = batch.batch_id.clone();
             if batch.needs_operator() {
-                self.end_blocked_batch(&batch).await?;
+                self.end_blocked_batch(&self.read_batch(&id).await).await?;
+            } else if self.merges.get(&id).is_some_and(|commit| self.seen.branch.state_of(commit).is_removed) {
+                // A force-push came before its settlement. Muster waits for the commit until a time limit blocks the batch.
+                self.muster.pass_time_limit(&id).await;
             } else if batch.status == BatchStatus::Running && !batch.is_failing() {
                 self.note_open(batch).await;
             } else if let Some(known) = self.open.remove(&id) {
                 self.judge_given_up(&known, &batch).await?;
             }
         }
-        for partition in partitions {
+        for partition in self.lists.pauses.read(&self.muster).await.partitions.clone() {
             if let Some(pause) = partition.paused.filter(|pause| pause.reports_fault()) {
                 self.end_pause(&partition.partition, &pause.reason).await?;
             }
@@ -118,7 +119,10 @@ impl Team {
         }
         let files = self.forge.git.files(&head).await;
         self.tell(&format!("batch {id} is open on {start:.8}: {}", self.describe(&files)));
-        let members = batch.members.into_iter().flatten().filter(|member| member.status != OperationStatus::Rejected).collect();
+        let whole = self.read_batch(&id).await;
+        let mut members = whole.members.unwrap_or_default();
+        // The round has rejected some of them before its commit.
+        members.retain(|member| member.outcome.is_none() || whole.settled_at.is_some());
         let merge_request = view.iid.parse().expect("a number");
         self.open.insert(id.clone(), Batch { id, partition: batch.partition, merge_request, start, head, files, members });
     }

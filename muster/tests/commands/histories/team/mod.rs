@@ -19,6 +19,7 @@ use super::files::{Files, Place};
 use super::forge::Forge;
 use super::installation::{Caller, Installation, RULES};
 use super::judge::{Verdict, fault};
+use super::polling::Lists;
 use super::seen::{Batch, Seen};
 use super::steps::{Kind, Step};
 use crate::running::Done;
@@ -27,10 +28,13 @@ pub struct Team {
     muster: Installation,
     forge: Forge,
     seen: Seen,
+    lists: Lists,
     /// By id: the batches whose pipelines ran at the last look.
     open: BTreeMap<String, Batch>,
     /// The batches whose merge requests the team has merged, failed or closed.
     decided: BTreeSet<String>,
+    /// The merge commit of each batch.
+    merges: BTreeMap<String, String>,
     has_active_batch: bool,
     is_paused: bool,
     is_frozen: bool,
@@ -54,8 +58,10 @@ impl Team {
             muster,
             forge,
             seen: Seen::new(Branch::new(commit, files)),
+            lists: Lists::new(),
             open: BTreeMap::new(),
             decided: BTreeSet::new(),
+            merges: BTreeMap::new(),
             has_active_batch: false,
             is_paused: false,
             is_frozen: false,

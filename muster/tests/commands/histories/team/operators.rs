@@ -134,7 +134,7 @@ impl Team {
             self.command(Operator, &cure).await;
         }
         let mut patience = Patience::new();
-        while self.read_batch(&batch.batch_id).await.settled_at.is_none() {
+        while self.state_of_batch(&batch.batch_id).await.settled_at.is_none() {
             patience.wait(&self.muster, BAD_ADVICE, &details).await?;
         }
         Ok(())

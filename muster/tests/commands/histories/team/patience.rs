@@ -8,6 +8,8 @@ use crate::histories::number_of;
 
 /// Even with a sweep in each second, this outlasts a lease and an uncertain merge.
 const SWEEPS: u64 = 150;
+/// Most waits are shorter, and need not ask for the number of sweeps.
+const COUNTS_AFTER: Duration = Duration::from_secs(5);
 /// Only for a server that does not sweep any more.
 const LIMIT: Duration = Duration::from_secs(900);
 /// The pause grows with the wait, so that the looks leave the processor to the awaited work.
@@ -27,13 +29,13 @@ impl Patience {
     /// Pauses before the next look. If Muster has had enough time, the wait ends with this fault.
     pub async fn wait(&mut self, muster: &Installation, rule: &'static str, details: &str) -> Verdict {
         let waited = self.begun.elapsed();
-        if waited > LONGEST_PAUSE {
+        if waited > COUNTS_AFTER {
             let sweeps = muster.sweeps().await;
             if sweeps - *self.first_sweep.get_or_insert(sweeps) > number_of("PATIENCE", SWEEPS) || waited > LIMIT {
                 return fault(rule, details);
             }
         }
-        tokio::time::sleep((waited / 2).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
+        tokio::time::sleep((waited / 4).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)).await;
         Ok(())
     }
 }

@@ -96,7 +96,7 @@ impl Team {
         let merger = if self.forge.has_auto_merge() { Merger::Other } else { Merger::Muster };
         let mut patience = Patience::new();
         loop {
-            let state = self.read_batch(&batch.id).await;
+            let state = self.state_of_batch(&batch.id).await;
             if self.look_for_merge(batch, merger).await? {
                 return Ok(());
             }
@@ -117,6 +117,7 @@ impl Team {
         let files = self.forge.git.files(&head).await;
         self.tell(&format!("it is merged as {head:.8}: {}", self.describe(&files)));
         self.note_decided(&batch.id);
+        self.merges.insert(batch.id.clone(), head.clone());
         batches::judge_merge(&mut self.seen, batch, merger, head, files)?;
         self.repair().await;
         Ok(true)
