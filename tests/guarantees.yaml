@@ -436,7 +436,12 @@
       how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
       by: [admit, note_head]
       tests: ["values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
-      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round]
+      mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-recorded]
+    - says: "An open batch is made again if a commit touches the place of a member, or a revoke overtakes its grant."
+      how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
+      by: [note_look, begin_fail]
+      tests: ["scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice", "scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch"]
+      mutants: [R-since-outdated, R-since-values, R-since-entries, R-since-merged-text, R-since-own-merge, S-since-start, S-since-revoke]
     - says: "The history has only merged values and no secrets, and a second rollback goes further back."
       how: "a row of `value_change` counts only if its batch has merged its request"
       by: [record_render]
