@@ -3,3 +3,5 @@ regions: [eu-west-1, us-east-1]
 ignore_checks:
   # An empty list of subnets is the default, and is used only behind the condition InVpc, where a Rule forbids it.
   - W1030
+  # CloudFormation does not know YAML's merge key `<<`, but SAM writes the merged maps out.
+  - W1100

@@ -2,6 +2,9 @@ AWSTemplateFormatVersion: "2010-09-09"
 Transform: AWS::Serverless-2016-10-31
 Description: Muster, which lands approved change requests on a Git repository as one merge request per round. docs/guides/AWS.md says how to deploy it.
 
+# To see the design, begin at Resources. A repeated block is written once: `&name` marks it, `*name` repeats it, and `<<` adds its
+# entries to a map. SAM writes them out before CloudFormation gets the template.
+
 # sam deploy --guided asks in this order. It accepts no empty answer for a parameter with NoEcho, so none has it: with Stage=prod,
 # no parameter is a secret.
 Parameters:
@@ -587,7 +590,7 @@ Globals:
       Variables:
         # No code reads it. A new value restarts the function, which then reads its secrets at once.
         SECRETS_READ_AT: !Ref SecretsReadAt
-    LoggingConfig:
+    LoggingConfig: &logging
       LogFormat: JSON
       ApplicationLogLevel: INFO
       SystemLogLevel: WARN
@@ -600,7 +603,454 @@ Globals:
       - !Ref AWS::NoValue
 
 Resources:
-  # --- requests over HTTP ------------------------------------------------------------------------------------------
+  # --- the four functions, their schedules and the queue -------------------------------------------------------------
+
+  # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
+  AdmitFunction:
+    Type: AWS::Lambda::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: admit
+      cfn-lint:
+        config:
+          ignore_checks: [W3002] # sam deploy uploads the code.
+    Properties:
+      # Lambda accepts a capacity provider only for a new function. With another name, CloudFormation replaces the function.
+      FunctionName: !If [OnInstances, !Sub "${AWS::StackName}-admit-managed", !Sub "${AWS::StackName}-admit"]
+      Role: !GetAtt AdmitRole.Arn
+      Timeout: 10
+      Code: .
+      Runtime: provided.al2023
+      Handler: bootstrap
+      Architectures: [!Ref Architecture]
+      TracingConfig:
+        Mode: !Ref Tracing
+      Layers: !If [WithCaLayer, [!Ref DatabaseCaLayer], !Ref AWS::NoValue]
+      LoggingConfig: *logging
+      Tags:
+        - { Key: "lambda:createdBy", Value: SAM }
+      # Managed Instances need 2 GB or more, use the network of their provider, and have no reserved concurrency.
+      MemorySize: !If [OnInstances, 2048, 256]
+      VpcConfig: !If
+        - OnInstances
+        - !Ref AWS::NoValue
+        - !If [InVpc, { SubnetIds: !Ref SubnetIds, SecurityGroupIds: [!Ref FunctionsGroup] }, !Ref AWS::NoValue]
+      # Each sandbox holds one database connection, so this also limits the connections of admit.
+      ReservedConcurrentExecutions: !If [ReserveAdmit, !Ref AdmitConcurrency, !Ref AWS::NoValue]
+      CapacityProviderConfig: !If
+        - OnInstances
+        - LambdaManagedInstancesCapacityProviderConfig:
+            CapacityProviderArn: !Ref AdmitCapacityProviderArn
+            PerExecutionEnvironmentMaxConcurrency: 64
+        - !Ref AWS::NoValue
+      # Only requests in one process merge, and each process has its own connections. So their number is small and fixed.
+      FunctionScalingConfig: !If [OnInstances, { MinExecutionEnvironments: 3, MaxExecutionEnvironments: 3 }, !Ref AWS::NoValue]
+      # Only published versions run on instances. A call without a version goes to $LATEST.PUBLISHED.
+      PublishToLatestPublished: !If [OnInstances, true, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          <<:
+            - &database-variables
+              STAGE: !Ref Stage
+              METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+              DATABASE_URL: !Ref DatabaseUrl
+              DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
+              # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
+              SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
+            - &member-variables
+              JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
+              MEMBER_CLAIMS: !Ref MemberClaims
+              OPERATOR_CLAIM: !Ref OperatorClaim
+              OPERATOR_VALUE: !Ref OperatorValue
+            - &caller-variables
+              CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
+              CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
+              JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
+              DEV_PRINCIPAL: !Ref DevPrincipal
+              PERSON_CLAIM: !Ref PersonClaim
+              NAMES_CLAIM: !Ref NamesClaim
+              GROUPS_CLAIM: !Ref GroupsClaim
+              ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
+          SECRETS_READ_AT: !Ref SecretsReadAt
+          STACK_NAME: !Ref AWS::StackName
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${AdmitSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/admit#database_url"]
+          # settle notes the head of the branch for a new change, so that this never waits for a round.
+          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+          # admit starts a round if the partition's slot is free.
+          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
+          STRICT_TARGETS: !Ref StrictTargets
+          # admit never calls the forge. It only names it in GET /repositories.
+          FORGE_URL: !Ref ForgeUrl
+          GITLAB_URL: !Ref GitlabUrl
+          PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]
+          PAGE_CLIENT_ID: !If [PageSignsIn, !Ref PageClientId, ""]
+          PAGE_SCOPE: !Ref PageScope
+          PAGE_TOKEN_ORIGIN: !Ref PageTokenOrigin
+          PAGE_TOKEN: !Ref PageToken
+          PAGE_AUDIENCE: !Ref PageAudience
+          LOGIN_CLIENT_ID: !Ref LoginClientId
+          LOGIN_CLIENT_SECRET: !Ref LoginClientSecret
+          LOGIN_PORT: !Ref LoginPort
+          HOT_ROW_MODE: !Ref HotRowMode
+          HOT_ROW_PERMITS: !Ref HotRowPermits
+          HOT_ROW_GROUP_MAX: !Ref HotRowGroupMax
+          HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
+          HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
+
+  ClaimRoundFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: claim-round
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-claim-round
+      Role: !GetAtt ClaimRoundRole.Arn
+      Timeout: 60
+      # A round handles several partitions at once, and holds a batch's content for each.
+      MemorySize: 512
+      # Two, so that a manual round during a scheduled one is answered with the batch in the slot. The database guards the slot.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      # The end of a batch starts the next round if requests wait. Without webhooks this is a chain of invocations, which Lambda would stop after 16.
+      RecursiveLoop: Allow
+      # The next scheduled call tries again, or the person who waits for the answer.
+      EventInvokeConfig: &no-retries
+        MaximumRetryAttempts: 0
+        MaximumEventAgeInSeconds: 60
+      Environment:
+        Variables:
+          <<:
+            - *database-variables
+            - &relay-variables
+              FORGE: !Ref Forge
+              FORGE_URL: !Ref ForgeUrl
+              FORGE_APP_ID: !Ref ForgeAppId
+              FORGE_TOKEN: !Ref ForgeToken
+              FORGE_TOKEN_SECRET: !If
+                - Generates
+                - !Sub "${ForgeSecret}#forge_token"
+                - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
+              GITLAB_URL: !Ref GitlabUrl
+              GITLAB_TOKEN: !Ref GitlabToken
+              EVENTS_QUEUE_URL: !Ref EventsQueue
+              NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
+              # A name, because claim-round cannot refer to itself.
+              CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
+              # For reminders to check a merge request whose webhook does not arrive.
+              MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${ClaimRoundSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/claim-round#database_url"]
+      Events:
+        Rounds:
+          Type: ScheduleV2
+          Properties:
+            <<: &schedule
+              PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+              RetryPolicy:
+                MaximumRetryAttempts: 0
+            Name: !Sub ${AWS::StackName}-claim-round
+            ScheduleExpression: !Ref RoundSchedule
+            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+
+  SettleFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: settle
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-settle
+      Role: !GetAtt SettleRole.Arn
+      Timeout: 60
+      RecursiveLoop: Allow # As for claim-round.
+      # The queue's MaximumConcurrency. With fewer, refused messages would become dead letters.
+      ReservedConcurrentExecutions: !If [Reserve, !Ref SettleConcurrency, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables]
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${SettleSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/settle#database_url"]
+      Events:
+        MrStatus:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt MrStatusQueue.Arn
+            BatchSize: 10
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            ScalingConfig:
+              MaximumConcurrency: !Ref SettleConcurrency
+
+  SweepFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: sweep
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-sweep
+      Role: !GetAtt SweepRole.Arn
+      Timeout: 60
+      MemorySize: 512 # As for claim-round.
+      # One sweep at a time is enough, and two do no harm. The second can start while the first reaches its time limit.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables]
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${SweepSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/sweep#database_url"]
+      Events:
+        Sweeps:
+          Type: ScheduleV2
+          Properties:
+            <<: *schedule
+            Name: !Sub ${AWS::StackName}-sweep
+            ScheduleExpression: !Ref SweepSchedule
+            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+
+  # Hints from the webhook. A lost hint only costs time, because the sweep asks the forge.
+  MrStatusQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-mr-status
+      SqsManagedSseEnabled: true
+      # Six times the time-out of its consumer, so that no message is delivered twice in parallel.
+      VisibilityTimeout: 360
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt MrStatusDeadLetters.Arn
+        maxReceiveCount: 5
+
+  MrStatusDeadLetters:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-mr-status-dead
+      SqsManagedSseEnabled: true
+      MessageRetentionPeriod: 1209600
+
+  # --- helper functions ----------------------------------------------------------------------------------------------
+
+  WebhookFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: webhook
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-webhook
+      Role: !GetAtt WebhookRole.Arn
+      Timeout: 10
+      # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
+      # asks the forge.
+      ReservedConcurrentExecutions: !If [Reserve, 5, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          FORGE: !Ref Forge
+          WEBHOOK_TOKEN: !Ref WebhookToken
+          WEBHOOK_TOKEN_SECRET: !If [NotLocal, !Sub "${WebhookSecret}#webhook_token", ""]
+          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+
+  # Answers POST /ops. It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
+  OrdersFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: orders
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-orders
+      Role: !GetAtt OrdersRole.Arn
+      # The gateway waits for 30 s. A long action continues in the next call.
+      Timeout: 29
+      MemorySize: 512 # As for claim-round.
+      ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables, *member-variables, *caller-variables]
+          DATABASE_SECRET: &database-secret-of-ops !If
+            - Generates
+            - !Sub "${OpsSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
+
+  OpsFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: ops
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-ops
+      Role: !GetAtt OpsRole.Arn
+      Timeout: 60
+      # For two operators, or for one and the scheduled audit.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables, *member-variables]
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: *database-secret-of-ops
+      Events:
+        Audits:
+          Type: ScheduleV2
+          Properties:
+            <<: *schedule
+            Name: !Sub ${AWS::StackName}-audit
+            ScheduleExpression: !Ref AuditSchedule
+            Input: '{"action":"audit","actor":"schedule","reason":"the scheduled audit","newest":true}'
+
+  NotifyFunction:
+    Type: AWS::Serverless::Function
+    Condition: TellPeople
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: notify
+      checkov:
+        skip:
+          - id: CKV_AWS_115
+            comment: Its queue starts at most two.
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-notify
+      Role: !GetAtt NotifyRole.Arn
+      # Enough to wait for the next turn at Teams.
+      Timeout: 45
+      Environment:
+        Variables:
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          NOTIFY_URL: !Ref NotifyUrl
+          NOTIFY_URL_SECRET: !If [WithNotifySecret, !Sub "${NotifySecret}#notify_url", ""]
+          NOTIFY_FORM: !Ref NotifyForm
+          NOTIFY_EVENTS: !Ref NotifyEvents
+          PUBLIC_URL: !If
+            - HasPublicUrl
+            - !Ref PublicUrl
+            - !If [WithDomain, !Sub "https://${DomainName}", !GetAtt HttpApi.ApiEndpoint]
+      Events:
+        Notices:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt NoticesQueue.Arn
+            # A summary contains the events of one invocation.
+            BatchSize: !If [TellChat, 1000, 10]
+            MaximumBatchingWindowInSeconds: !If [TellChat, 10, 0]
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            ScalingConfig:
+              MaximumConcurrency: 2
+
+  MigrateFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: migrate
+      checkov:
+        skip:
+          - id: CKV_AWS_115
+            comment: Only a deployment or an operator calls it. The database allows one migration at a time.
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-migrate
+      Role: !GetAtt MigrateRole.Arn
+      # Indexing a large table can take minutes.
+      Timeout: 900
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          STAGE: !Ref Stage
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          DATABASE_URL: !Ref DatabaseUrl
+          SECRET_NAME: !If [Generates, !Sub "${AWS::StackName}/stack", !If [IsLocal, "", !Ref SecretName]]
+          DATABASE_ADMIN_SECRET: !If
+            - Generates
+            - !Sub "${DatabaseAdminSecret}#mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}"
+            - ""
+          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
+
+  # CloudFormation calls migrate when one of these properties changes. The functions take the database's address from the answer,
+  # so their new code starts after the migration. The answer goes to S3, which a stack without DatabaseHost need not reach.
+  Migration:
+    Type: Custom::Migration
+    Condition: Generates
+    DeletionPolicy: Retain
+    UpdateReplacePolicy: Retain
+    Properties:
+      ServiceToken: !GetAtt MigrateFunction.Arn
+      ServiceTimeout: 960
+      # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
+      Schema: 45
+      Grants: "ce2c87c0c8f3"
+      Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
+      SecretsReadAt: !Ref SecretsReadAt
+      # DependsOn cannot have a condition.
+      After:
+        - !If [OpensDatabase, !Ref DatabaseIngress, ""]
+        - !If [WithSecretsEndpoint, !Ref SecretsEndpoint, ""]
+
+  # --- queues of events ----------------------------------------------------------------------------------------------
+
+  # Domain events for programs that subscribe, such as request.merged and batch.failed.
+  EventsQueue:
+    Type: AWS::SQS::Queue
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-events
+      SqsManagedSseEnabled: true
+      VisibilityTimeout: !Ref EventsVisibilitySeconds
+      MessageRetentionPeriod: 1209600
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
+        maxReceiveCount: 5
+  EventsDeadLetters:
+    Type: AWS::SQS::Queue
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-events-dead
+      SqsManagedSseEnabled: true
+      MessageRetentionPeriod: 1209600
+  # The same events for the function notify, so that it takes none from other readers. Empty without notify.
+  NoticesQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-notices
+      SqsManagedSseEnabled: true
+      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
+      VisibilityTimeout: 300
+      MessageRetentionPeriod: 345600
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
+        maxReceiveCount: 288 # A day.
+  # Local functions call SQS over plain HTTP.
+  QueuesOverTls:
+    Type: AWS::SQS::QueuePolicy
+    Condition: NotLocal
+    Properties:
+      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Deny
+            Principal: "*"
+            Action: sqs:*
+            Resource: "*"
+            Condition:
+              Bool:
+                aws:SecureTransport: "false"
+
+  # --- the HTTP API --------------------------------------------------------------------------------------------------
 
   # The template defines each route, because SAM's API events make different routes on AWS and locally.
   HttpApi:
@@ -658,246 +1108,106 @@ Resources:
       JwtConfiguration:
         Issuer: !Ref JwtIssuer
         Audience: !Ref JwtAudience
-
   AdmitIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: &integration
+        ApiId: !Ref HttpApi
+        IntegrationType: AWS_PROXY
+        PayloadFormatVersion: "2.0"
       IntegrationUri: !GetAtt AdmitFunction.Arn
-      PayloadFormatVersion: "2.0"
   AdmitPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: &gateway-may-invoke
+        Action: lambda:InvokeFunction
+        Principal: apigateway.amazonaws.com
       FunctionName: !Ref AdmitFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*
   PostRequestsRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
-      ApiId: !Ref HttpApi
+      <<:
+        - &to-admit
+          ApiId: !Ref HttpApi
+          Target: !Sub integrations/${AdmitIntegration}
+        - &signed-in
+          AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
+          AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
+          AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
       RouteKey: POST /requests
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
   PostBatchRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /requests/batch
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /requests/batch", <<: [*to-admit, *signed-in] }
   ListRequestsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /requests
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /requests", <<: [*to-admit, *signed-in] }
   GetRequestRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /requests/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /requests/{operation_id}", <<: [*to-admit, *signed-in] }
   DeleteRequestRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /requests/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /requests/{operation_id}", <<: [*to-admit, *signed-in] }
   ListAccessesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /accesses
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /accesses", <<: [*to-admit, *signed-in] }
   ListBatchesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /batches
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /batches", <<: [*to-admit, *signed-in] }
   GetBatchRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /batches/{id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /batches/{id}", <<: [*to-admit, *signed-in] }
   GetStatusRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /status
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /status", <<: [*to-admit, *signed-in] }
   ListProposalsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /proposals
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /proposals", <<: [*to-admit, *signed-in] }
   GetProposalRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /proposals/{proposal_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /proposals/{proposal_id}", <<: [*to-admit, *signed-in] }
   DeleteProposalRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /proposals/{proposal_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /proposals/{proposal_id}", <<: [*to-admit, *signed-in] }
   PostDecisionRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /proposals/{proposal_id}/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /proposals/{proposal_id}/decisions", <<: [*to-admit, *signed-in] }
   ListReviewsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /reviews
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /reviews", <<: [*to-admit, *signed-in] }
   ListReviewDecisionsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /reviews/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /reviews/decisions", <<: [*to-admit, *signed-in] }
   PostReviewDecisionsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /reviews/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /reviews/decisions", <<: [*to-admit, *signed-in] }
   ListOffersRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /offers
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /offers", <<: [*to-admit, *signed-in] }
   ListRepositoriesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /repositories
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /repositories", <<: [*to-admit, *signed-in] }
   GetMeRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /me
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /me", <<: [*to-admit, *signed-in] }
   ListHoldsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /holds
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /holds", <<: [*to-admit, *signed-in] }
   DeleteHoldRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /holds/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /holds/{operation_id}", <<: [*to-admit, *signed-in] }
   ListValuesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values", <<: [*to-admit, *signed-in] }
   GetValueHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values/history
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values/history", <<: [*to-admit, *signed-in] }
   PlanRollbackRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values/rollback
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values/rollback", <<: [*to-admit, *signed-in] }
   GetHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /history
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /history", <<: [*to-admit, *signed-in] }
   GetPageRoute:
     Type: AWS::ApiGatewayV2::Route
     Metadata:
@@ -906,9 +1216,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The page holds no data. It asks its reader to sign in and reads the other routes.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   SignInRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -918,9 +1227,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The answer has only the public settings with which muster login gets a token.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /sign-in
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetHealthRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -930,9 +1238,8 @@ Resources:
           - id: CKV_AWS_309
             comment: A monitor calls it without a token. The answer has no data of requests.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /health
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetStackRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -942,9 +1249,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The command reads the name of the stack and the kind of sign-in before it signs in.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /stack
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetOpenApiRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -954,9 +1260,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The description of the API is the same for every stack.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /openapi.json
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetProblemRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -966,46 +1271,37 @@ Resources:
           - id: CKV_AWS_309
             comment: The explanation of an error is the same for every stack.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /problems/{name}
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   OrdersIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: *integration
       IntegrationUri: !GetAtt OrdersFunction.Arn
-      PayloadFormatVersion: "2.0"
   OrdersPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: *gateway-may-invoke
       FunctionName: !Ref OrdersFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/ops
   PostOpsRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
+      <<: *signed-in
       ApiId: !Ref HttpApi
       RouteKey: POST /ops
       Target: !Sub integrations/${OrdersIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
   WebhookIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: *integration
       IntegrationUri: !GetAtt WebhookFunction.Arn
-      PayloadFormatVersion: "2.0"
   WebhookPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: *gateway-may-invoke
       FunctionName: !Ref WebhookFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/webhooks/${Forge}
   # The forge cannot sign in, so the function checks the token or signature of each delivery.
   WebhookRoute:
@@ -1021,28 +1317,32 @@ Resources:
       Target: !Sub integrations/${WebhookIntegration}
       AuthorizationType: NONE
 
+  # --- roles of the functions ----------------------------------------------------------------------------------------
+
   AdmitRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: &role
+        AssumeRolePolicyDocument:
+          Version: "2012-10-17"
+          Statement:
+            - Effect: Allow
+              Principal:
+                Service: lambda.amazonaws.com
+              Action: sts:AssumeRole
+        PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+        ManagedPolicyArns:
+          - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
+          - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
+          - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
       Policies:
         - PolicyName: admit
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
               # The group's ARN ends with a star, which means all streams of this group.
-              - Effect: Allow
+              - &write-logs
+                Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt FunctionLogs.Arn
               # Secrets Manager adds a hyphen and six characters to a name.
@@ -1052,193 +1352,30 @@ Resources:
                   - Generates
                   - !GetAtt AdmitSecret.Id
                   - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/admit-??????
-              - Effect: Allow
+              - &send-hints
+                Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
+              - &start-rounds
+                Effect: Allow
                 Action: lambda:InvokeFunction
                 Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-              - !If
+              - &read-callers !If
                 - FunctionsCheckTokens
                 - Effect: Allow
                   Action: secretsmanager:GetSecretValue
                   Resource: !GetAtt CallersSecret.Id
                 - !Ref AWS::NoValue
-  # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
-  AdmitFunction:
-    Type: AWS::Lambda::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: admit
-      cfn-lint:
-        config:
-          ignore_checks: [W3002] # sam deploy uploads the code.
-    Properties:
-      # Lambda accepts a capacity provider only for a new function. With another name, CloudFormation replaces the function.
-      FunctionName: !If [OnInstances, !Sub "${AWS::StackName}-admit-managed", !Sub "${AWS::StackName}-admit"]
-      Role: !GetAtt AdmitRole.Arn
-      Timeout: 10
-      Code: .
-      Runtime: provided.al2023
-      Handler: bootstrap
-      Architectures: [!Ref Architecture]
-      TracingConfig:
-        Mode: !Ref Tracing
-      Layers: !If [WithCaLayer, [!Ref DatabaseCaLayer], !Ref AWS::NoValue]
-      LoggingConfig:
-        LogFormat: JSON
-        ApplicationLogLevel: INFO
-        SystemLogLevel: WARN
-        LogGroup: !If [IsLocal, !Ref AWS::NoValue, !Ref FunctionLogs]
-      Tags:
-        - { Key: "lambda:createdBy", Value: SAM }
-      # Managed Instances need 2 GB or more, use the network of their provider, and have no reserved concurrency.
-      MemorySize: !If [OnInstances, 2048, 256]
-      VpcConfig: !If
-        - OnInstances
-        - !Ref AWS::NoValue
-        - !If [InVpc, { SubnetIds: !Ref SubnetIds, SecurityGroupIds: [!Ref FunctionsGroup] }, !Ref AWS::NoValue]
-      # Each sandbox holds one database connection, so this also limits the connections of admit.
-      ReservedConcurrentExecutions: !If [ReserveAdmit, !Ref AdmitConcurrency, !Ref AWS::NoValue]
-      CapacityProviderConfig: !If
-        - OnInstances
-        - LambdaManagedInstancesCapacityProviderConfig:
-            CapacityProviderArn: !Ref AdmitCapacityProviderArn
-            PerExecutionEnvironmentMaxConcurrency: 64
-        - !Ref AWS::NoValue
-      # Only requests in one process merge, and each process has its own connections. So their number is small and fixed.
-      FunctionScalingConfig: !If [OnInstances, { MinExecutionEnvironments: 3, MaxExecutionEnvironments: 3 }, !Ref AWS::NoValue]
-      # Only published versions run on instances. A call without a version goes to $LATEST.PUBLISHED.
-      PublishToLatestPublished: !If [OnInstances, true, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          SECRETS_READ_AT: !Ref SecretsReadAt
-          STACK_NAME: !Ref AWS::StackName
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${AdmitSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/admit#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          # settle notes the head of the branch for a new change, so that this never waits for a round.
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # admit starts a round if the partition's slot is free.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          DEV_PRINCIPAL: !Ref DevPrincipal
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-          STRICT_TARGETS: !Ref StrictTargets
-          # admit never calls the forge. It only names it in GET /repositories.
-          FORGE_URL: !Ref ForgeUrl
-          GITLAB_URL: !Ref GitlabUrl
-          CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
-          CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
-          JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          PERSON_CLAIM: !Ref PersonClaim
-          NAMES_CLAIM: !Ref NamesClaim
-          ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
-          GROUPS_CLAIM: !Ref GroupsClaim
-          PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]
-          PAGE_CLIENT_ID: !If [PageSignsIn, !Ref PageClientId, ""]
-          PAGE_SCOPE: !Ref PageScope
-          PAGE_TOKEN_ORIGIN: !Ref PageTokenOrigin
-          PAGE_TOKEN: !Ref PageToken
-          PAGE_AUDIENCE: !Ref PageAudience
-          LOGIN_CLIENT_ID: !Ref LoginClientId
-          LOGIN_CLIENT_SECRET: !Ref LoginClientSecret
-          LOGIN_PORT: !Ref LoginPort
-          HOT_ROW_MODE: !Ref HotRowMode
-          HOT_ROW_PERMITS: !Ref HotRowPermits
-          HOT_ROW_GROUP_MAX: !Ref HotRowGroupMax
-          HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
-          HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
-  WebhookRole:
-    Type: AWS::IAM::Role
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: webhook
-          PolicyDocument:
-            Version: "2012-10-17"
-            Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt MrStatusQueue.Arn
-              - !If
-                - NotLocal
-                - Effect: Allow
-                  Action: secretsmanager:GetSecretValue
-                  Resource: !GetAtt WebhookSecret.Id
-                - !Ref AWS::NoValue
-  WebhookFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: webhook
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-webhook
-      Role: !GetAtt WebhookRole.Arn
-      Timeout: 10
-      # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
-      # asks the forge.
-      ReservedConcurrentExecutions: !If [Reserve, 5, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          FORGE: !Ref Forge
-          WEBHOOK_TOKEN: !Ref WebhookToken
-          WEBHOOK_TOKEN_SECRET: !If [NotLocal, !Sub "${WebhookSecret}#webhook_token", ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-
-  # --- rounds ------------------------------------------------------------------------------------------------------
-
   ClaimRoundRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: claim-round
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1247,115 +1384,21 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/claim-round-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
+              - &send-to-all-queues
+                Effect: Allow
                 Action: sqs:SendMessage
                 Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  ClaimRoundFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: claim-round
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-claim-round
-      Role: !GetAtt ClaimRoundRole.Arn
-      Timeout: 60
-      # A round handles several partitions at once, and holds a batch's content for each.
-      MemorySize: 512
-      # Two, so that a manual round during a scheduled one is answered with the batch in the slot. The database guards the slot.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # The end of a batch starts the next round if requests wait. Without webhooks this is a chain of invocations, which Lambda would stop after 16.
-      RecursiveLoop: Allow
-      # No retries: the next scheduled round tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${ClaimRoundSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/claim-round#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          # For reminders to check a merge request whose webhook does not arrive.
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-      Events:
-        Rounds:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-claim-round
-            ScheduleExpression: !Ref RoundSchedule
-            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
-
-  # --- settlement --------------------------------------------------------------------------------------------------
-
-  # Hints from the webhook. A lost hint only costs time, because the sweep asks the forge.
-  MrStatusQueue:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-mr-status
-      SqsManagedSseEnabled: true
-      # Six times the time-out of its consumer, so that no message is delivered twice in parallel.
-      VisibilityTimeout: 360
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt MrStatusDeadLetters.Arn
-        maxReceiveCount: 5
-  MrStatusDeadLetters:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-mr-status-dead
-      SqsManagedSseEnabled: true
-      MessageRetentionPeriod: 1209600
+              - *start-rounds
   SettleRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: settle
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1367,85 +1410,18 @@ Resources:
               - Effect: Allow
                 Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
                 Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  SettleFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: settle
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-settle
-      Role: !GetAtt SettleRole.Arn
-      Timeout: 60
-      RecursiveLoop: Allow # As for claim-round.
-      # The queue's MaximumConcurrency. With fewer, refused messages would become dead letters.
-      ReservedConcurrentExecutions: !If [Reserve, !Ref SettleConcurrency, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${SettleSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/settle#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-      Events:
-        MrStatus:
-          Type: SQS
-          Properties:
-            Queue: !GetAtt MrStatusQueue.Arn
-            BatchSize: 10
-            FunctionResponseTypes: [ReportBatchItemFailures]
-            ScalingConfig:
-              MaximumConcurrency: !Ref SettleConcurrency
+              - *send-to-all-queues
+              - *start-rounds
   SweepRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: sweep
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1454,196 +1430,37 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/sweep-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  SweepFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: sweep
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-sweep
-      Role: !GetAtt SweepRole.Arn
-      Timeout: 60
-      MemorySize: 512 # As for claim-round.
-      # One sweep at a time is enough, and two do no harm. The second can start while the first reaches its time limit.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # No retries: the next sweep tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${SweepSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/sweep#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-      Events:
-        Sweeps:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-sweep
-            ScheduleExpression: !Ref SweepSchedule
-            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
-
-  # --- operators and subscribers -----------------------------------------------------------------------------------
-
-  OpsRole:
+              - *send-to-all-queues
+              - *start-rounds
+  WebhookRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
-        - PolicyName: ops
+        - PolicyName: webhook
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
-              - Effect: Allow
-                Action: secretsmanager:GetSecretValue
-                Resource: !If
-                  - Generates
-                  - - !GetAtt OpsSecret.Id
-                    - !GetAtt ForgeSecret.Id
-                  - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
-                    - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]  # For the action doctor.
-                Resource: !GetAtt EventsQueue.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt NoticesQueue.Arn
-              - Effect: Allow
-                Action: sqs:GetQueueAttributes
-                Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  OpsFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: ops
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-ops
-      Role: !GetAtt OpsRole.Arn
-      Timeout: 60
-      # For two operators, or for one and the scheduled audit.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # No retries: an operator waits for the answer, and the next scheduled audit tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${OpsSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-      Events:
-        Audits:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-audit
-            ScheduleExpression: !Ref AuditSchedule
-            Input: '{"action":"audit","actor":"schedule","reason":"the scheduled audit","newest":true}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
+              - *write-logs
+              - *send-hints
+              - !If
+                - NotLocal
+                - Effect: Allow
+                  Action: secretsmanager:GetSecretValue
+                  Resource: !GetAtt WebhookSecret.Id
+                - !Ref AWS::NoValue
   OrdersRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: orders
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
-              - Effect: Allow
+              - *write-logs
+              - &read-secrets-of-ops
+                Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
                   - Generates
@@ -1651,134 +1468,47 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
+              - &send-and-check-events
+                Effect: Allow
                 Action: [sqs:SendMessage, sqs:GetQueueAttributes]  # For the action doctor.
                 Resource: !GetAtt EventsQueue.Arn
-              - Effect: Allow
+              - &send-notices
+                Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt NoticesQueue.Arn
               - Effect: Allow
                 Action: [sqs:SendMessage, sqs:GetQueueAttributes]
                 Resource: !GetAtt MrStatusQueue.Arn
+              - *start-rounds
+              - *read-callers
+  OpsRole:
+    Type: AWS::IAM::Role
+    Properties:
+      <<: *role
+      Policies:
+        - PolicyName: ops
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - *write-logs
+              - *read-secrets-of-ops
+              - *send-and-check-events
+              - *send-notices
               - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-              - !If
-                - FunctionsCheckTokens
-                - Effect: Allow
-                  Action: secretsmanager:GetSecretValue
-                  Resource: !GetAtt CallersSecret.Id
-                - !Ref AWS::NoValue
-  # Answers POST /ops. It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
-  OrdersFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: orders
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-orders
-      Role: !GetAtt OrdersRole.Arn
-      # The gateway waits for 30 s. A long action continues in the next call.
-      Timeout: 29
-      MemorySize: 512 # As for claim-round.
-      ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${OpsSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-          CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
-          CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
-          JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
-          DEV_PRINCIPAL: !Ref DevPrincipal
-          PERSON_CLAIM: !Ref PersonClaim
-          NAMES_CLAIM: !Ref NamesClaim
-          GROUPS_CLAIM: !Ref GroupsClaim
-          ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
-  # Domain events for programs that subscribe, such as request.merged and batch.failed.
-  EventsQueue:
-    Type: AWS::SQS::Queue
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-events
-      SqsManagedSseEnabled: true
-      VisibilityTimeout: !Ref EventsVisibilitySeconds
-      MessageRetentionPeriod: 1209600
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 5
-  EventsDeadLetters:
-    Type: AWS::SQS::Queue
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-events-dead
-      SqsManagedSseEnabled: true
-      MessageRetentionPeriod: 1209600
-  # The same events for the function notify, so that it takes none from other readers. Empty without notify.
-  NoticesQueue:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-notices
-      SqsManagedSseEnabled: true
-      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
-      VisibilityTimeout: 300
-      MessageRetentionPeriod: 345600
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 288 # A day.
+                Action: sqs:GetQueueAttributes
+                Resource: !GetAtt MrStatusQueue.Arn
+              - *start-rounds
   NotifyRole:
     Type: AWS::IAM::Role
     Condition: TellPeople
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: notify
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
+              - *write-logs
               - Effect: Allow
                 Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
                 Resource: !GetAtt NoticesQueue.Arn
@@ -1788,86 +1518,16 @@ Resources:
                   Action: secretsmanager:GetSecretValue
                   Resource: !GetAtt NotifySecret.Id
                 - !Ref AWS::NoValue
-  NotifyFunction:
-    Type: AWS::Serverless::Function
-    Condition: TellPeople
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: notify
-      checkov:
-        skip:
-          - id: CKV_AWS_115
-            comment: Its queue starts at most two.
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-notify
-      Role: !GetAtt NotifyRole.Arn
-      # Enough to wait for the next turn at Teams.
-      Timeout: 45
-      Environment:
-        Variables:
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          NOTIFY_URL: !Ref NotifyUrl
-          NOTIFY_URL_SECRET: !If [WithNotifySecret, !Sub "${NotifySecret}#notify_url", ""]
-          NOTIFY_FORM: !Ref NotifyForm
-          NOTIFY_EVENTS: !Ref NotifyEvents
-          PUBLIC_URL: !If
-            - HasPublicUrl
-            - !Ref PublicUrl
-            - !If [WithDomain, !Sub "https://${DomainName}", !GetAtt HttpApi.ApiEndpoint]
-      Events:
-        Notices:
-          Type: SQS
-          Properties:
-            Queue: !GetAtt NoticesQueue.Arn
-            # A summary contains the events of one invocation.
-            BatchSize: !If [TellChat, 1000, 10]
-            MaximumBatchingWindowInSeconds: !If [TellChat, 10, 0]
-            FunctionResponseTypes: [ReportBatchItemFailures]
-            ScalingConfig:
-              MaximumConcurrency: 2
-  # Local functions call SQS over plain HTTP.
-  QueuesOverTls:
-    Type: AWS::SQS::QueuePolicy
-    Condition: NotLocal
-    Properties:
-      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue]
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Deny
-            Principal: "*"
-            Action: sqs:*
-            Resource: "*"
-            Condition:
-              Bool:
-                aws:SecureTransport: "false"
-
-  # --- the schema and the database's users -------------------------------------------------------------------------
-
   MigrateRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: migrate
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
+              - *write-logs
               # Its own secret, and those with the names and passwords of the users that it creates.
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
@@ -1885,170 +1545,41 @@ Resources:
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/settle-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/sweep-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
-  MigrateFunction:
-    Type: AWS::Serverless::Function
+
+  # --- optional policies of the roles, each for a parameter ----------------------------------------------------------
+
+  Traces:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: WithTracing
     Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: migrate
       checkov:
         skip:
-          - id: CKV_AWS_115
-            comment: Only a deployment or an operator calls it. The database allows one migration at a time.
+          - id: CKV_AWS_111
+            comment: X-Ray accepts no resource for its write actions.
     Properties:
-      FunctionName: !Sub ${AWS::StackName}-migrate
-      Role: !GetAtt MigrateRole.Arn
-      # Indexing a large table can take minutes.
-      Timeout: 900
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          SECRET_NAME: !If [Generates, !Sub "${AWS::StackName}/stack", !If [IsLocal, "", !Ref SecretName]]
-          DATABASE_ADMIN_SECRET: !If
-            - Generates
-            - !Sub "${DatabaseAdminSecret}#mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}"
-            - ""
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-  # CloudFormation calls migrate when one of these properties changes. The functions take the database's address from the answer,
-  # so their new code starts after the migration. The answer goes to S3, which a stack without DatabaseHost need not reach.
-  Migration:
-    Type: Custom::Migration
-    Condition: Generates
-    DeletionPolicy: Retain
-    UpdateReplacePolicy: Retain
+      Description: Writes traces of Muster's functions to X-Ray.
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
+            Resource: "*"
+  SecretsKeyUse:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: WithSecretsKey
     Properties:
-      ServiceToken: !GetAtt MigrateFunction.Arn
-      ServiceTimeout: 960
-      # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 45
-      Grants: "ce2c87c0c8f3"
-      Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
-      SecretsReadAt: !Ref SecretsReadAt
-      # DependsOn cannot have a condition.
-      After:
-        - !If [OpensDatabase, !Ref DatabaseIngress, ""]
-        - !If [WithSecretsEndpoint, !Ref SecretsEndpoint, ""]
+      Description: Lets Secrets Manager decrypt Muster's secrets for its functions.
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: kms:Decrypt
+            Resource: !Ref SecretsKeyArn
+            Condition:
+              StringEquals:
+                kms:ViaService: !Sub secretsmanager.${AWS::Region}.${AWS::URLSuffix}
 
-  # --- secrets -----------------------------------------------------------------------------------------------------
-
-  # CloudFormation overwrites a stored value when Name, SecretString or GenerateSecretString changes. So never change them.
-  ForgeSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/forge
-      Description: The forge's token. muster setup --stack stores it.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: '{"forge_token":""}'
-  # It stays after the stack is deleted, so it has no fixed name.
-  CallersSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: FunctionsCheckTokens
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      Description: !Sub API tokens and issuers of CI jobs that the stack ${AWS::StackName} accepts.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: "# Entries [[token]] and [[job_issuer]], as in muster.toml.\n"
-  # The secret SecretName also has the forge's token. So without DatabaseHost, webhook and notify read a copy of their own value.
-  # A copy is not JSON, because CloudFormation cannot escape the value.
-  WebhookSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: NotLocal
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/webhook
-      Description: The secret of the forge's webhook.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString: !If
-        - Generates
-        - SecretStringTemplate: "{}"
-          GenerateStringKey: webhook_token
-          ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
-        - !Ref AWS::NoValue
-      SecretString: !If
-        - Generates
-        - !Ref AWS::NoValue
-        - !Sub "read_at=${SecretsReadAt} webhook_token={{resolve:secretsmanager:${SecretName}:SecretString:webhook_token::${SecretVersionId}}}"
-  NotifySecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: WithNotifySecret
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/notify
-      Description: The address to which notify posts.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: !If
-        - Generates
-        - '{"notify_url":""}'
-        - !Sub "read_at=${SecretsReadAt} notify_url={{resolve:secretsmanager:${SecretName}:SecretString:notify_url::${SecretVersionId}}}"
-  # A user's name contains the start of the stack's id, so two stacks on one server have different users. These secrets do not
-  # contain the host, because a new host would then generate new passwords.
-  AdmitSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/admit
-      Description: The database user of admit.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_admit"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  ClaimRoundSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/claim-round
-      Description: The database user of claim-round.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_claim_round"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  SettleSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/settle
-      Description: The database user of settle.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_settle"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  SweepSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/sweep
-      Description: The database user of sweep.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_sweep"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  OpsSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/ops
-      Description: The database user of ops and orders.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_ops"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-
-  # --- policies for callers and operators --------------------------------------------------------------------------
+  # --- policies for callers and operators ----------------------------------------------------------------------------
 
   OperatorPolicy:
     Type: AWS::IAM::ManagedPolicy
@@ -2120,40 +1651,122 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/history
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
 
-  # --- optional policies of the roles, each for a parameter --------------------------------------------------------
+  # --- secrets -------------------------------------------------------------------------------------------------------
 
-  Traces:
-    Type: AWS::IAM::ManagedPolicy
-    Condition: WithTracing
-    Metadata:
-      checkov:
-        skip:
-          - id: CKV_AWS_111
-            comment: X-Ray accepts no resource for its write actions.
+  # CloudFormation overwrites a stored value when Name, SecretString or GenerateSecretString changes. So never change them.
+  ForgeSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
     Properties:
-      Description: Writes traces of Muster's functions to X-Ray.
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-            Resource: "*"
-  SecretsKeyUse:
-    Type: AWS::IAM::ManagedPolicy
-    Condition: WithSecretsKey
+      Name: !Sub ${AWS::StackName}/stack/forge
+      Description: The forge's token. muster setup --stack stores it.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: '{"forge_token":""}'
+  # It stays after the stack is deleted, so it has no fixed name.
+  CallersSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: FunctionsCheckTokens
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
     Properties:
-      Description: Lets Secrets Manager decrypt Muster's secrets for its functions.
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Action: kms:Decrypt
-            Resource: !Ref SecretsKeyArn
-            Condition:
-              StringEquals:
-                kms:ViaService: !Sub secretsmanager.${AWS::Region}.${AWS::URLSuffix}
+      Description: !Sub API tokens and issuers of CI jobs that the stack ${AWS::StackName} accepts.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: "# Entries [[token]] and [[job_issuer]], as in muster.toml.\n"
+  # The secret SecretName also has the forge's token. So without DatabaseHost, webhook and notify read a copy of their own value.
+  # A copy is not JSON, because CloudFormation cannot escape the value.
+  WebhookSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: NotLocal
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/webhook
+      Description: The secret of the forge's webhook.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString: !If
+        - Generates
+        - SecretStringTemplate: "{}"
+          GenerateStringKey: webhook_token
+          ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
+        - !Ref AWS::NoValue
+      SecretString: !If
+        - Generates
+        - !Ref AWS::NoValue
+        - !Sub "read_at=${SecretsReadAt} webhook_token={{resolve:secretsmanager:${SecretName}:SecretString:webhook_token::${SecretVersionId}}}"
+  NotifySecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: WithNotifySecret
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/notify
+      Description: The address to which notify posts.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: !If
+        - Generates
+        - '{"notify_url":""}'
+        - !Sub "read_at=${SecretsReadAt} notify_url={{resolve:secretsmanager:${SecretName}:SecretString:notify_url::${SecretVersionId}}}"
+  # A user's name contains the start of the stack's id, so two stacks on one server have different users. These secrets do not
+  # contain the host, because a new host would then generate new passwords.
+  AdmitSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/admit
+      Description: The database user of admit.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_admit"}'
+          - &stack-id
+            Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
+        GenerateStringKey: password
+  ClaimRoundSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/claim-round
+      Description: The database user of claim-round.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_claim_round"}'
+          - *stack-id
+        GenerateStringKey: password
+  SettleSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/settle
+      Description: The database user of settle.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_settle"}'
+          - *stack-id
+        GenerateStringKey: password
+  SweepSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/sweep
+      Description: The database user of sweep.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_sweep"}'
+          - *stack-id
+        GenerateStringKey: password
+  OpsSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/ops
+      Description: The database user of ops and orders.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_ops"}'
+          - *stack-id
+        GenerateStringKey: password
 
-  # --- inside a VPC ------------------------------------------------------------------------------------------------
+  # --- inside a VPC --------------------------------------------------------------------------------------------------
 
   # Lambda uses the function's role to create network interfaces in the subnets. EC2 accepts no narrower resource. The
   # second statement denies these actions to the functions' code.
@@ -2170,7 +1783,7 @@ Resources:
         Version: "2012-10-17"
         Statement:
           - Effect: Allow
-            Action:
+            Action: &interface-actions
               - ec2:CreateNetworkInterface
               - ec2:DescribeNetworkInterfaces
               - ec2:DescribeSubnets
@@ -2179,13 +1792,7 @@ Resources:
               - ec2:UnassignPrivateIpAddresses
             Resource: "*"
           - Effect: Deny
-            Action:
-              - ec2:CreateNetworkInterface
-              - ec2:DescribeNetworkInterfaces
-              - ec2:DescribeSubnets
-              - ec2:DeleteNetworkInterface
-              - ec2:AssignPrivateIpAddresses
-              - ec2:UnassignPrivateIpAddresses
+            Action: *interface-actions
             Resource: "*"
             Condition:
               ArnLike:
@@ -2234,34 +1841,27 @@ Resources:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithSqsEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: &endpoint
+        VpcEndpointType: Interface
+        VpcId: !Ref VpcId
+        SubnetIds: !Ref SubnetIds
+        SecurityGroupIds: [!Ref EndpointsGroup]
+        PrivateDnsEnabled: true
       ServiceName: !Sub com.amazonaws.${AWS::Region}.sqs
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
   LambdaEndpoint:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithLambdaEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: *endpoint
       ServiceName: !Sub com.amazonaws.${AWS::Region}.lambda
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
   SecretsEndpoint:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithSecretsEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: *endpoint
       ServiceName: !Sub com.amazonaws.${AWS::Region}.secretsmanager
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
 
-  # --- logs, metrics from logs, alarms -----------------------------------------------------------------------------
+  # --- logs and alarms -----------------------------------------------------------------------------------------------
 
   FunctionLogs:
     Type: AWS::Logs::LogGroup
@@ -2291,6 +1891,13 @@ Resources:
   LoggedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<:
+        - &to-topic
+          AlarmActions: [!Ref AlarmTopic]
+          OKActions: [!Ref AlarmTopic]
+        - &from-threshold
+          ComparisonOperator: GreaterThanOrEqualToThreshold
+          TreatMissingData: notBreaching
       AlarmName: !Sub ${AWS::StackName}-logged-alarm
       AlarmDescription: "The code logged an alarm, or found contradictory data. Read the log. See docs/RUNBOOK.md#logged-alarm"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2299,13 +1906,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   BatchBlockedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-batch-blocked
       AlarmDescription: "A batch is BLOCKED: an operator must act. See docs/RUNBOOK.md#batch-blocked"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2317,11 +1921,10 @@ Resources:
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: ignore
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   InvariantBrokenAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-invariant-broken
       AlarmDescription: "An audit found the same invariant broken twice. See docs/RUNBOOK.md#invariant-broken"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2330,13 +1933,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OldestWaitingAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-oldest-waiting
       AlarmDescription: "A request has waited for more than an hour. See docs/RUNBOOK.md#oldest-waiting"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2345,13 +1945,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 3600
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OldestActiveAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-oldest-active
       AlarmDescription: "A batch has been active for more than three hours. See docs/RUNBOOK.md#oldest-active"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2360,13 +1957,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 10800
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   TokenExpiresAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-token-expires
       AlarmDescription: "The forge's token expires within 14 days. See docs/RUNBOOK.md#token-expires"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2377,11 +1971,10 @@ Resources:
       Threshold: 14
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OutboxLagAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-outbox-lag
       AlarmDescription: "Effects have been due for ten minutes. See docs/RUNBOOK.md#outbox-lag"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2390,13 +1983,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 2
       Threshold: 600
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   EffectsGivenUpAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-effects-given-up
       AlarmDescription: "Muster gave up effects: an operator must act. See docs/RUNBOOK.md#effects-given-up"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2405,13 +1995,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseFaultsAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-faults
       AlarmDescription: "Many transactions ended in a fault. See docs/RUNBOOK.md#database-faults"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2420,85 +2007,71 @@ Resources:
       Period: 300
       EvaluationPeriods: 2
       Threshold: 20
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseCpuAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-cpu
       AlarmDescription: "The database has been busy for 15 minutes. See docs/RUNBOOK.md#database-cpu"
       Namespace: AWS/RDS
       MetricName: CPUUtilization
-      Dimensions:
+      Dimensions: &database-instance
         - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
       Statistic: Average
       Period: 300
       EvaluationPeriods: 3
       Threshold: 80
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseMemoryAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-database-memory
       AlarmDescription: "The database has less than 100 MB of free memory. See docs/RUNBOOK.md#database-memory"
       Namespace: AWS/RDS
       MetricName: FreeableMemory
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Minimum
       Period: 300
       EvaluationPeriods: 3
       Threshold: 100000000
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseStorageAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-database-storage
       AlarmDescription: "The database has less than 5 GB of free storage. See docs/RUNBOOK.md#database-storage"
       Namespace: AWS/RDS
       MetricName: FreeStorageSpace
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Minimum
       Period: 300
       EvaluationPeriods: 3
       Threshold: 5000000000
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseConnectionsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-connections
       AlarmDescription: "The database is short of connections. See docs/RUNBOOK.md#database-connections"
       Namespace: AWS/RDS
       MetricName: DatabaseConnections
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Maximum
       Period: 300
       EvaluationPeriods: 3
       Threshold: !Ref DatabaseConnectionsMax
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   ForgeUnreachableAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-forge-unreachable
       AlarmDescription: "The forge does not answer. See docs/RUNBOOK.md#forge-unreachable"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2507,13 +2080,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 3
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   MrStatusDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-mr-status-dead-letters
       AlarmDescription: "settle failed five times with hints from the forge. See docs/RUNBOOK.md#mr-status-dead-letters"
       Namespace: AWS/SQS
@@ -2524,13 +2094,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   EventsDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-events-dead-letters
       AlarmDescription: "A reader of the events failed five times with an event. See docs/RUNBOOK.md#events-dead-letters"
       Namespace: AWS/SQS
@@ -2541,13 +2108,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   HintsDelayedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-hints-delayed
       AlarmDescription: "Hints wait too long for settle. See docs/RUNBOOK.md#hints-delayed"
       Namespace: AWS/SQS
@@ -2558,16 +2122,13 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 900
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # FILL turns missing points into zeros. Without it, CloudWatch looks for older points first and rings hours later. A metric
   # that never had a point has none to fill, which also counts as breaching.
   SweepSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-sweep-silent
       AlarmDescription: "No sweep started for 15 minutes. See docs/RUNBOOK.md#sweep-silent"
       Metrics:
@@ -2588,13 +2149,12 @@ Resources:
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # Only an audit stops rounds if an invariant breaks.
   AuditSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-audit-silent
       AlarmDescription: "No audit has finished for six hours. See docs/RUNBOOK.md#audit-silent"
       Metrics:
@@ -2614,11 +2174,10 @@ Resources:
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   SweepSlowAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-sweep-slow
       AlarmDescription: "Sweeps take so long that they may miss active batches. See docs/RUNBOOK.md#sweep-slow"
       Namespace: AWS/Lambda
@@ -2629,15 +2188,12 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 28000
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # Alarms over several metrics. The local cloud refuses them, so they have the condition NotLocal.
   FunctionErrorsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-function-errors
       AlarmDescription: "Functions end in errors or time-outs. See docs/RUNBOOK.md#function-errors"
       Metrics:
@@ -2649,76 +2205,35 @@ Resources:
         - Id: admit
           ReturnData: false
           MetricStat:
+            <<: &sum { Period: 300, Stat: Sum }
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
+              <<: &errors { Namespace: AWS/Lambda, MetricName: Errors }
               Dimensions: [{ Name: FunctionName, Value: !Ref AdmitFunction }]
-            Period: 300
-            Stat: Sum
         - Id: webhook
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }] } }
         - Id: claimround
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }] } }
         - Id: settle
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] } }
         - Id: sweep
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }] } }
         - Id: ops
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }] } }
         - Id: orders
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
       EvaluationPeriods: 2
       Threshold: 3
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   FunctionThrottlesAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-function-throttles
       AlarmDescription: "Lambda refused calls: too many executions at once. See docs/RUNBOOK.md#function-throttles"
       Metrics:
@@ -2730,76 +2245,35 @@ Resources:
         - Id: admit
           ReturnData: false
           MetricStat:
+            <<: *sum
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
+              <<: &throttles { Namespace: AWS/Lambda, MetricName: Throttles }
               Dimensions: [{ Name: FunctionName, Value: !Ref AdmitFunction }]
-            Period: 300
-            Stat: Sum
         - Id: webhook
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }] } }
         - Id: claimround
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }] } }
         - Id: settle
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] } }
         - Id: sweep
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }] } }
         - Id: ops
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }] } }
         - Id: orders
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
       EvaluationPeriods: 2
       Threshold: 5
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   ApiErrorsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-api-errors
       AlarmDescription: "5 % of the API's answers, and at least five, were a 5xx. See docs/RUNBOOK.md#api-errors"
       Metrics:
@@ -2827,14 +2301,11 @@ Resources:
             Stat: Sum
       EvaluationPeriods: 2
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   WebhookSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-webhook-silent
       AlarmDescription: "Muster claims batches, but no authentic webhook delivery of the forge arrives. See docs/RUNBOOK.md#webhook-silent"
       Metrics:
@@ -2862,11 +2333,6 @@ Resources:
             Stat: Sum
       EvaluationPeriods: 3
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
-
   Dashboard:
     Type: AWS::CloudWatch::Dashboard
     Properties:

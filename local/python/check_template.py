@@ -55,7 +55,9 @@ def checks(sam: pathlib.Path, checkov: pathlib.Path) -> Iterator[tuple[str, bool
         yield "rules", rules(made)
         validate: list[str | pathlib.Path] = [sam, "validate", "--lint", "--template", TEMPLATE, "--region", REGION]
         yield "sam validate --lint", run("sam validate --lint", validate)
-        yield "checkov", run("checkov", [checkov, "--config-file", CHECKOUT / ".checkov.yaml", "--file", TEMPLATE, NETWORK])
+        scan: list[str | pathlib.Path] = [checkov, "--config-file", CHECKOUT / ".checkov.yaml", "--file", TEMPLATE, NETWORK]
+        # Without the variable, checkov passes a file that it cannot read. It cannot read a map that replaces an entry of `<<`.
+        yield "checkov", run("checkov", scan, CKV_PARSE_ERROR_FAIL="true")
 
 
 def transform(made: pathlib.Path) -> bool:

@@ -122,7 +122,8 @@ def logs(wanted: Json) -> Json:
 
 
 def transformed(path: str | pathlib.Path) -> Json:
-    template = yaml_parse(pathlib.Path(path).read_text())
+    # All uses of a YAML anchor are one object, and the transform changes objects. JSON gives each use its own copy.
+    template = json.loads(json.dumps(yaml_parse(pathlib.Path(path).read_text())))
     # The transform needs the location of the code at deployment.
     template["Globals"]["Function"].pop("CodeUri", None)
     for resource in template["Resources"].values():

@@ -1,4 +1,4 @@
-//! template.yaml as JSON, with CloudFormation's short forms written out: `!Ref X` is `{"Ref": "X"}`.
+//! template.yaml as JSON, with YAML's anchors and CloudFormation's short forms written out: `!Ref X` is `{"Ref": "X"}`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -33,7 +33,12 @@ fn json_of(yaml: Yaml) -> Value {
         Yaml::Sequence(items) => items.into_iter().map(json_of).collect(),
         Yaml::Mapping(entries) => {
             let entries = entries.into_iter().map(|(key, value)| (key.as_str().expect("keys are text").to_owned(), json_of(value)));
-            Value::Object(entries.collect::<Map<_, _>>())
+            let mut own: Map<_, _> = entries.collect();
+            let merged = own.remove("<<").unwrap_or_default();
+            for (key, value) in list(&merged).into_iter().flat_map(|one| one.as_object().expect("<< takes maps")) {
+                own.entry(key).or_insert_with(|| value.clone());
+            }
+            Value::Object(own)
         }
         scalar => serde_json::to_value(scalar).expect("a scalar is JSON"),
     }
