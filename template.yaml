@@ -1685,6 +1685,8 @@ Resources:
         - Generates
         - SecretStringTemplate: "{}"
           GenerateStringKey: webhook_token
+          # A comma would split the secret. AWS needs the switch, and the local cloud reads only the list.
+          ExcludePunctuation: true
           ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
         - !Ref AWS::NoValue
       SecretString: !If

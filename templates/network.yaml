@@ -1,5 +1,6 @@
 # For a team without a VPC or a database. Give the outputs to the parameters of the same names in template.yaml.
-# This template has not run on AWS or on a local cloud. Only cfn-lint and checkov check it.
+# This template has not run on AWS or on a local cloud. Only linters check it.
+# It needs an account on a paid plan: AWS's free plan refuses this instance class, and backups of 14 days.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: >-
   Network and database for Muster: a VPC, one NAT gateway, and RDS for MySQL in two zones.

@@ -4,7 +4,7 @@ usage: check_template.py            runs all checks and prints their times; exit
        check_template.py build      builds all functions for release with `sam build`, and prints the sizes of the binaries
        check_template.py build quick  builds them without optimization
 
-cfn-lint and `sam validate --lint` do not check the content of SAM's resources, so cfn-lint also checks the output of the SAM transform.
+`sam validate --lint` runs cfn-lint, which skips the content of SAM's resources. So cfn-lint also checks the output of the SAM transform.
 The dependencies of SAM and checkov conflict with those of the local cloud, so each tool has its own environment in .muster.
 """
 
@@ -27,6 +27,8 @@ NETWORK = CHECKOUT / "templates/network.yaml"
 REGION = "eu-west-1"
 SAM = "aws-sam-cli==1.170.0"
 CHECKOV = "checkov==3.3.30"
+# Only the rules of cdk-preflight are needed, not the CDK that it requires.
+PREFLIGHT = "--no-deps cdk-preflight==1.9.1 cloudformation-validate==1.14.0"
 FUNCTIONS = 9
 
 
@@ -49,10 +51,10 @@ def checks(sam: pathlib.Path, checkov: pathlib.Path) -> Iterator[tuple[str, bool
     cfn_lint = pathlib.Path(sys.executable).with_name("cfn-lint")
     with tempfile.TemporaryDirectory(dir=MUSTER) as folder:
         made = pathlib.Path(folder) / "transformed.json"
-        yield "cfn-lint", run("cfn-lint of both templates", [cfn_lint, TEMPLATE, NETWORK])
         yield "SAM transform", transform(made)
-        yield "cfn-lint of the transformed", run("cfn-lint of the transformed template", [cfn_lint, made])
+        yield "cfn-lint", run("cfn-lint of the transformed template and the network", [cfn_lint, made, NETWORK])
         yield "rules", rules(made)
+        yield "deployment rules", deployment_rules(made)
         validate: list[str | pathlib.Path] = [sam, "validate", "--lint", "--template", TEMPLATE, "--region", REGION]
         yield "sam validate --lint", run("sam validate --lint", validate)
         scan: list[str | pathlib.Path] = [checkov, "--config-file", CHECKOUT / ".checkov.yaml", "--file", TEMPLATE, NETWORK]
@@ -77,6 +79,15 @@ def rules(made: pathlib.Path) -> bool:
     started = time.monotonic()
     breaches = template_rules.breaches(json.loads(made.read_text()))
     return report("rules of this project", started, "\n".join(breaches), not breaches)
+
+
+def deployment_rules(made: pathlib.Path) -> bool:
+    from samtranslator.yaml_helper import yaml_parse  # A build runs without this package.
+
+    network = made.with_name("network.json")
+    network.write_text(json.dumps(yaml_parse(NETWORK.read_text())))
+    python = installed("venv-preflight", PREFLIGHT) / "python"
+    return run("deployment rules of cdk-preflight", [python, CHECKOUT / "local/python/deployment_rules.py", made, network])
 
 
 def build(sam: pathlib.Path, is_release: bool) -> bool:
@@ -126,19 +137,19 @@ def report(name: str, started: float, output: str, passed: bool) -> bool:
     return passed
 
 
-def installed(name: str, wheel: str) -> pathlib.Path:
-    """Installs this wheel in its own environment, and returns the folder of the programs."""
+def installed(name: str, wheels: str) -> pathlib.Path:
+    """Installs these wheels in their own environment, and returns the folder of the programs."""
     environment = MUSTER / name
     programs = environment / "bin"
     marker = environment / "installed"
-    if marker.exists() and marker.read_text() == wheel:
+    if marker.exists() and marker.read_text() == wheels:
         return programs
-    print(f"tools: installing {wheel} into .muster/{name} (once)", flush=True)
+    print(f"tools: installing {wheels} into .muster/{name} (once)", flush=True)
     subprocess.run(["python3", "-m", "venv", "--clear", str(environment)], check=True)
-    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", wheel]
+    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", *wheels.split()]
     if subprocess.run(pip, check=False).returncode != 0:
-        sys.exit(f"pip cannot install {wheel}: is the network reachable?")
-    marker.write_text(wheel)
+        sys.exit(f"pip cannot install {wheels}: is the network reachable?")
+    marker.write_text(wheels)
     return programs
 
 
