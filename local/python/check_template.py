@@ -29,7 +29,9 @@ SAM = "aws-sam-cli==1.170.0"
 CHECKOV = "checkov==3.3.30"
 # Only the rules of cdk-preflight are needed, not the CDK that it requires.
 PREFLIGHT = "--no-deps cdk-preflight==1.9.1 cloudformation-validate==1.14.0"
-FUNCTIONS = 9
+PROGRESS_EVERY_S = 30
+# In the target folder: PLATFORM/PROFILE/deps.
+LIBRARIES = "*/*/deps/*.rlib"
 
 
 def main(arguments: list[str]) -> int:
@@ -91,35 +93,50 @@ def deployment_rules(made: pathlib.Path) -> bool:
 
 
 def build(sam: pathlib.Path, is_release: bool) -> bool:
-    """Builds all functions with SAM. A release build can take an hour."""
-    architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
-    passed = run(
-        "sam build",
-        [sam, "build", "--template", TEMPLATE, "--region", REGION, "--parameter-overrides", f"Architecture={architecture}"],
-        # The build uses the linker and the C library of this machine.
-        CARGO_LAMBDA_COMPILER="cargo",
-        # SAM accepts only this value here. Without it, SAM builds for release.
-        **({} if is_release else {"SAM_BUILD_MODE": "debug"}),
-    )
-    binaries = sorted((CHECKOUT / ".aws-sam/build").glob("*/bootstrap"))
-    if is_release:
-        for binary in binaries:
-            print(f"  {binary.parent.name:20} {binary.stat().st_size / 1e6:5.1f} MB")
-    return passed and len(binaries) == FUNCTIONS
-
-
-def run(name: str, command: Sequence[str | pathlib.Path], **variables: str) -> bool:
+    """Builds all functions with SAM, and shows its progress."""
     started = time.monotonic()
-    environment = os.environ | {
+    architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
+    # The build uses the linker and the C library of this machine.
+    variables = environment() | {"CARGO_LAMBDA_COMPILER": "cargo"}
+    if not is_release:
+        variables["SAM_BUILD_MODE"] = "debug"
+    command = [str(sam), "build", "--region", REGION, "--parameter-overrides", f"Architecture={architecture}"]
+    with subprocess.Popen(command, cwd=CHECKOUT, env=variables, stdin=subprocess.DEVNULL) as building:
+        show_progress(building)
+    binaries = sorted((CHECKOUT / ".aws-sam/build").glob("*/bootstrap"))
+    sizes = [f"{binary.parent.name:20} {binary.stat().st_size / 1e6:5.1f} MB" for binary in binaries if is_release]
+    passed = building.returncode == 0 and len(binaries) == TEMPLATE.read_text().count("BuildMethod:")
+    return report("sam build", started, "\n".join(sizes), passed)
+
+
+def show_progress(building: subprocess.Popen[bytes]) -> None:
+    """SAM names each function, but hides the output of cargo. The first function also builds the libraries, which takes minutes."""
+    started = time.monotonic()
+    target = CHECKOUT / os.environ.get("CARGO_TARGET_DIR", "target")
+    earlier = set(target.glob(LIBRARIES))
+    while True:
+        try:
+            building.wait(PROGRESS_EVERY_S)
+            return
+        except subprocess.TimeoutExpired:
+            print(f"  {time.monotonic() - started:.0f} s: {len(set(target.glob(LIBRARIES)) - earlier)} new libraries compiled", flush=True)
+
+
+def environment() -> dict[str, str]:
+    return os.environ | {
         "SAM_CLI_TELEMETRY": "0",
         "AWS_DEFAULT_REGION": REGION,
         # Provides cargo-lambda from .muster if the machine has none.
         "PATH": f"{os.environ.get('PATH', '')}{os.pathsep}{MUSTER / 'venv/bin'}",
     }
+
+
+def run(name: str, command: Sequence[str | pathlib.Path], **variables: str) -> bool:
+    started = time.monotonic()
     done = subprocess.run(
         [str(word) for word in command],
         cwd=CHECKOUT,
-        env=environment | variables,
+        env=environment() | variables,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

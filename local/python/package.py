@@ -38,8 +38,12 @@ BINARY = re.compile(r"^        Binary: (\S+)$", re.MULTILINE)
 def main(arguments: list[str]) -> int:
     if arguments:
         sys.exit(__doc__)
+    print("step 1 of 3: building the functions", flush=True)
     subprocess.run([sys.executable, CHECKOUT / "local/python/check_template.py", "build"], cwd=CHECKOUT, check=True)
-    archive = pack(static_binary.checked_binary(), BUILT, CHECKOUT / "target/package")
+    print("step 2 of 3: building and testing the command", flush=True)
+    program = static_binary.checked_binary()
+    print("step 3 of 3: writing the archive", flush=True)
+    archive = pack(program, BUILT, CHECKOUT / "target/package")
     print(f"{archive.relative_to(CHECKOUT)}: {archive.stat().st_size / 1e6:.1f} MB")
     return 0
 
