@@ -1911,18 +1911,20 @@ Resources:
   BatchBlockedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      <<: *to-topic
+      <<:
+        - *to-topic
+        # For values that the sweep reads. While it cannot read them, a ringing alarm goes on ringing.
+        - &from-threshold-at-last-sweep
+          ComparisonOperator: GreaterThanOrEqualToThreshold
+          TreatMissingData: ignore
       AlarmName: !Sub ${AWS::StackName}-batch-blocked
       AlarmDescription: "A batch is BLOCKED: an operator must act. See docs/RUNBOOK.md#batch-blocked"
       Namespace: !Sub Muster/${AWS::StackName}
-      # The number at the last sweep: the alarm lasts as long as the batch is BLOCKED, even if no sweep runs.
       MetricName: PartitionsBlocked
       Statistic: Maximum
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
   InvariantBrokenAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
@@ -1938,7 +1940,7 @@ Resources:
   OldestWaitingAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      <<: [*to-topic, *from-threshold]
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-oldest-waiting
       AlarmDescription: "A request has waited for more than an hour. See docs/RUNBOOK.md#oldest-waiting"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -1950,7 +1952,7 @@ Resources:
   OldestActiveAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      <<: [*to-topic, *from-threshold]
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-oldest-active
       AlarmDescription: "A batch has been active for more than three hours. See docs/RUNBOOK.md#oldest-active"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -1976,7 +1978,7 @@ Resources:
   OutboxLagAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      <<: [*to-topic, *from-threshold]
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-outbox-lag
       AlarmDescription: "Effects have been due for ten minutes. See docs/RUNBOOK.md#outbox-lag"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -1988,7 +1990,7 @@ Resources:
   EffectsGivenUpAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      <<: [*to-topic, *from-threshold]
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-effects-given-up
       AlarmDescription: "Muster gave up effects: an operator must act. See docs/RUNBOOK.md#effects-given-up"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2132,7 +2134,7 @@ Resources:
     Properties:
       <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-sweep-silent
-      AlarmDescription: "No sweep started for 15 minutes. See docs/RUNBOOK.md#sweep-silent"
+      AlarmDescription: "No sweep has read the database for 13 minutes. See docs/RUNBOOK.md#sweep-silent"
       Metrics:
         - Id: told
           Label: sweep-silent
@@ -2142,12 +2144,13 @@ Resources:
           ReturnData: false
           MetricStat:
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Invocations
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
-      EvaluationPeriods: 3
+              # A sweep writes one point, but only if the database has answered.
+              Namespace: !Sub Muster/${AWS::StackName}
+              MetricName: OutboxLagSeconds
+            Period: 60
+            Stat: SampleCount
+      # Longer than the slowest SweepSchedule, and short enough to ring within 15 minutes.
+      EvaluationPeriods: 13
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
@@ -2309,12 +2312,12 @@ Resources:
     Properties:
       <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-webhook-silent
-      AlarmDescription: "Muster claims batches, but no authentic webhook delivery of the forge arrives. See docs/RUNBOOK.md#webhook-silent"
+      AlarmDescription: "The webhook gets calls, but none reaches Muster with the right secret. See docs/RUNBOOK.md#webhook-silent"
       Metrics:
         - Id: told
           Label: webhook-silent
-          # The second term is 0. It gives the sum a value even if no delivery ever arrived.
-          Expression: IF(FILL(claims, 0) >= 1 AND SUM([FILL(hooks, 0), FILL(claims, 0) * 0]) < 1, 1, 0)
+          # The webhook is optional, so the alarm needs calls. The term with * 0 gives the sum a value if no call was ever authentic.
+          Expression: IF(FILL(claims, 0) >= 1 AND FILL(calls, 0) >= 1 AND SUM([FILL(hooks, 0), FILL(claims, 0) * 0]) < 1, 1, 0)
           ReturnData: true
         - Id: claims
           ReturnData: false
@@ -2324,11 +2327,19 @@ Resources:
               MetricName: BatchesClaimed
             Period: 3600
             Stat: Sum
+        - Id: calls
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Invocations
+              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
+            Period: 3600
+            Stat: Sum
         - Id: hooks
           ReturnData: false
           MetricStat:
             Metric:
-              # Not the function's invocations, which include calls with a wrong secret.
               Namespace: !Sub Muster/${AWS::StackName}
               MetricName: DeliveriesAuthentic
             Period: 3600

@@ -118,6 +118,7 @@ pub fn run(relay: &Relay, extent: Extent, branch_pause: Duration, stop_at: Insta
         }
         // This also runs if the time is over, because operators then need to know what is late.
         if let Err(error) = seen::tell(&relay.store).await {
+            tracing::error!(event = "database_not_read", %error);
             report.problems.push(error.to_string());
         }
         if is_token_due {

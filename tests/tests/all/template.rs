@@ -3,6 +3,7 @@
 //! Each rule returns its breaches. It must find none in the real template, and at least one in every mutation.
 
 mod document;
+mod outages;
 mod permissions;
 mod rules;
 mod secrets;
