@@ -26,7 +26,7 @@ pub async fn handle<C: Clock>(notifier: &Notifier<C>, event: Value, stop_at: Ins
     let mut response = SqsBatchResponse::default();
     for (record, result) in event.records.iter().zip(notifier.post(&events, stop_at).await) {
         if let Err(why) = result {
-            tracing::warn!(event = "notice_postponed", message_id = ?record.message_id, why);
+            tracing::warn!(event = "notice_postponed", message_id = record.message_id.as_deref(), why);
             response.add_failure(record.message_id.clone().unwrap_or_default());
         }
     }

@@ -79,7 +79,7 @@ async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Ve
     for hint in hints {
         let asked = asked(relay, hint).await;
         if let Err(error) = &asked {
-            tracing::warn!(event = "record_postponed", message_id = ?hint.id, %error);
+            tracing::warn!(event = "record_postponed", message_id = hint.id, %error);
         }
         wishes.push(asked.ok());
     }
@@ -135,11 +135,11 @@ async fn asked(relay: &Relay, hint: Hint<'_>) -> Result<Asked, StoreError> {
     let event = match serde_json::from_str::<StatusEvent>(hint.body) {
         Ok(event) if event.version == 1 => event,
         Ok(event) => {
-            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, version = event.version);
+            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = hint.id, version = event.version);
             return Ok(Asked::Nothing);
         }
         Err(why) => {
-            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = ?hint.id, %why);
+            tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = hint.id, %why);
             return Ok(Asked::Nothing);
         }
     };

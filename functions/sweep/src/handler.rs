@@ -96,9 +96,15 @@ pub fn branch_pause(period: Duration) -> Duration {
     period.mul_f64(4.5).min(Duration::from_secs(61).saturating_sub(period))
 }
 
-/// Runs a full sweep.
-pub fn handle(relay: &Relay, _event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SweepReport, lambda_runtime::Error>> {
-    Box::pin(async move { Ok(run(relay, Extent::Full, Duration::ZERO, stop_at).await) })
+/// Runs a full sweep, unless the event asks for a dry run.
+pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SweepReport, lambda_runtime::Error>> {
+    Box::pin(async move {
+        if !matches!(event.get("dry_run"), None | Some(Value::Null | Value::Bool(false))) {
+            let refusal = "nothing was done, because a sweep has no dry run; send {} for a real sweep".to_owned();
+            return Ok(SweepReport { problems: vec![refusal], ..SweepReport::default() });
+        }
+        Ok(run(relay, Extent::Full, Duration::ZERO, stop_at).await)
+    })
 }
 
 /// Runs every pass once. A pass that fails is reported and does not stop the others. A branch is not read again within

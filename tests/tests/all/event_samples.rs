@@ -2,6 +2,7 @@
 
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::logged::Lines;
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
@@ -36,6 +37,26 @@ async fn the_sample_event_of_a_sweep_starts_a_sweep() {
     let journey = Journey::new().await;
     let report = sweep::handle(&journey.relay, sample("schedule.json"), stop_at()).await.expect("a sweep always answers");
     assert_eq!((report.problems, report.cut_short), (Vec::new(), false));
+}
+
+#[tokio::test]
+async fn a_sweep_refuses_a_dry_run() {
+    let journey = Journey::new().await;
+    journey.world.admitted(grant("alice", "db")).await;
+    journey.claimed().await;
+    for (dry_run, batches, problems) in [(json!(true), 0, 1), (json!("true"), 0, 1), (json!(false), 1, 0)] {
+        let report = sweep::handle(&journey.relay, json!({ "dry_run": dry_run }), stop_at()).await.expect("a sweep always answers");
+        assert_eq!((report.batches.looked_at, report.problems.len()), (batches, problems), "{dry_run}: {report:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_log_has_the_plain_id_of_an_invalid_message() {
+    let journey = Journey::new().await;
+    let (lines, _guard) = Lines::gathered();
+    let event = json!({ "Records": [{ "messageId": "m-1", "eventSource": "aws:sqs", "body": "no hint" }] });
+    settle::handle(&journey.relay, event, stop_at()).await.expect("an answer");
+    assert_eq!(lines.alarms("unreadable_status_event")[0]["message_id"], "m-1");
 }
 
 #[tokio::test]
