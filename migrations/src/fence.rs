@@ -47,7 +47,7 @@ pub async fn set_fence(url: &str, authorities: &[u8], wanted: Fence) -> Result<b
 /// # Errors
 /// As [`set_fence`].
 pub async fn set_fence_of(options: Opts, wanted: Fence) -> Result<bool, MigrationError> {
-    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     let changed = change(&mut session, wanted).await;
     let closed = session.disconnect().await;
     let changed = changed.map_err(MigrationError::Fence)?;

@@ -36,6 +36,11 @@ pub enum MigrationError {
     NoDatabase,
     #[error("the database cannot be reached for the migrations")]
     Unreachable(#[source] mysql_async::Error),
+    #[error(
+        "Muster does not know the authority that signed the database's certificate: name its PEM file in DATABASE_CA, \
+         or for a stack in the parameters DatabaseCa and DatabaseCaLayer"
+    )]
+    UnknownAuthority,
     #[error("{problem}; nothing was changed: {}", shared::server_version::UPGRADE)]
     TooOld { problem: String },
     #[error("the lock for the migrations cannot be asked for")]
@@ -65,6 +70,13 @@ pub enum MigrationError {
     Owner(#[source] mysql_async::Error),
     #[error("a connection of the migrations did not close")]
     Close(#[source] mysql_async::Error),
+}
+
+impl MigrationError {
+    /// The driver wraps the error of the TLS library in an I/O error, so this reads its text.
+    fn of_connection(error: mysql_async::Error) -> Self {
+        if error.to_string().contains("UnknownIssuer") { Self::UnknownAuthority } else { Self::Unreachable(error) }
+    }
 }
 
 /// Applies the migrations that the database of `url` does not have yet, and returns their names in order.
@@ -114,7 +126,7 @@ pub fn encrypted(url: &str, authorities: &[u8]) -> Result<Opts, MigrationError> 
 pub async fn create_database(options: &Opts) -> Result<(), MigrationError> {
     let database = options.db_name().ok_or(MigrationError::NoDatabase)?.to_owned();
     let server = OptsBuilder::from_opts(options.clone()).db_name(None::<String>);
-    let mut session = Conn::new(server).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(server).await.map_err(MigrationError::of_connection)?;
     let name = database.replace('`', "``");
     let made = session.query_drop(format!("CREATE DATABASE IF NOT EXISTS `{name}` CHARACTER SET utf8mb4 COLLATE utf8mb4_bin")).await;
     let closed = session.disconnect().await;
@@ -150,7 +162,7 @@ pub async fn is_newer(options: Opts) -> Result<bool, MigrationError> {
 
 /// `None` if the history of migrations cannot be read.
 async fn applied(options: Opts) -> Result<Option<Vec<i32>>, MigrationError> {
-    let mut connection = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut connection = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     let applied = connection.query("SELECT version FROM refinery_schema_history").await;
     let _ = connection.disconnect().await;
     match applied {
@@ -169,7 +181,7 @@ pub fn versions() -> Vec<i32> {
 
 async fn apply_until(options: Opts, target: Target) -> Result<Vec<String>, MigrationError> {
     let database = options.db_name().ok_or(MigrationError::NoDatabase)?.to_owned();
-    let mut guard = Conn::new(options.clone()).await.map_err(MigrationError::Unreachable)?;
+    let mut guard = Conn::new(options.clone()).await.map_err(MigrationError::of_connection)?;
     if let Some(problem) = version::examine(&mut guard).await? {
         tracing::warn!(event = "server_untested", problem);
     }

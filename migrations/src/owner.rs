@@ -24,7 +24,7 @@ pub enum Owner {
 /// # Errors
 /// If the database cannot be reached, or refuses a statement.
 pub async fn owner_of(options: Opts) -> Result<Owner, MigrationError> {
-    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     let owner = read(&mut session).await.map_err(MigrationError::Owner)?;
     session.disconnect().await.map_err(MigrationError::Close)?;
     Ok(owner)
@@ -50,7 +50,7 @@ pub fn owner_statement(stack: &str) -> String {
 /// # Errors
 /// As [`owner_of`].
 pub async fn set_owner(options: Opts, stack: &str) -> Result<(), MigrationError> {
-    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     session.query_drop(SESSION).await.map_err(MigrationError::Owner)?;
     session.query_drop(owner_statement(stack)).await.map_err(MigrationError::Owner)?;
     session.disconnect().await.map_err(MigrationError::Close)

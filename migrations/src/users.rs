@@ -41,7 +41,7 @@ pub async fn create_users(options: Opts, roles: &BTreeMap<String, Opts>) -> Resu
             return Err(MigrationError::TwoPasswords { user: user.to_owned() });
         }
     }
-    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     let made = make(&mut session, &database, &passwords, roles).await;
     let closed = session.disconnect().await;
     made?;
@@ -92,7 +92,7 @@ pub async fn grant_to_server(url: &str, authorities: &[u8], user: &str) -> Resul
     statements.extend(of_functions.map(|(what, _)| grant(&what, &database, &account)));
     statements
         .extend(["INSERT", "UPDATE", "DELETE", "DROP", "ALTER"].map(|right| format!("REVOKE {right} ON `{database}`.* FROM {account}")));
-    let mut session = Conn::new(options).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options).await.map_err(MigrationError::of_connection)?;
     for statement in statements {
         match session.query_drop(statement).await {
             Err(Error::Server(server)) if server.code == NO_SUCH_GRANT => {}

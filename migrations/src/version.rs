@@ -11,7 +11,7 @@ use crate::{MigrationError, options};
 /// # Errors
 /// If the database cannot be reached, or its server is too old to work.
 pub async fn server_warning(url: &str, authorities: &[u8]) -> Result<Option<String>, MigrationError> {
-    let mut session = Conn::new(options(url, authorities)?).await.map_err(MigrationError::Unreachable)?;
+    let mut session = Conn::new(options(url, authorities)?).await.map_err(MigrationError::of_connection)?;
     let warning = examine(&mut session).await;
     session.disconnect().await.map_err(MigrationError::Close)?;
     warning

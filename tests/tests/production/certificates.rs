@@ -95,8 +95,8 @@ async fn a_server_needs_a_trusted_authority_and_the_right_name() {
     show(&world, Path::new(&kept[0]), Path::new(&kept[1])).await;
 
     assert_eq!(migrated.expect("our own authority is trusted"), Vec::<String>::new());
-    let unmigrated = format!("{:?}", unmigrated.expect_err("no trusted authority signed its certificate"));
-    assert!(unmigrated.contains("UnknownIssuer") || unmigrated.contains("BadSignature"), "{unmigrated}");
+    let unmigrated = unmigrated.expect_err("no trusted authority signed its certificate").to_string();
+    assert!(unmigrated.contains("DATABASE_CA") && unmigrated.contains("DatabaseCa"), "{unmigrated}");
     let cipher = trusted.expect("our own authority is trusted");
     assert!(cipher.starts_with("TLS_"), "the session is not encrypted by TLS 1.3: {cipher:?}");
     for refused in [stranger, public, rds] {
