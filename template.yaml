@@ -5,9 +5,40 @@ Description: Muster, which lands approved change requests on a Git repository as
 # To see the design, begin at Resources. A repeated block is written once: `&name` marks it, `*name` repeats it, and `<<` adds its
 # entries to a map. SAM writes them out before CloudFormation gets the template.
 
-# sam deploy --guided asks in this order. It accepts no empty answer for a parameter with NoEcho, so none has it: with Stage=prod,
-# no parameter is a secret.
+Metadata:
+  AWS::CloudFormation::Interface:
+    ParameterGroups:
+      - Label: { default: Forge }
+        Parameters: [Forge, ForgeUrl, ForgeAppId]
+      - Label: { default: Database }
+        Parameters: [DatabaseHost, DatabasePort, DatabaseName, DatabaseAdminSecret, DatabaseCa, DatabaseCaLayer]
+      - Label: { default: Network and address }
+        Parameters: [VpcId, SubnetIds, DatabaseSecurityGroup, Endpoints, VpcCidr, DomainName, CertificateArn]
+      - Label: { default: Callers and operators }
+        Parameters: [CallersSignInWith, JwtIssuer, JwtAudience, JwtScopes, MemberClaims, PersonClaim, NamesClaim,
+          GroupsClaim, AssumeEmailVerified, OperatorClaim, OperatorValue, StrictTargets]
+      - Label: { default: Sign-in of the page and the command }
+        Parameters: [PageClientId, PageScope, PageToken, PageTokenOrigin, PageAudience, LoginClientId, LoginClientSecret,
+          LoginPort]
+      - Label: { default: Chat and events }
+        Parameters: [NotifyForm, NotifyEvents, PublicUrl, EventsVisibilitySeconds]
+      - Label: { default: Alarms and logs }
+        Parameters: [AlarmEmail, DatabaseInstance, DatabaseConnectionsMax, LogRetentionDays, Tracing]
+      - Label: { default: Schedules }
+        Parameters: [RoundSchedule, SweepSchedule, AuditSchedule]
+      - Label: { default: Capacity }
+        Parameters: [Architecture, ReserveConcurrency, AdmitConcurrency, SettleConcurrency, ApiRateLimit, ApiBurstLimit,
+          AdmitCapacityProviderArn, HotRowMode, HotRowGroupMax, HotRowWaitingMax]
+      - Label: { default: Secrets and permissions }
+        Parameters: [SecretName, SecretVersionId, SecretsReadAt, SecretsKeyArn, PermissionsBoundary]
+      - Label: { default: Local development }
+        Parameters: [Stage, DatabaseUrl, ForgeToken, WebhookToken, NotifyUrl, DevPrincipal]
+      - Label: { default: Not needed for a new stack }
+        Parameters: [GitlabUrl, GitlabToken, HotRowPermits, HotRowPatienceMs]
+
+# With Stage=prod, no parameter is a secret. None has NoEcho, because sam deploy --guided would then refuse an empty answer.
 Parameters:
+  # --- forge ---------------------------------------------------------------------------------------------------------
   Forge:
     Type: String
     Default: gitlab
@@ -21,6 +52,15 @@ Parameters:
     Description: >-
       Root URL of the forge. Use https, because each call sends the token. With VpcId the port must be 443: the functions' security
       group allows only this port and the database's.
+  ForgeAppId:
+    Type: String
+    Default: ""
+    AllowedPattern: "[A-Za-z0-9.]{0,64}"
+    Description: >-
+      App ID or Client ID of your GitHub App, only with Forge=github. The forge's token is then the App's private key. Empty
+      means a personal token.
+
+  # --- database ------------------------------------------------------------------------------------------------------
   DatabaseHost:
     Type: String
     Default: ""
@@ -28,6 +68,17 @@ Parameters:
     Description: >-
       Host of the MySQL server. The stack then generates its secrets, and creates and migrates its database. Empty means that
       you create the secrets of SecretName, and invoke migrate.
+  DatabasePort:
+    Type: Number
+    Default: 3306
+    MinValue: 1
+    MaxValue: 65535
+    Description: Port of the database. With VpcId, the functions' security group allows it.
+  DatabaseName:
+    Type: String
+    Default: muster
+    AllowedPattern: "[A-Za-z0-9_]{1,64}"
+    Description: Name of the database on DatabaseHost. Each stack needs its own.
   DatabaseAdminSecret:
     Type: String
     Default: ""
@@ -35,16 +86,20 @@ Parameters:
     Description: >-
       Complete ARN of a secret with username and password of the server's administrator, as RDS manages it. Only the function
       migrate reads it. Only with DatabaseHost.
-  DatabaseName:
+  DatabaseCa:
     Type: String
-    Default: muster
-    AllowedPattern: "[A-Za-z0-9_]{1,64}"
-    Description: Name of the database on DatabaseHost. Each stack needs its own.
-  DatabaseSecurityGroup:
+    Default: rds
+    AllowedPattern: (rds|/\S+)?
+    Description: >-
+      Authorities that the functions trust for the database's certificate, besides public ones. rds: those of Amazon RDS and
+      Aurora. A path such as /opt/ca.pem: those in this PEM file of DatabaseCaLayer. Empty: no others.
+  DatabaseCaLayer:
     Type: String
     Default: ""
-    AllowedPattern: (sg-[0-9a-f]+)?
-    Description: Security group of the database. The stack adds a rule to it that accepts the functions. Only with VpcId.
+    AllowedPattern: (arn:\S+:layer:\S+:[0-9]+)?
+    Description: ARN of the Lambda layer version with DatabaseCa's file. Its files are below /opt.
+
+  # --- network and address -------------------------------------------------------------------------------------------
   VpcId:
     Type: String
     Default: ""
@@ -54,6 +109,46 @@ Parameters:
     Type: CommaDelimitedList
     Default: ""
     Description: Private subnets in two or more zones, with a route to the forge (NAT gateway or inside the VPC). Only with VpcId.
+  DatabaseSecurityGroup:
+    Type: String
+    Default: ""
+    AllowedPattern: (sg-[0-9a-f]+)?
+    Description: Security group of the database. The stack adds a rule to it that accepts the functions. Only with VpcId.
+  Endpoints:
+    Type: String
+    Default: none
+    AllowedValues:
+      - none
+      - sqs
+      - lambda
+      - secretsmanager
+      - sqs-lambda
+      - sqs-secretsmanager
+      - lambda-secretsmanager
+      - sqs-lambda-secretsmanager
+    Description: >-
+      Interface endpoints to create in VpcId, if subnets have no NAT gateway. Choose those that the VPC lacks: an endpoint takes
+      over its service's name for the whole VPC, which needs enableDnsSupport and enableDnsHostnames. The functions call all
+      three services. With DatabaseHost, migrate also needs a route to S3, such as a gateway endpoint.
+  VpcCidr:
+    Type: String
+    Default: 0.0.0.0/0
+    AllowedPattern: "[0-9.]+/[0-9]{1,2}"
+    Description: >-
+      Address range that the endpoints accept. Give the VPC's own, because all its workloads use them. The default accepts all
+      traffic that reaches their private addresses.
+  DomainName:
+    Type: String
+    Default: ""
+    AllowedPattern: "[a-z0-9.-]{0,253}"
+    Description: Your own domain name for the API, such as muster.example.com. Point it to the output DomainTarget.
+  CertificateArn:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:\S+:acm:\S+:certificate/\S+)?
+    Description: Certificate of DomainName, in AWS Certificate Manager of this region.
+
+  # --- callers and operators -----------------------------------------------------------------------------------------
   CallersSignInWith:
     Type: String
     Default: iam
@@ -73,6 +168,60 @@ Parameters:
     Type: CommaDelimitedList
     Default: muster
     Description: Accepted audiences of a token from JwtIssuer.
+  JwtScopes:
+    Type: CommaDelimitedList
+    Default: ""
+    Description: >-
+      A token must have one of these scopes, in its claim scope or scp. Empty accepts any token of the issuer for the audience,
+      ID tokens too. Only with CallersSignInWith=jwt.
+  MemberClaims:
+    Type: String
+    Default: ""
+    AllowedPattern: '(\{.+=.+\}|[^=,"]+=[^,"]+(,[^=,"]+=[^,"]+)*)?'
+    ConstraintDescription: must be NAME=VALUE, or several of them with commas
+    Description: >-
+      Claims that a token from JwtIssuer must have, such as hd=example.com. Separate several with commas. Empty lets each account of
+      the issuer sign in, so set it for a public issuer.
+  PersonClaim:
+    Type: String
+    Default: ""
+    Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
+  NamesClaim:
+    Type: String
+    Default: ""
+    Description: Claim of a token with other names of the person, such as a login. Users must not be able to change it.
+  GroupsClaim:
+    Type: String
+    Default: groups
+    Description: Claim of a token that lists the caller's groups. A dot leads into an object, as in realm_access.roles.
+  AssumeEmailVerified:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: Accept an address without the claim email_verified. Only if JwtIssuer never sends it, and users cannot choose their addresses.
+  OperatorClaim:
+    Type: String
+    Default: groups
+    AllowedPattern: "[A-Za-z0-9_.:/-]{1,128}"
+    Description: >-
+      Field that makes a caller an operator of the API. tokens and jwt: a claim of the token. iam: userArn, userId, accountId or
+      principalOrgId; with the default, groups, no caller is an operator. Operators may give orders by POST /ops, except
+      those by accountId or principalOrgId.
+  OperatorValue:
+    Type: String
+    Default: muster-operators
+    MinLength: 1
+    MaxLength: 512
+    Description: >-
+      Value of OperatorClaim for operators. tokens and jwt: the claim, or one item of its list. iam: the whole field. All sessions of a
+      role have the userArn arn:aws:sts::ACCOUNT:assumed-role/ROLE.
+  StrictTargets:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: Refuse requests for a target that no operator has set up.
+
+  # --- sign-in of the page and the command ---------------------------------------------------------------------------
   PageClientId:
     Type: String
     Default: ""
@@ -88,23 +237,112 @@ Parameters:
     Default: access
     AllowedValues: [access, id]
     Description: Token that the page and muster login send. With id, JwtAudience must contain their client ids, and JwtScopes must be empty.
-  PersonClaim:
+  PageTokenOrigin:
     Type: String
     Default: ""
-    Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
-  OperatorValue:
+    AllowedPattern: (https?://[^/\s]+)?
+    Description: Scheme and host of JwtIssuer's token endpoint, if they differ from the issuer's, as with Amazon Cognito.
+  PageAudience:
     Type: String
-    Default: muster-operators
-    MinLength: 1
-    MaxLength: 512
+    Default: ""
+    Description: The parameter audience that the page and muster login send to JwtIssuer. Auth0 needs it.
+  LoginClientId:
+    Type: String
+    Default: ""
+    Description: Client id of muster login. Empty uses PageClientId.
+  LoginClientSecret:
+    Type: String
+    Default: ""
+    Description: Secret of LoginClientId, which Google gives to installed programs. It is public, because GET /sign-in shows it.
+  LoginPort:
+    Type: String
+    Default: ""
+    AllowedPattern: "[0-9]{0,5}"
+    Description: Port of the redirect URL of muster login, http://127.0.0.1:PORT/. Empty uses a free port.
+
+  # --- chat and events -----------------------------------------------------------------------------------------------
+  NotifyForm:
+    Type: String
+    Default: ""
+    AllowedValues: ["", json, slack, teams]
     Description: >-
-      Value of OperatorClaim for operators. tokens and jwt: the claim, or one item of its list. iam: the whole field. All sessions of a
-      role have the userArn arn:aws:sts::ACCOUNT:assumed-role/ROLE.
+      Format of the messages that the function notify sends. json: the event itself. slack: for an incoming webhook. teams: for
+      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. Empty: no messages and no
+      function notify.
+  NotifyEvents:
+    Type: String
+    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused
+    Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
+  PublicUrl:
+    Type: String
+    Default: ""
+    AllowedPattern: (https?://[^?# ]+)?
+    Description: Address of Muster's page, for the links in chat messages. Empty - the address of DomainName, or else of the API.
+  EventsVisibilitySeconds:
+    Type: Number
+    Default: 360
+    MinValue: 30
+    MaxValue: 43200
+    Description: Visibility time-out of the queue events. At least six times the time-out of the function that reads it.
+
+  # --- alarms and logs -----------------------------------------------------------------------------------------------
   AlarmEmail:
     Type: String
     Default: ""
     AllowedPattern: (\S+@\S+)?
     Description: Email address for alarms. Its owner must confirm once. Empty adds no subscription to the topic AlarmTopicArn.
+  DatabaseInstance:
+    Type: String
+    Default: ""
+    AllowedPattern: "[A-Za-z0-9-]{0,63}"
+    Description: >-
+      Identifier of the RDS instance, or of the writer of an Aurora cluster. It turns on alarms for CPU, memory, connections and
+      free storage (no storage alarm for Aurora, which has no such limit).
+  DatabaseConnectionsMax:
+    Type: Number
+    Default: 60
+    MinValue: 1
+    MaxValue: 16000
+    Description: >-
+      Connections at which the alarm database-connections rings: 80 % of max_connections. Only with DatabaseInstance.
+  LogRetentionDays:
+    Type: Number
+    Default: 30
+    AllowedValues: [1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731]
+    Description: Days for which CloudWatch keeps the logs. The database keeps the history of requests separately.
+  Tracing:
+    Type: String
+    Default: PassThrough
+    AllowedValues: [PassThrough, Active]
+    Description: Active records the functions' calls in AWS X-Ray, at extra cost.
+
+  # --- schedules -----------------------------------------------------------------------------------------------------
+  RoundSchedule:
+    Type: String
+    Default: rate(1 minute)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: Schedule of the rounds.
+  SweepSchedule:
+    Type: String
+    Default: rate(1 minute)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: >-
+      When sweeps settle batches without a webhook, find time-outs and perform overdue effects. At least every 10 minutes, or
+      the alarm sweep-silent rings.
+  AuditSchedule:
+    Type: String
+    Default: rate(1 hour)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: >-
+      When audits check the invariants in the database, on the forge and in Git. A broken invariant stops rounds. At least every 6
+      hours, or the alarm audit-silent rings.
+
+  # --- capacity ------------------------------------------------------------------------------------------------------
+  Architecture:
+    Type: String
+    Default: arm64
+    AllowedValues: [arm64, x86_64]
+    Description: Processor architecture. Give it to both sam build and sam deploy.
   ReserveConcurrency:
     Type: String
     Default: "true"
@@ -112,19 +350,58 @@ Parameters:
     Description: >-
       Reserve concurrent executions for each function: 36 in all with the defaults. Set it to false if the account's limit
       leaves fewer than 100 unreserved, as in a new account.
-
-  # A first deployment can keep all defaults from here on.
-  Stage:
+  AdmitConcurrency:
+    Type: Number
+    Default: 20
+    MinValue: 1
+    MaxValue: 1000
+    Description: Concurrent executions of admit. Each holds one connection, and is busy for some 10 ms per request.
+  SettleConcurrency:
+    Type: Number
+    Default: 2
+    MinValue: 2
+    MaxValue: 100
+    Description: Concurrent executions of settle. 1 per 4 partitions is enough.
+  ApiRateLimit:
+    Type: Number
+    Default: 100
+    MinValue: 1
+    MaxValue: 10000
+    Description: Requests per second that each API route accepts before it answers 429.
+  ApiBurstLimit:
+    Type: Number
+    Default: 200
+    MinValue: 1
+    MaxValue: 5000
+    Description: Requests that a route accepts at once before it answers 429.
+  AdmitCapacityProviderArn:
     Type: String
-    Default: prod
-    AllowedValues: [prod, local]
-    Description: local is for a developer's machine. It takes secrets as parameters and accepts requests without a token.
-  Architecture:
+    Default: ""
+    AllowedPattern: (arn:\S+:lambda:\S+:capacity-provider:\S+)?
+    Description: >-
+      Capacity provider of Lambda Managed Instances for admit. One process then has up to 64 requests at once, and admits those
+      for one target together. The provider's network must reach the database. Not run on AWS; see docs/HOT_ROW.md.
+  HotRowMode:
     Type: String
-    Default: arm64
-    AllowedValues: [arm64, x86_64]
-    Description: Processor architecture. Give it to both sam build and sam deploy.
+    Default: auto
+    AllowedValues: ["off", auto, "on"]
+    Description: >-
+      How a process admits requests for one target that arrive at the same time. auto: together. on: the same as auto. off: each
+      by itself. See docs/HOT_ROW.md.
+  HotRowGroupMax:
+    Type: Number
+    Default: 1000
+    MinValue: 1
+    MaxValue: 1000
+    Description: Limit of requests that a process admits together.
+  HotRowWaitingMax:
+    Type: Number
+    Default: 10000
+    MinValue: 1
+    MaxValue: 100000
+    Description: Limit of requests that wait in one process for one target. Above it, the answer is 503.
 
+  # --- secrets and permissions ---------------------------------------------------------------------------------------
   SecretName:
     Type: String
     Default: muster
@@ -152,6 +429,18 @@ Parameters:
     Description: >-
       ARN of your own KMS key, if it encrypts the secrets. The functions may then use it. Empty means the key of Secrets
       Manager.
+  PermissionsBoundary:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:\S+:iam::\S+:policy/\S+)?
+    Description: ARN of the permissions boundary for every role of this stack, if the account needs one.
+
+  # --- local development ---------------------------------------------------------------------------------------------
+  Stage:
+    Type: String
+    Default: prod
+    AllowedValues: [prod, local]
+    Description: local is for a developer's machine. It takes secrets as parameters and accepts requests without a token.
   DatabaseUrl:
     Type: String
     Default: ""
@@ -160,288 +449,42 @@ Parameters:
     Type: String
     Default: ""
     Description: Only with Stage=local.
-  GitlabToken:
-    Type: String
-    Default: ""
-    Description: Another name of ForgeToken, only with Forge=gitlab.
   WebhookToken:
     Type: String
     Default: ""
     Description: Only with Stage=local.
-
-  ForgeAppId:
+  NotifyUrl:
     Type: String
     Default: ""
-    AllowedPattern: "[A-Za-z0-9.]{0,64}"
-    Description: >-
-      App ID or Client ID of your GitHub App, only with Forge=github. The forge's token is then the App's private key. Empty
-      means a personal token.
+    Description: Address to which notify posts. Only with Stage=local.
+  DevPrincipal:
+    Type: String
+    Default: ""
+    Description: Name that every caller gets. Only with Stage=local.
+
+  # --- not needed for a new stack ------------------------------------------------------------------------------------
   GitlabUrl:
     Type: String
     Default: ""
     AllowedPattern: (https?://[^/\s]+\S*)?
     ConstraintDescription: must be a URL such as https://gitlab.example.com
     Description: Another name of ForgeUrl, only with Forge=gitlab. Give one of the two.
-  JwtScopes:
-    Type: CommaDelimitedList
-    Default: ""
-    Description: >-
-      A token must have one of these scopes, in its claim scope or scp. Empty accepts any token of the issuer for the audience,
-      ID tokens too. Only with CallersSignInWith=jwt.
-  PageTokenOrigin:
+  GitlabToken:
     Type: String
     Default: ""
-    AllowedPattern: (https?://[^/\s]+)?
-    Description: Scheme and host of JwtIssuer's token endpoint, if they differ from the issuer's, as with Amazon Cognito.
-  PageAudience:
-    Type: String
-    Default: ""
-    Description: The parameter audience that the page and muster login send to JwtIssuer. Auth0 needs it.
-  LoginClientId:
-    Type: String
-    Default: ""
-    Description: Client id of muster login. Empty uses PageClientId.
-  LoginClientSecret:
-    Type: String
-    Default: ""
-    Description: Secret of LoginClientId, which Google gives to installed programs. It is public, because GET /sign-in shows it.
-  LoginPort:
-    Type: String
-    Default: ""
-    AllowedPattern: "[0-9]{0,5}"
-    Description: Port of the redirect URL of muster login, http://127.0.0.1:PORT/. Empty uses a free port.
-  MemberClaims:
-    Type: String
-    Default: ""
-    AllowedPattern: '(\{.+=.+\}|[^=,"]+=[^,"]+(,[^=,"]+=[^,"]+)*)?'
-    ConstraintDescription: must be NAME=VALUE, or several of them with commas
-    Description: >-
-      Claims that a token from JwtIssuer must have, such as hd=example.com. Separate several with commas. Empty lets each account of
-      the issuer sign in, so set it for a public issuer.
-  NamesClaim:
-    Type: String
-    Default: ""
-    Description: Claim of a token with other names of the person, such as a login. Users must not be able to change it.
-  AssumeEmailVerified:
-    Type: String
-    Default: "false"
-    AllowedValues: ["true", "false"]
-    Description: Accept an address without the claim email_verified. Only if JwtIssuer never sends it, and users cannot choose their addresses.
-  GroupsClaim:
-    Type: String
-    Default: groups
-    Description: Claim of a token that lists the caller's groups. A dot leads into an object, as in realm_access.roles.
-  OperatorClaim:
-    Type: String
-    Default: groups
-    AllowedPattern: "[A-Za-z0-9_.:/-]{1,128}"
-    Description: >-
-      Field that makes a caller an operator of the API. tokens and jwt: a claim of the token. iam: userArn, userId, accountId or
-      principalOrgId; with the default, groups, no caller is an operator. Operators may give orders by POST /ops, except
-      those by accountId or principalOrgId.
-  NotifyForm:
-    Type: String
-    Default: ""
-    AllowedValues: ["", json, slack, teams]
-    Description: >-
-      Format of the messages that the function notify sends. json: the event itself. slack: for an incoming webhook. teams: for
-      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. Empty: no messages and no
-      function notify.
-  NotifyEvents:
-    Type: String
-    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused
-    Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
-  PublicUrl:
-    Type: String
-    Default: ""
-    AllowedPattern: (https?://[^?# ]+)?
-    Description: Address of Muster's page, for the links in chat messages. Empty - the address of DomainName, or else of the API.
-  NotifyUrl:
-    Type: String
-    Default: ""
-    Description: Address to which notify posts. Only with Stage=local.
-
-  DevPrincipal:
-    Type: String
-    Default: ""
-    Description: Name that every caller gets. Only with Stage=local.
-  StrictTargets:
-    Type: String
-    Default: "false"
-    AllowedValues: ["true", "false"]
-    Description: Refuse requests for a target that no operator has set up.
-  HotRowMode:
-    Type: String
-    Default: auto
-    AllowedValues: ["off", auto, "on"]
-    Description: >-
-      How a process admits requests for one target that arrive at the same time. auto: together. on: the same as auto. off: each
-      by itself. See docs/HOT_ROW.md.
+    Description: Another name of ForgeToken, only with Forge=gitlab.
   HotRowPermits:
     Type: Number
     Default: 4
     MinValue: 1
     MaxValue: 64
     Description: Has no effect. It is accepted so that existing deployments need no change.
-  HotRowGroupMax:
-    Type: Number
-    Default: 1000
-    MinValue: 1
-    MaxValue: 1000
-    Description: Limit of requests that a process admits together.
-  HotRowWaitingMax:
-    Type: Number
-    Default: 10000
-    MinValue: 1
-    MaxValue: 100000
-    Description: Limit of requests that wait in one process for one target. Above it, the answer is 503.
   HotRowPatienceMs:
     Type: Number
     Default: 5000
     MinValue: 100
     MaxValue: 5000
     Description: Has no effect. It is accepted so that existing deployments need no change.
-
-  RoundSchedule:
-    Type: String
-    Default: rate(1 minute)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: Schedule of the rounds.
-  SweepSchedule:
-    Type: String
-    Default: rate(1 minute)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: >-
-      When sweeps settle batches without a webhook, find time-outs and perform overdue effects. At least every 10 minutes, or
-      the alarm sweep-silent rings.
-
-  AuditSchedule:
-    Type: String
-    Default: rate(1 hour)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: >-
-      When audits check the invariants in the database, on the forge and in Git. A broken invariant stops rounds. At least every 6
-      hours, or the alarm audit-silent rings.
-
-  AdmitConcurrency:
-    Type: Number
-    Default: 20
-    MinValue: 1
-    MaxValue: 1000
-    Description: Concurrent executions of admit. Each holds one connection, and is busy for some 10 ms per request.
-  AdmitCapacityProviderArn:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:lambda:\S+:capacity-provider:\S+)?
-    Description: >-
-      Capacity provider of Lambda Managed Instances for admit. One process then has up to 64 requests at once, and admits those
-      for one target together. The provider's network must reach the database. Not run on AWS; see docs/HOT_ROW.md.
-  SettleConcurrency:
-    Type: Number
-    Default: 2
-    MinValue: 2
-    MaxValue: 100
-    Description: Concurrent executions of settle. 1 per 4 partitions is enough.
-  ApiRateLimit:
-    Type: Number
-    Default: 100
-    MinValue: 1
-    MaxValue: 10000
-    Description: Requests per second that each API route accepts before it answers 429.
-  ApiBurstLimit:
-    Type: Number
-    Default: 200
-    MinValue: 1
-    MaxValue: 5000
-    Description: Requests that a route accepts at once before it answers 429.
-
-  Endpoints:
-    Type: String
-    Default: none
-    AllowedValues:
-      - none
-      - sqs
-      - lambda
-      - secretsmanager
-      - sqs-lambda
-      - sqs-secretsmanager
-      - lambda-secretsmanager
-      - sqs-lambda-secretsmanager
-    Description: >-
-      Interface endpoints to create in VpcId, if subnets have no NAT gateway. Choose those that the VPC lacks: an endpoint takes
-      over its service's name for the whole VPC, which needs enableDnsSupport and enableDnsHostnames. The functions call all
-      three services. With DatabaseHost, migrate also needs a route to S3, such as a gateway endpoint.
-  VpcCidr:
-    Type: String
-    Default: 0.0.0.0/0
-    AllowedPattern: "[0-9.]+/[0-9]{1,2}"
-    Description: >-
-      Address range that the endpoints accept. Give the VPC's own, because all its workloads use them. The default accepts all
-      traffic that reaches their private addresses.
-  DatabaseCa:
-    Type: String
-    Default: rds
-    AllowedPattern: (rds|/\S+)?
-    Description: >-
-      Authorities that the functions trust for the database's certificate, besides public ones. rds: those of Amazon RDS and
-      Aurora. A path such as /opt/ca.pem: those in this PEM file of DatabaseCaLayer. Empty: no others.
-  DatabaseCaLayer:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:layer:\S+:[0-9]+)?
-    Description: ARN of the Lambda layer version with DatabaseCa's file. Its files are below /opt.
-  DatabasePort:
-    Type: Number
-    Default: 3306
-    MinValue: 1
-    MaxValue: 65535
-    Description: Port of the database. With VpcId, the functions' security group allows it.
-
-  LogRetentionDays:
-    Type: Number
-    Default: 30
-    AllowedValues: [1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731]
-    Description: Days for which CloudWatch keeps the logs. The database keeps the history of requests separately.
-  DatabaseInstance:
-    Type: String
-    Default: ""
-    AllowedPattern: "[A-Za-z0-9-]{0,63}"
-    Description: >-
-      Identifier of the RDS instance, or of the writer of an Aurora cluster. It turns on alarms for CPU, memory, connections and
-      free storage (no storage alarm for Aurora, which has no such limit).
-  DatabaseConnectionsMax:
-    Type: Number
-    Default: 60
-    MinValue: 1
-    MaxValue: 16000
-    Description: >-
-      Connections at which the alarm database-connections rings: 80 % of max_connections. Only with DatabaseInstance.
-  PermissionsBoundary:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:iam::\S+:policy/\S+)?
-    Description: ARN of the permissions boundary for every role of this stack, if the account needs one.
-  Tracing:
-    Type: String
-    Default: PassThrough
-    AllowedValues: [PassThrough, Active]
-    Description: Active records the functions' calls in AWS X-Ray, at extra cost.
-  DomainName:
-    Type: String
-    Default: ""
-    AllowedPattern: "[a-z0-9.-]{0,253}"
-    Description: Your own domain name for the API, such as muster.example.com. Point it to the output DomainTarget.
-  CertificateArn:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:acm:\S+:certificate/\S+)?
-    Description: Certificate of DomainName, in AWS Certificate Manager of this region.
-  EventsVisibilitySeconds:
-    Type: Number
-    Default: 360
-    MinValue: 30
-    MaxValue: 43200
-    Description: Visibility time-out of the queue events. At least six times the time-out of the function that reads it.
 
 Rules:
   TheForgeHasOneAddress:
@@ -605,6 +648,7 @@ Globals:
 Resources:
   # --- the four functions, their schedules and the queue -------------------------------------------------------------
 
+  # Answers the API, and stores each request.
   # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
   AdmitFunction:
     Type: AWS::Lambda::Function
@@ -702,6 +746,7 @@ Resources:
           HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
           HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
 
+  # Claims the waiting requests as a batch, and opens its merge request.
   ClaimRoundFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -760,6 +805,7 @@ Resources:
             ScheduleExpression: !Ref RoundSchedule
             Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
 
+  # Finds out how a batch has ended, when a hint arrives on the queue.
   SettleFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -790,6 +836,7 @@ Resources:
             ScalingConfig:
               MaximumConcurrency: !Ref SettleConcurrency
 
+  # Finishes the work that a crash or a lost message has left.
   SweepFunction:
     Type: AWS::Serverless::Function
     Metadata:

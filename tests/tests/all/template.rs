@@ -271,6 +271,11 @@ fn every_variable_and_parameter_is_in_the_table_of_settings() {
 }
 
 #[test]
+fn every_parameter_is_in_one_group() {
+    hold(rules::parameter_groups, &[("/Metadata/AWS::CloudFormation::Interface/ParameterGroups/0/Parameters/0", json!("VpcId"))]);
+}
+
+#[test]
 fn every_parameter_and_output_is_described() {
     hold(rules::descriptions, &[("/Parameters/SweepSchedule/Description", json!("")), ("/Outputs/WebhookUrl/Description", Value::Null)]);
 }

@@ -273,3 +273,11 @@ pub fn descriptions(template: &Value) -> Vec<String> {
     let silent = all.filter(|(_, one)| one["Description"].as_str().is_none_or(|text| text.len() < 12));
     silent.map(|(name, _)| format!("{name} is not described")).collect()
 }
+
+pub fn parameter_groups(template: &Value) -> Vec<String> {
+    let groups = list(&template["Metadata"]["AWS::CloudFormation::Interface"]["ParameterGroups"]);
+    let grouped: Vec<&str> = groups.into_iter().flat_map(|group| list(&group["Parameters"])).filter_map(Value::as_str).collect();
+    let names = template["Parameters"].as_object().into_iter().flatten().map(|(name, _)| name.as_str());
+    let misplaced = names.filter(|name| grouped.iter().filter(|one| *one == name).count() != 1);
+    misplaced.map(|name| format!("{name} must be in exactly one of the ParameterGroups")).collect()
+}
