@@ -1515,17 +1515,12 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - &send-and-check-events
+              - *send-to-all-queues
+              # For the action doctor.
+              - &check-queues
                 Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]  # For the action doctor.
-                Resource: !GetAtt EventsQueue.Arn
-              - &send-notices
-                Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt NoticesQueue.Arn
-              - Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]
-                Resource: !GetAtt MrStatusQueue.Arn
+                Action: sqs:GetQueueAttributes
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt EventsDeadLetters.Arn, !GetAtt MrStatusQueue.Arn, !GetAtt MrStatusDeadLetters.Arn]
               - *start-rounds
               - *read-callers
   OpsRole:
@@ -1539,11 +1534,10 @@ Resources:
             Statement:
               - *write-logs
               - *read-secrets-of-ops
-              - *send-and-check-events
-              - *send-notices
               - Effect: Allow
-                Action: sqs:GetQueueAttributes
-                Resource: !GetAtt MrStatusQueue.Arn
+                Action: sqs:SendMessage
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn]
+              - *check-queues
               - *start-rounds
   NotifyRole:
     Type: AWS::IAM::Role

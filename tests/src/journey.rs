@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use adapters::outbound::Outbound;
+use adapters::outbound::{Outbound, QueueState};
 use async_trait::async_trait;
 use local::gitlab::{MrState, PipelinePlan};
 use model::ids::{BatchId, OperationId, PartitionKey};
@@ -56,8 +56,8 @@ impl Outbound for Published {
         kept.push((String::new(), json!({ "type": "reminder", "project_id": project_id, "branch": branch })));
     }
 
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
-        vec![("events", Vec::new()), ("mr-status", Vec::new())]
+    async fn queues(&self) -> Vec<(&'static str, QueueState)> {
+        vec![("events", QueueState::default()), ("mr-status", QueueState::default())]
     }
 
     async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {

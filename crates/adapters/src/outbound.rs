@@ -69,14 +69,14 @@ impl Outbound for Cloud {
         Ok(with_notices(results, in_words(sent)))
     }
 
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
+    async fn queues(&self) -> Vec<(&'static str, QueueState)> {
         let hints = async {
             match &self.hints {
-                Some(queue) => Some(("mr-status", queue.problems(HINTS_VISIBILITY_MIN_S).await)),
+                Some(queue) => Some(("mr-status", queue.state(HINTS_VISIBILITY_MIN_S).await)),
                 None => None,
             }
         };
-        let (events, hints) = tokio::join!(self.events.problems(EVENTS_VISIBILITY_MIN_S), hints);
+        let (events, hints) = tokio::join!(self.events.state(EVENTS_VISIBILITY_MIN_S), hints);
         [("events", events)].into_iter().chain(hints).collect()
     }
 

@@ -3,6 +3,7 @@
 mod examine;
 mod reading;
 
+use std::collections::HashMap;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use aws_sdk_sqs::Client;
 use aws_sdk_sqs::error::SdkError;
 use aws_sdk_sqs::types::{QueueAttributeName, SendMessageBatchRequestEntry};
 use futures_util::stream::{self, StreamExt};
+use pipeline::outbound::QueueState;
 use tokio::sync::{OnceCell, mpsc};
 
 use crate::aws;
@@ -132,15 +134,28 @@ impl Queue {
         })
     }
 
-    /// Problems of the queue, if its readers may take `visibility_min_s` seconds for a message. Nothing is sent.
-    pub async fn problems(&self, visibility_min_s: u64) -> Vec<String> {
-        let call = self.client().await.get_queue_attributes().queue_url(&self.url).attribute_names(QueueAttributeName::All);
-        match call.send().await.map_err(|error| causes(&error)) {
-            Ok(answer) => examine::problems_of(&self.url, visibility_min_s, answer.attributes()),
-            Err(detail) => {
-                vec![format!("the queue {} could not be checked ({detail}), so it is unknown whether messages arrive", self.url)]
-            }
+    /// The state of the queue, whose readers may take `visibility_min_s` seconds for a message. Nothing is sent.
+    pub async fn state(&self, visibility_min_s: u64) -> QueueState {
+        match self.attributes_of(&self.url).await {
+            Ok(attributes) => QueueState {
+                problems: examine::problems_of(&self.url, visibility_min_s, &attributes),
+                dead_letters: self.dead_letters(&attributes).await,
+            },
+            Err(detail) => QueueState {
+                problems: vec![format!("the queue {} could not be checked ({detail}), so it is unknown whether messages arrive", self.url)],
+                dead_letters: None,
+            },
         }
+    }
+
+    async fn dead_letters(&self, attributes: &HashMap<QueueAttributeName, String>) -> Option<u64> {
+        let url = examine::dead_letter_url(&self.url, attributes)?;
+        self.attributes_of(&url).await.ok()?.get(&QueueAttributeName::ApproximateNumberOfMessages)?.parse().ok()
+    }
+
+    async fn attributes_of(&self, url: &str) -> Result<HashMap<QueueAttributeName, String>, String> {
+        let call = self.client().await.get_queue_attributes().queue_url(url).attribute_names(QueueAttributeName::All);
+        Ok(call.send().await.map_err(|error| causes(&error))?.attributes.unwrap_or_default())
     }
 
     async fn send_one_call(&self, chunk: &[(String, String)]) -> Result<Vec<Result<(), QueueError>>, QueueError> {

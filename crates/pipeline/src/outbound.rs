@@ -8,6 +8,15 @@ pub const REMINDER: &str = "reminder";
 /// Kind of the hint by which `admit` asks `settle` to note the head for new changes.
 pub const ADMITTED: &str = "admitted";
 
+/// What `doctor` reports about a queue.
+#[derive(Debug, Default)]
+pub struct QueueState {
+    /// Wrong settings, in full sentences.
+    pub problems: Vec<String>,
+    /// Messages in its dead-letter queue. `None`: Muster cannot read that queue.
+    pub dead_letters: Option<u64>,
+}
+
 /// Publishes events and starts rounds, at least once each.
 #[async_trait]
 pub trait Outbound: Send + Sync {
@@ -21,8 +30,8 @@ pub trait Outbound: Send + Sync {
     /// webhook may not come. If they are lost, the sweep looks at the batch.
     async fn remind(&self, project_id: Option<u64>, branch: &str);
 
-    /// The queues that Muster uses, and the problems of each in full sentences; nothing is sent.
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)>;
+    /// The queues that Muster uses, by their names; nothing is sent.
+    async fn queues(&self) -> Vec<(&'static str, QueueState)>;
 }
 
 /// The events that the first receiver has accepted, for the next receiver. The readers of a queue recognize a repeated event by its id, but

@@ -69,6 +69,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
     let notifies = fields.flag("notifies").unwrap_or(true);
     let accepts_anyone = fields.flag("accepts_anyone").unwrap_or(false);
     let gitea_groups = fields.texts("gitea_groups");
+    let callers_mistakes = fields.text("callers_mistakes");
     let free_disk_mb = fields.number("free_disk_mb");
     fields.check()?;
     let mut checks = doctor::examine(&relay.store).await?;
@@ -79,6 +80,13 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             "sign_in.members",
             "anyone can get an account at the issuer of tokens, so strangers can sign in, and `everyone` in a rule includes them",
             "set MEMBER_CLAIMS, or MemberClaims of a stack, to a claim that only your members have, such as hd=example.com",
+        ));
+    }
+    if let Some(mistakes) = callers_mistakes {
+        checks.push(Check::failed(
+            "sign_in.callers",
+            format!("API tokens and CI jobs cannot sign in, because their file is not valid: {mistakes}"),
+            "correct the file, and store it with `muster setup --stack NAME --callers FILE`",
         ));
     }
     // If the table itself is missing or wrong, the answer reports only that.
@@ -139,10 +147,22 @@ fn forgetting(names: &[String]) -> Check {
 
 async fn queues(relay: &Relay) -> Vec<Check> {
     let todo = "check the queue's attributes, the variable with its address, and the function's permission sqs:GetQueueAttributes";
-    match tokio::time::timeout(QUEUE_LIMIT, relay.outbound.queues()).await {
-        Ok(queues) => queues.into_iter().flat_map(|(name, problems)| Check::all(&format!("queue.{name}"), problems, todo)).collect(),
-        Err(_) => vec![Check::failed("queue.events", format!("SQS did not answer within {} s", QUEUE_LIMIT.as_secs()), todo)],
+    let Ok(queues) = tokio::time::timeout(QUEUE_LIMIT, relay.outbound.queues()).await else {
+        return vec![Check::failed("queue.events", format!("SQS did not answer within {} s", QUEUE_LIMIT.as_secs()), todo)];
+    };
+    let mut checks = Vec::new();
+    for (name, queue) in queues {
+        let check = format!("queue.{name}");
+        match queue.dead_letters {
+            Some(count @ 1..) if queue.problems.is_empty() => checks.push(Check::warning(
+                check,
+                format!("a reader could not process some messages; the dead-letter queue has {count}"),
+                format!("see docs/RUNBOOK.md#{name}-dead-letters"),
+            )),
+            _ => checks.extend(Check::all(&check, queue.problems, todo)),
+        }
     }
+    checks
 }
 
 fn unasked(partition: &Partition) -> Check {

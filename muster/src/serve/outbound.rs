@@ -8,7 +8,7 @@ use adapters::outbound::Cloud;
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use notify::Notifier;
-use pipeline::outbound::{LOOKS_AFTER_S, Outbound, reminder, taken, with_notices};
+use pipeline::outbound::{LOOKS_AFTER_S, Outbound, QueueState, reminder, taken, with_notices};
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep_until};
 
@@ -72,7 +72,7 @@ impl Outbound for Within {
         });
     }
 
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
+    async fn queues(&self) -> Vec<(&'static str, QueueState)> {
         match &self.queue {
             Some(queue) => queue.queues().await,
             None => Vec::new(),

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use adapters::outbound::Outbound;
+use adapters::outbound::{Outbound, QueueState};
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use serde_json::{Value, json};
@@ -49,8 +49,8 @@ impl Outbound for Spool {
         self.stop_points.pass("queue: remind");
     }
 
-    async fn queues(&self) -> Vec<(&'static str, Vec<String>)> {
-        vec![("events", Vec::new()), ("mr-status", Vec::new())]
+    async fn queues(&self) -> Vec<(&'static str, QueueState)> {
+        vec![("events", QueueState::default()), ("mr-status", QueueState::default())]
     }
 }
 

@@ -7,8 +7,8 @@ use aws_sdk_sqs::types::QueueAttributeName as Name;
 /// Seconds. A reader that is down for a night and a day loses nothing.
 const RETENTION_MIN_S: u64 = 86_400;
 
-pub(super) fn problems_of(url: &str, visibility_min_s: u64, attributes: Option<&HashMap<Name, String>>) -> Vec<String> {
-    let read = |name: Name| attributes.and_then(|all| all.get(&name)).map(String::as_str);
+pub(super) fn problems_of(url: &str, visibility_min_s: u64, attributes: &HashMap<Name, String>) -> Vec<String> {
+    let read = |name: Name| attributes.get(&name).map(String::as_str);
     let number = |name: Name| read(name).and_then(|text| text.parse::<u64>().ok());
     let mut problems = Vec::new();
     if !read(Name::RedrivePolicy).is_some_and(|policy| policy.contains("deadLetterTargetArn")) {
@@ -29,13 +29,21 @@ pub(super) fn problems_of(url: &str, visibility_min_s: u64, attributes: Option<&
     problems
 }
 
+/// A dead-letter queue is in the account and the region of its queue, so only the name in its URL differs.
+pub(super) fn dead_letter_url(url: &str, attributes: &HashMap<Name, String>) -> Option<String> {
+    let policy: serde_json::Value = serde_json::from_str(attributes.get(&Name::RedrivePolicy)?).ok()?;
+    let (_, name) = policy.get("deadLetterTargetArn")?.as_str()?.rsplit_once(':')?;
+    let (account, _) = url.rsplit_once('/')?;
+    Some(format!("{account}/{name}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn problems(of: &[(Name, &str)]) -> Vec<String> {
         let attributes = of.iter().map(|(name, value)| (name.clone(), (*value).to_owned())).collect();
-        problems_of("q", 30, Some(&attributes))
+        problems_of("q", 30, &attributes)
     }
 
     #[test]

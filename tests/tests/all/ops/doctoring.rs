@@ -431,4 +431,10 @@ async fn every_wrong_setting_of_a_queue_is_reported() {
     }
     assert_eq!(wrong_queues().await, []);
     said.assert_is_written("The queues");
+    for (count, warned) in [("0", vec![]), ("2", vec!["queue.events", "queue.mr-status"])] {
+        queues.lock().expect("no holder panics").insert("dead", BTreeMap::from([("ApproximateNumberOfMessages", count)]));
+        let found = wrong_queues().await;
+        assert_eq!(found.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>(), warned);
+        assert!(found.iter().all(|(_, problem)| problem.ends_with("the dead-letter queue has 2")), "{found:?}");
+    }
 }

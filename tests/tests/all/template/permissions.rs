@@ -123,7 +123,8 @@ fn needed_by(template: &Value, binary: &str, function: &Value) -> BTreeSet<Right
                 needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
             }
             if matches!(binary, "ops" | "orders") {
-                needed.insert(("sqs:GetQueueAttributes".to_owned(), arn(queue)));
+                let dead_letters = &template["Resources"][queue]["Properties"]["RedrivePolicy"]["deadLetterTargetArn"];
+                needed.extend([arn(queue), dead_letters.to_string()].map(|on| ("sqs:GetQueueAttributes".to_owned(), on)));
             }
         }
     }
