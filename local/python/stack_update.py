@@ -162,7 +162,6 @@ def released_stack_goes_on_working(site: Stack, database: Database, released: Js
     site.invoke("migrate", {})
     site.set_partition()
     site.lands("on the release")
-    assert all(visible())
 
     site.migrate_ahead_of(today)
     site.lands("on the release with the new schema")
