@@ -27,7 +27,7 @@ Metadata:
       - Label: { default: Schedules }
         Parameters: [RoundSchedule, SweepSchedule, AuditSchedule]
       - Label: { default: Capacity }
-        Parameters: [Architecture, ReserveConcurrency, AdmitConcurrency, SettleConcurrency, ApiRateLimit, ApiBurstLimit,
+        Parameters: [Architecture, ReserveConcurrency, AdmitConcurrency, SettleConcurrency, ReadsConcurrency, ApiRateLimit, ApiBurstLimit,
           AdmitCapacityProviderArn, HotRowMode, HotRowGroupMax, HotRowWaitingMax]
       - Label: { default: Secrets and permissions }
         Parameters: [SecretName, SecretVersionId, SecretsReadAt, SecretsKeyArn, PermissionsBoundary]
@@ -348,7 +348,7 @@ Parameters:
     Default: "true"
     AllowedValues: ["true", "false"]
     Description: >-
-      Reserve concurrent executions for each function: 36 in all with the defaults. Set it to false if the account's limit
+      Reserve concurrent executions for each function: 41 in all with the defaults. Set it to false if the account's limit
       leaves fewer than 100 unreserved, as in a new account.
   AdmitConcurrency:
     Type: Number
@@ -362,6 +362,12 @@ Parameters:
     MinValue: 2
     MaxValue: 100
     Description: Concurrent executions of settle. 1 per 4 partitions is enough.
+  ReadsConcurrency:
+    Type: Number
+    Default: 5
+    MinValue: 1
+    MaxValue: 1000
+    Description: Concurrent executions of reads, which answers muster get. Each holds one connection, and waits for the forge.
   ApiRateLimit:
     Type: Number
     Default: 100
@@ -701,7 +707,7 @@ Resources:
               DATABASE_URL: !Ref DatabaseUrl
               DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
               # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-              SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
+              SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3+${ReadsConcurrency}", ""]
             - &member-variables
               JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
               MEMBER_CLAIMS: !Ref MemberClaims
@@ -917,19 +923,32 @@ Resources:
       BuildProperties:
         Binary: orders
     Properties:
+      <<: &orders
+        Role: !GetAtt OrdersRole.Arn
+        # The gateway waits for 30 s. A long action continues in the next call.
+        Timeout: 29
+        MemorySize: 512 # As for claim-round.
+        Environment:
+          Variables:
+            <<: [*database-variables, *relay-variables, *member-variables, *caller-variables]
+            DATABASE_SECRET: &database-secret-of-ops !If
+              - Generates
+              - !Sub "${OpsSecret}#${Migration.Address}"
+              - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
       FunctionName: !Sub ${AWS::StackName}-orders
-      Role: !GetAtt OrdersRole.Arn
-      # The gateway waits for 30 s. A long action continues in the next call.
-      Timeout: 29
-      MemorySize: 512 # As for claim-round.
       ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          <<: [*database-variables, *relay-variables, *member-variables, *caller-variables]
-          DATABASE_SECRET: &database-secret-of-ops !If
-            - Generates
-            - !Sub "${OpsSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
+
+  # Answers POST /ops/read with the code of orders. It has its own sandboxes, so jobs that read values cannot delay an operator.
+  ReadsFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: orders
+    Properties:
+      <<: *orders
+      FunctionName: !Sub ${AWS::StackName}-reads
+      ReservedConcurrentExecutions: !If [Reserve, !Ref ReadsConcurrency, !Ref AWS::NoValue]
 
   OpsFunction:
     Type: AWS::Serverless::Function
@@ -1044,6 +1063,53 @@ Resources:
       After:
         - !If [OpensDatabase, !Ref DatabaseIngress, ""]
         - !If [WithSecretsEndpoint, !Ref SecretsEndpoint, ""]
+
+  # --- daily calls ---------------------------------------------------------------------------------------------------
+
+  # Lambda deactivates a function in a VPC after 14 idle days, and its next calls fail. No other schedule calls these functions.
+  WakeAdmit:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: &daily
+        ScheduleExpression: rate(1 day)
+        FlexibleTimeWindow: { Mode: "OFF" }
+      Name: !Sub ${AWS::StackName}-wake-admit
+      Target:
+        <<: &wake
+          RoleArn: !GetAtt WakeRole.Arn
+          Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+        Arn: !GetAtt AdmitFunction.Arn
+  WakeOrders:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: *daily
+      Name: !Sub ${AWS::StackName}-wake-orders
+      Target: { <<: *wake, Arn: !GetAtt OrdersFunction.Arn }
+  WakeReads:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: *daily
+      Name: !Sub ${AWS::StackName}-wake-reads
+      Target: { <<: *wake, Arn: !GetAtt ReadsFunction.Arn }
+  WakeRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal:
+              Service: scheduler.amazonaws.com
+            Action: sts:AssumeRole
+      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: wake
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource: [!GetAtt AdmitFunction.Arn, !GetAtt OrdersFunction.Arn, !GetAtt ReadsFunction.Arn]
 
   # --- queues of events ----------------------------------------------------------------------------------------------
 
@@ -1339,6 +1405,24 @@ Resources:
       ApiId: !Ref HttpApi
       RouteKey: POST /ops
       Target: !Sub integrations/${OrdersIntegration}
+  ReadsIntegration:
+    Type: AWS::ApiGatewayV2::Integration
+    Properties:
+      <<: *integration
+      IntegrationUri: !GetAtt ReadsFunction.Arn
+  ReadsPermission:
+    Type: AWS::Lambda::Permission
+    Properties:
+      <<: *gateway-may-invoke
+      FunctionName: !Ref ReadsFunction
+      SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/ops/read
+  PostOpsReadRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      <<: *signed-in
+      ApiId: !Ref HttpApi
+      RouteKey: POST /ops/read
+      Target: !Sub integrations/${ReadsIntegration}
   WebhookIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
@@ -1660,7 +1744,9 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${AWS::StackName}-*
           - Effect: Allow
             Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+            Resource:
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops/read
   CallerPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: CallersSign
@@ -1691,6 +1777,7 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/status
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/history
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops/read
 
   # --- secrets -------------------------------------------------------------------------------------------------------
 
@@ -2246,7 +2333,7 @@ Resources:
         - Id: told
           Label: function-errors
           # Not +, which gives no value until each function has been called once.
-          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0)])
+          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0), FILL(reads, 0)])
           ReturnData: true
         - Id: admit
           ReturnData: false
@@ -2273,6 +2360,9 @@ Resources:
         - Id: orders
           ReturnData: false
           MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
+        - Id: reads
+          ReturnData: false
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref ReadsFunction }] } }
       EvaluationPeriods: 2
       Threshold: 3
   FunctionThrottlesAlarm:
@@ -2286,7 +2376,7 @@ Resources:
         - Id: told
           Label: function-throttles
           # Not +, which gives no value until each function has been called once.
-          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0)])
+          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0), FILL(reads, 0)])
           ReturnData: true
         - Id: admit
           ReturnData: false
@@ -2313,6 +2403,9 @@ Resources:
         - Id: orders
           ReturnData: false
           MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
+        - Id: reads
+          ReturnData: false
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ReadsFunction }] } }
       EvaluationPeriods: 2
       Threshold: 5
   ApiErrorsAlarm:
@@ -2398,8 +2491,8 @@ Resources:
             {"type": "metric", "x": 0, "y": 6, "width": 12, "height": 6, "properties": {"title": "Trouble", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "LoggedAlarms"], ["Muster/${AWS::StackName}", "DatabaseFaults"], ["Muster/${AWS::StackName}", "Deadlocks"], ["Muster/${AWS::StackName}", "LockWaits"], ["Muster/${AWS::StackName}", "ForgeUnreachable"], ["Muster/${AWS::StackName}", "EffectsGivenUp"]]}},
             {"type": "metric", "x": 12, "y": 6, "width": 12, "height": 6, "properties": {"title": "Requests that wait", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "RequestsWaiting"]]}},
             {"type": "metric", "x": 0, "y": 12, "width": 12, "height": 6, "properties": {"title": "API", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/ApiGateway", "Count", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "4xx", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "5xx", "ApiId", "${HttpApi}"]]}},
-            {"type": "metric", "x": 12, "y": 12, "width": 12, "height": 6, "properties": {"title": "Functions: errors", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Errors", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OrdersFunction}"]]}},
-            {"type": "metric", "x": 0, "y": 18, "width": 12, "height": 6, "properties": {"title": "Functions: slowest, in ms", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Duration", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OrdersFunction}"]]}},
+            {"type": "metric", "x": 12, "y": 12, "width": 12, "height": 6, "properties": {"title": "Functions: errors", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Errors", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OrdersFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ReadsFunction}"]]}},
+            {"type": "metric", "x": 0, "y": 18, "width": 12, "height": 6, "properties": {"title": "Functions: slowest, in ms", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Duration", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OrdersFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ReadsFunction}"]]}},
             {"type": "metric", "x": 12, "y": 18, "width": 12, "height": 6, "properties": {"title": "Queues: messages that wait", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${MrStatusQueue.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${MrStatusDeadLetters.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${EventsQueue.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${EventsDeadLetters.QueueName}"]]}}
           ]}
 

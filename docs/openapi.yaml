@@ -1099,15 +1099,7 @@ paths:
           description: The result of the action. Other members depend on the action.
           content:
             application/json:
-              schema:
-                type: object
-                required: [action, outcome]
-                properties:
-                  action: { type: string }
-                  outcome: { enum: [done, already, refused, dry_run] }
-                  reason: { type: string, description: Why the order was refused. }
-                  rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
-                additionalProperties: true
+              schema: { $ref: "#/components/schemas/OrderResult" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
@@ -1118,6 +1110,39 @@ paths:
                 allOf:
                   - $ref: "#/components/schemas/Problem"
                   - properties: { type: { oneOf: [{ const: /problems/not-an-operator }, { const: /problems/not-allowed }] } }
+        "413":
+          description: The body is too large.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/TooLarge" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /ops/read:
+    post:
+      operationId: postOpsRead
+      summary: Read a value from the repository, or try a rollback
+      description: |
+        Runs the actions `get` and `try_rollback`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
+        On AWS it has its own function, so many reads at once do not delay the orders of operators.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [action]
+              properties:
+                action: { enum: [get, try_rollback] }
+            examples:
+              get: { value: { action: get, target_key: production, path: apps/shop.yaml, at: [image, tag] } }
+      responses:
+        "200":
+          description: The result of the action. Other members depend on the action.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/OrderResult" }
+        "400": { $ref: "#/components/responses/InvalidRequest" }
+        "401": { $ref: "#/components/responses/NoPrincipal" }
+        "403": { $ref: "#/components/responses/NotAllowed" }
         "413":
           description: The body is too large.
           content:
@@ -1517,6 +1542,15 @@ components:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Unavailable" }
   schemas:
+    OrderResult:
+      type: object
+      required: [action, outcome]
+      properties:
+        action: { type: string }
+        outcome: { enum: [done, already, refused, dry_run] }
+        reason: { type: string, description: Why the order was refused. }
+        rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
+      additionalProperties: true
     Health:
       type: object
       required: [healthy]

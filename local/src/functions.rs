@@ -14,6 +14,8 @@ use crate::{environment, places};
 
 /// Names of the packages, of their binaries, and (after the stack's name) of the deployed functions.
 pub const FUNCTIONS: [&str; 8] = ["admit", "webhook", "claim-round", "settle", "sweep", "ops", "orders", "migrate"];
+/// A second deployed function with the binary `orders`.
+pub const READS: &str = "reads";
 /// Functions that are also built, but that the template deploys only if a parameter asks for them.
 const ON_DEMAND: [&str; 1] = ["notify"];
 const COMMAND: &str = "muster";

@@ -11,7 +11,7 @@ pub use servers::sample::{PROJECT, PROJECT_ID, TARGET_BRANCH, secret, start_stan
 use servers::samples::ApplyJob;
 
 use crate::cloud::{Cloud, Roles};
-use crate::functions::FUNCTIONS;
+use crate::functions::{FUNCTIONS, READS};
 use crate::gitlab::StandIn;
 use crate::places;
 use crate::progress::say;
@@ -118,7 +118,7 @@ impl Stack {
     /// # Errors
     /// If the local cloud does not answer.
     pub async fn logs(&self, since_ms: u64) -> Result<Vec<String>> {
-        let names = FUNCTIONS.map(|name| self.function(name));
+        let names: Vec<String> = FUNCTIONS.into_iter().chain([READS]).map(|name| self.function(name)).collect();
         let answer = self.cloud.ask("logs", &json!({ "functions": names, "since_ms": since_ms })).await?;
         let lines = answer["lines"].as_array().cloned().unwrap_or_default();
         Ok(lines
@@ -182,7 +182,7 @@ impl Servers {
         if let Some(forge) = &self.forge.own {
             forge.send_webhooks(&api, WEBHOOK_TOKEN).await?;
         }
-        say(format!("template.yaml deployed as the stack `{STACK}`: {} functions, API, queues, schedules", FUNCTIONS.len()));
+        say(format!("template.yaml deployed as the stack `{STACK}`: functions, API, queues, schedules"));
         Ok(Stack {
             cloud: self.cloud,
             forge: self.forge,

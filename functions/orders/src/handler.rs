@@ -1,5 +1,7 @@
 //! `POST /ops`: the actions of the function `ops`, and `round`, which does the work of `claim-round`. Other callers than
 //! operators have only `get` and `try_rollback`, and readers `log`.
+//!
+//! `POST /ops/read` takes only `get` and `try_rollback`. A stack gives it its own sandboxes, so that jobs cannot delay an operator.
 
 mod lambda;
 
@@ -26,6 +28,9 @@ use shared::store::Store;
 use shared::{BoxFuture, StoreError};
 
 pub use lambda::handle;
+
+pub const ORDERS_PATH: &str = "/ops";
+pub const READS_PATH: &str = "/ops/read";
 
 const NOT_AN_OPERATOR: ProblemType = ProblemType { status: 403, name: "not-an-operator", title: "Only operators may do this" };
 const INVALID_REQUEST: ProblemType = ProblemType { status: 400, name: "invalid-request", title: "The request is not valid" };
@@ -66,6 +71,9 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     let Heading { action } = Heading::deserialize(&document).unwrap_or_default();
     let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };
     let act = Act::of_action(&action);
+    if act != Act::ReadValue && request.uri().path().ends_with(READS_PATH) {
+        return Err(invalid(vec![format!("action must be get or try_rollback; send other actions to POST {ORDERS_PATH}")]));
+    }
     let may_everywhere = Rights::without_rules(caller).may(act, &About::default());
     let is_allowed = match &mut parsed {
         Some(event) if !may_everywhere && act == Act::ReadPartition => {
@@ -95,6 +103,11 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     event.remove("actor_unverified");
     event.insert("actor".to_owned(), json!(caller.principal));
     event.insert("actor_person".to_owned(), json!(caller.person));
+    if action == "doctor"
+        && let Some(mistakes) = state.api.bearer.as_ref().and_then(|bearer| bearer.mistakes())
+    {
+        event.insert("callers_mistakes".to_owned(), json!(mistakes.description));
+    }
     let mut event = Value::Object(event);
     state.deployment.describe_in(&mut event);
     checked(ops::handle(relay, event, stop_at).await.map_err(unavailable)?)

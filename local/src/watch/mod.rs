@@ -119,7 +119,8 @@ async fn prepare(stack: &Stack, port: u16) -> Result<()> {
     if let Some(stand_in) = stand_in {
         samples::open_batches(stack, stand_in, &emulator).await?;
     }
-    let urls: BTreeMap<_, _> = FUNCTIONS.iter().map(|name| (stack.function(name), emulator.url(name))).collect();
+    let mut urls: BTreeMap<_, _> = FUNCTIONS.iter().map(|name| (stack.function(name), emulator.url(name))).collect();
+    urls.insert(stack.function(functions::READS), emulator.url("orders"));
     stack.cloud.ask("forward", &json!({ "functions": urls, "timeout_s": COMPILE_LIMIT.as_secs() })).await?;
     let caller = Caller::of(&stack.api)?;
     if let Some(stand_in) = stand_in {

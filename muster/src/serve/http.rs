@@ -68,7 +68,8 @@ pub fn router(handlers: Arc<Handlers>) -> Router {
         .route("/webhooks/gitlab", any(deliver))
         .route("/webhooks/gitea", any(deliver))
         .route("/webhooks/github", any(deliver))
-        .route("/ops", post(order))
+        .route(orders::ORDERS_PATH, post(order))
+        .route(orders::READS_PATH, post(order))
         .fallback(ask)
         .layer(map_response_with_state(Arc::clone(&handlers), counted))
         // These answers are not counted: regular probes would hide the share of errors among the calls of users.

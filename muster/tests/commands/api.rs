@@ -85,7 +85,10 @@ async fn every_route_responds_as_the_api_description_says() {
         json!({ "subject_id": "ann@example.com", "target_key": "billing-db", "action": "grant", "attributes": { "role": "reader" } });
     // Nothing is claimed before the request is withdrawn.
     let pause = json!({ "action": "pause", "partition": "default", "reason": "so that requests wait" });
+    contract.call(&server, post.clone(), "/ops/read", "/ops/read", Some(pause.clone()), 400).await;
     contract.call(&server, post.clone(), "/ops", "/ops", Some(pause), 200).await;
+    let read = json!({ "action": "get", "target_key": "billing-db", "path": "access/shop.yaml", "at": ["image", "tag"] });
+    contract.call(&server, post.clone(), "/ops/read", "/ops/read", Some(read), 200).await;
     let admitted = contract.call(&server, post.clone(), "/requests", "/requests", Some(grant.clone()), 201).await;
     contract.call(&server, post.clone(), "/requests", "/requests", Some(grant), 200).await;
     let revoke = json!({ "subject_id": "nobody@example.com", "target_key": "billing-db", "action": "revoke" });

@@ -29,6 +29,7 @@ mod newcomer;
 mod operating;
 mod own_mysql;
 mod quick;
+mod reads;
 mod releasing;
 mod repositories;
 mod restarts;

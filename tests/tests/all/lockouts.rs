@@ -106,7 +106,7 @@ async fn every_route_and_action_refuses_the_person_under_any_name_until_unlock()
         assert_refused(&ask(&api, who, "grant", ANN, "wiki").await, "locked out");
         let mut count = 0;
         for (path, methods) in described["paths"].as_object().expect("paths") {
-            let is_of_admit = !["/ops", "/metrics"].contains(&path.as_str()) && !path.starts_with("/webhooks");
+            let is_of_admit = !["/ops", "/ops/read", "/metrics"].contains(&path.as_str()) && !path.starts_with("/webhooks");
             let is_signed_in = |(_, route): &(&String, &Value)| route["responses"].get("401").is_some();
             for (method, _) in methods.as_object().expect("methods").iter().filter(is_signed_in) {
                 if is_of_admit && !(method == "post" && ["/requests", "/requests/batch"].contains(&path.as_str())) {

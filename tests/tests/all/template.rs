@@ -5,6 +5,7 @@
 mod document;
 mod outages;
 mod permissions;
+mod routes;
 mod rules;
 mod secrets;
 mod settings;

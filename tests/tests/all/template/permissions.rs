@@ -1,6 +1,6 @@
 //! Least privilege: a role's rights follow from its function's variables, and no right applies to all resources.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use adapters::function::SECRETS;
 use serde_json::{Value, json};
@@ -43,14 +43,14 @@ fn only_if(condition: &str, name: &str) -> Value {
 
 pub fn roles(template: &Value) -> Vec<String> {
     let mut breaches = Vec::new();
-    let mut taken = BTreeSet::new();
+    let mut taken = BTreeMap::new();
     for (binary, function) in functions(template) {
         let Some(role) = function.pointer("/Role/Fn::GetAtt/0").and_then(Value::as_str) else {
             breaches.push(format!("{binary} has no role of its own"));
             continue;
         };
-        if !taken.insert(role) {
-            breaches.push(format!("{role} serves more than one function"));
+        if taken.insert(role, binary).is_some_and(|other| other != binary) {
+            breaches.push(format!("{role} serves more than one binary"));
         }
         let policies = list(&template["Resources"][role]["Properties"]["Policies"]);
         for secrets in SecretsOf::BOTH {

@@ -197,7 +197,7 @@ pub fn names(template: &Value) -> Vec<String> {
         // Name is the name of a resource only for some types.
         let named = properties.filter(|(key, _)| {
             matches!(key.as_str(), "FunctionName" | "QueueName" | "LogGroupName" | "AlarmName" | "TopicName" | "DashboardName" | "RoleName")
-                || (*key == "Name" && resource["Type"] == "AWS::SecretsManager::Secret")
+                || (*key == "Name" && matches!(resource["Type"].as_str(), Some("AWS::SecretsManager::Secret" | "AWS::Scheduler::Schedule")))
         });
         let refers = |value: &Value| value["Ref"].is_string() || value["Fn::GetAtt"].is_array();
         let fixed = named
@@ -237,7 +237,7 @@ pub fn ways_in(template: &Value) -> Vec<String> {
             breaches.push(format!("{name} does not mean {meaning}"));
         }
     }
-    for name in ["AdmitFunction", "OrdersFunction"] {
+    for name in ["AdmitFunction", "OrdersFunction", "ReadsFunction"] {
         if template["Resources"][name]["Properties"]["Environment"]["Variables"]["CALLERS_SIGN_IN_WITH"] != mode {
             breaches.push(format!("{name} does not know how callers sign in"));
         }
