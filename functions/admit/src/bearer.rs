@@ -1,21 +1,22 @@
 //! Identifies a person, a CI job or a program by its bearer token. The functions and `muster serve` both use it.
 
+mod entries;
 pub mod jobs;
 mod oidc;
 mod public_key;
 pub mod tokens;
 
-use adapters::config::{CallersConfig, ClaimNames, Issuer, OperatorRule, from_toml};
+use adapters::config::{CallersConfig, ClaimNames, OperatorRule, has_claim};
 use adapters::problem::{Problem, ProblemType};
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use model::ids::Principal;
 use model::rules::{Identity, Kind};
-use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::identity::{signed_in, unverified_claims};
 pub use crate::problems::NO_PRINCIPAL;
+pub use entries::{Entries, Mistakes};
 use jobs::JobIssuer;
 use oidc::Verifier;
 use tokens::Token;
@@ -23,25 +24,10 @@ use tokens::Token;
 const UNAVAILABLE: ProblemType = ProblemType { status: 503, name: "unavailable", title: "The caller's token cannot be checked" };
 /// Seconds a client waits before it tries again.
 const RETRY_S: u32 = 5;
+/// A function reads its secrets again after this time.
+const CORRECTION_S: u32 = 60;
 
 pub type Claims = Map<String, Value>;
-
-/// The callers who are no people, as the configuration lists them.
-#[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Entries {
-    #[serde(rename = "token")]
-    pub tokens: Vec<Token>,
-    #[serde(rename = "job_issuer")]
-    pub job_issuers: Vec<JobIssuer>,
-}
-
-impl Entries {
-    /// The mistakes, each with what to give.
-    pub fn problems(&self, company: Option<&Issuer>) -> Vec<String> {
-        self.tokens.iter().filter_map(Token::problem).chain(jobs::problems(&self.job_issuers, company, &self.tokens)).collect()
-    }
-}
 
 /// Checks bearer tokens. The default accepts none.
 #[derive(Default)]
@@ -52,6 +38,8 @@ pub struct Bearer {
     tokens: Vec<Token>,
     claim_names: ClaimNames,
     operators: Option<OperatorRule>,
+    /// Why there are no jobs and no tokens.
+    mistakes: Option<Mistakes>,
 }
 
 impl Bearer {
@@ -72,15 +60,21 @@ impl Bearer {
         Self { tokens, ..Self::default() }
     }
 
-    /// With the entries of the stack's secret.
+    /// With the entries of the stack's secret. After a mistake in it, only people can sign in. Earlier entries do not stay, because the
+    /// edit may have been meant to remove one.
     pub(crate) fn of_stack(config: &CallersConfig) -> Result<Self, String> {
-        let invalid = |why| format!("the secret of the output CallersSecret is not valid: {why}");
-        let entries: Entries = from_toml(&config.entries).map_err(invalid)?;
-        let problems = entries.problems(config.issuer.as_ref());
-        if !problems.is_empty() {
-            return Err(invalid(problems.join("; ")));
-        }
-        Self::new(config, entries).map_err(|why| format!("cannot create the HTTP client for the token issuer: {why}"))
+        let bearer = match Entries::parse(&config.entries, config.issuer.as_ref()) {
+            Ok(entries) => Self::new(config, entries),
+            Err(mistakes) => {
+                tracing::error!(event = "alarm", alarm = "precondition_broken", check = "sign_in.callers", problem = mistakes.description);
+                Self::new(config, Entries::default()).map(|bearer| Self { mistakes: Some(mistakes), ..bearer })
+            }
+        };
+        bearer.map_err(|why| format!("cannot create the HTTP client for the token issuer: {why}"))
+    }
+
+    pub fn mistakes(&self) -> Option<&Mistakes> {
+        self.mistakes.as_ref()
     }
 
     pub fn accepts_nobody(&self) -> bool {
@@ -93,6 +87,11 @@ impl Bearer {
         let Some(token) = bearer(headers) else {
             return Err(not_signed_in("the header Authorization has no bearer token"));
         };
+        if let Some(mistakes) = &self.mistakes
+            && !self.claims_to_be_of_a_person(token)
+        {
+            return Err(without_entries(mistakes));
+        }
         if let Some(known) = tokens::find(&self.tokens, token) {
             return Ok(Identity { kind: Kind::Token, is_operator: known.operator, ..named(&known.name)? });
         }
@@ -117,11 +116,19 @@ impl Bearer {
         signed_in(claims, &self.claim_names, self.operators.as_ref()).map_err(|why| not_signed_in(&why))
     }
 
+    /// Without the entries, the names of the jobs are not known. So all names of their form are reserved.
+    fn claims_to_be_of_a_person(&self, token: &str) -> bool {
+        let claimed = unverified_claims(token).unwrap_or_default();
+        let has_name_of_job = claimed.get("sub").and_then(Value::as_str).is_some_and(|sub| sub.starts_with(jobs::PREFIX));
+        let Some(issuer) = self.company.as_ref().map(Verifier::issuer) else { return false };
+        !has_name_of_job && has_claim(&claimed, "iss", &issuer.url) && issuer.audiences.iter().any(|one| has_claim(&claimed, "aud", one))
+    }
+
     /// `None`: the token does not claim to be a job's. Unverified claims only choose the entries whose keys verify the token.
     async fn job(&self, token: &str) -> Result<Option<Identity>, Problem> {
         let claimed = unverified_claims(token).unwrap_or_default();
         // GitLab can be the issuer of both people and jobs. Then the audience tells them apart.
-        let is_shared = |verifier: &Verifier| self.company.as_ref().is_some_and(|company| company.url() == verifier.url());
+        let is_shared = |verifier: &Verifier| self.company.as_ref().is_some_and(|company| company.issuer().url == verifier.issuer().url);
         let mut entries: Vec<_> = self.jobs.iter().filter(|(entry, _)| entry.is_named_by(&claimed)).collect();
         if entries.iter().any(|(entry, verifier)| entry.is_audience_of(&claimed) || is_shared(verifier)) {
             entries.retain(|(entry, _)| entry.is_audience_of(&claimed));
@@ -156,6 +163,16 @@ async fn verified(verifier: &Verifier, token: &str) -> Result<Claims, Problem> {
 pub fn bearer(headers: &HeaderMap) -> Option<&str> {
     let (scheme, token) = headers.get(AUTHORIZATION)?.to_str().ok()?.split_once(' ')?;
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}
+
+/// The caller is not known, so it learns only the line.
+fn without_entries(mistakes: &Mistakes) -> Problem {
+    let line = mistakes.first_line.map(|line| format!(" in line {line}")).unwrap_or_default();
+    let problem = UNAVAILABLE.because(format!(
+        "nothing was done, because the stack's file of API tokens and CI jobs has a mistake{line}; \
+         an operator must correct it, and store it with `muster setup --stack NAME --callers FILE`"
+    ));
+    problem.retry_after(CORRECTION_S)
 }
 
 fn not_signed_in(why: &str) -> Problem {

@@ -16,13 +16,15 @@ use super::tokens::Token;
 /// Characters that a principal cannot contain. The name of a branch or an environment in `sub` can.
 const ESCAPED: &AsciiSet = &CONTROLS.add(b' ').add(b'%');
 const NAME_CHARS_MAX: usize = 32;
+/// The principal of each job begins with it.
+pub const PREFIX: &str = "job:";
 
 /// An entry `[[job_issuer]]` of the configuration.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JobIssuer {
     /// Its jobs have the principal `job:NAME:SUB`.
-    name: String,
+    pub name: String,
     url: String,
     audience: String,
     /// A token must have all of these values. A public issuer gives each of its users a token for any audience.
@@ -71,12 +73,12 @@ impl JobIssuer {
     }
 
     fn prefix(&self) -> String {
-        format!("job:{}:", self.name)
+        format!("{PREFIX}{}:", self.name)
     }
 }
 
-/// The problems of the entries, each with what to give.
-pub fn problems(entries: &[JobIssuer], company: Option<&Issuer>, tokens: &[Token]) -> Vec<String> {
+/// The problems of the entries, each with the index of its entry and what to give.
+pub fn problems(entries: &[JobIssuer], company: Option<&Issuer>, tokens: &[Token]) -> Vec<(usize, String)> {
     let mut problems = Vec::new();
     for (at, entry) in entries.iter().enumerate() {
         let is_plain = entry.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte));
@@ -97,7 +99,8 @@ pub fn problems(entries: &[JobIssuer], company: Option<&Issuer>, tokens: &[Token
             ),
             (!tokens.iter().any(|token| entry.reserves(&token.name)), "an API token has a name of its jobs; rename the token"),
         ];
-        problems.extend(checks.iter().filter(|(holds, _)| !holds).map(|(_, advice)| format!("job_issuer {:?}: {advice}", entry.name)));
+        problems
+            .extend(checks.iter().filter(|(holds, _)| !holds).map(|(_, advice)| (at, format!("job_issuer {:?}: {advice}", entry.name))));
     }
     problems
 }
@@ -117,7 +120,8 @@ mod tests {
     #[test]
     fn an_entry_that_would_accept_strangers_is_refused() {
         let company = Issuer { url: "https://ci.example.com".into(), audiences: vec!["people".into()] };
-        let found = |entries: &[JobIssuer]| problems(entries, Some(&company), &[Token::of("job:old:x", "secret")]).join("\n");
+        let tokens = [Token::of("job:old:x", "secret")];
+        let found = |entries: &[JobIssuer]| String::from_iter(problems(entries, Some(&company), &tokens).into_iter().map(|(_, why)| why));
         assert_eq!(found(&[entry(ENTRY)]), "");
         assert!(found(&[entry(ENTRY), entry(ENTRY)]).contains("another entry"));
         for (right, wrong, advice) in [

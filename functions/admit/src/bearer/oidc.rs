@@ -94,9 +94,8 @@ impl Verifier {
         checked.map(|token| token.claims).map_err(|why| Refusal::Token(self.explain(why.kind())))
     }
 
-    /// The claim `iss` of its tokens.
-    pub fn url(&self) -> &str {
-        &self.issuer.url
+    pub fn issuer(&self) -> &Issuer {
+        &self.issuer
     }
 
     fn explain(&self, why: &ErrorKind) -> String {
@@ -231,7 +230,7 @@ mod tests {
     }
 
     fn claims_of_ann(verifier: &Verifier) -> Value {
-        json!({ "iss": verifier.url(), "aud": "muster", "sub": "ann", "exp": get_current_timestamp() + 600 })
+        json!({ "iss": verifier.issuer().url, "aud": "muster", "sub": "ann", "exp": get_current_timestamp() + 600 })
     }
 
     #[tokio::test]
