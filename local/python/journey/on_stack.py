@@ -14,7 +14,7 @@ import local_cloud
 from journey.database import ADMIN, HOST
 from journey.deployment import Deployment
 from journey.repository import Repository
-from journey.shell import stop
+from journey.shell import WRONG, stop
 from stack import failures, settled_stack
 
 STAGING = "staging"
@@ -126,7 +126,12 @@ class OnStack(Deployment):
             client.invoke(FunctionName=f"{STAGING}-sweep", Payload=b"{}")
 
     def open_to_team(self, callers: str) -> str:
-        self.aws("secretsmanager").put_secret_value(SecretId=self.staging.outputs["CallersSecret"], SecretString=callers)
+        file = self.folder / "callers.toml"
+        line = f"{self.setup} --callers '{file}' --yes"
+        file.write_text(callers.replace("audience", "audiance"))
+        self.installer.muster(line, exits=WRONG, says="line 7: unknown field `audiance`")
+        file.write_text(callers)
+        self.installer.muster(line, says="accepts the token portal")
         return self.secret(self.staging.outputs["WebhookTokenSecret"])
 
     def events(self) -> list[str]:

@@ -28,7 +28,7 @@ pub fn token(options: &TokenOptions, screen: &Screen) -> Result<ExitCode> {
     screen.answer(&json!({ "name": options.name, "token": secret, "operator": options.operator, "configuration": entry }), |screen| {
         eprintln!("This is the token. Muster does not show it again. The caller sets MUSTER_TOKEN to it:");
         screen.say(&secret);
-        eprintln!("\nAdd this entry to the file that `muster serve --config` reads, or to the CallersSecret of your stack:\n{entry}");
+        eprintln!("\nAdd this entry to the file that `muster serve --config` reads, or that `muster setup --callers` stores in your stack:\n{entry}");
     });
     Ok(ExitCode::SUCCESS)
 }

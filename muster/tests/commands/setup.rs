@@ -1,5 +1,6 @@
 //! `muster setup` on the stand-in for GitLab, with a given database. The tests on Gitea cover its own MySQL.
 
+mod new_stack;
 mod team;
 
 use std::path::PathBuf;

@@ -25,7 +25,7 @@ class TeamOnStack(Team):
         shell.muster(f"{line} --dry-run", says="callers_sign_in_with = tokens")
 
     def use_new_settings(self, printed: str) -> None:
-        [overrides] = re.findall(rf"sam deploy --stack-name {PRODUCTION} .*--parameter-overrides (.*)", printed)
+        [overrides] = re.findall(rf"sam deploy --stack-name {PRODUCTION} .*--parameter-overrides (.*) --save-params", printed)
         pairs = (word.split("=", 1) for word in shlex.split(overrides))
         # The first part has turned the schedules off.
         schedules = {"RoundSchedule": "rate(1 minute)", "SweepSchedule": "rate(1 minute)"}

@@ -32,26 +32,8 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
     // A token goes only to the address for which it was given.
     let is_same_forge = given == stored("FORGE_URL");
     let stored = |name: &str| if is_same_forge { stored(name) } else { None };
-    // The forge can lie below a path. The last two names always belong to the project.
-    let names: Vec<&str> = remote.path.split('/').collect();
-    let below = |site: &String| Vec::from_iter((0..names.len() - 1).map(|count| [&[site.as_str()], &names[..count]].concat().join("/")));
     let kind = options.forge.or_else(|| ForgeKind::parse(&stored("FORGE")?));
-    let (kind, url) = match (kind, given) {
-        (Some(kind), Some(url)) => (kind, url),
-        (kind, given) => {
-            let addresses = given.map_or_else(|| below(&remote.site), |url| vec![url]);
-            match (recognize(&addresses).await, kind) {
-                (Ok((found, url)), kind) => (kind.unwrap_or(found), url),
-                (Err(why), None) if certificate::is_refused(&why) => return Err(wrong(untrusted(&addresses[0], &why))),
-                // The site of an SSH remote is only a guess, so it gets no token unless it answers like a forge.
-                (Err(_), Some(kind)) if !remote.is_ssh => (kind, remote.site.clone()),
-                (Err(why), _) => {
-                    let advice = "give its address with --forge-url, and its kind with --forge";
-                    return Err(wrong(format!("no forge was recognized at {} ({why}); {advice}", addresses[0])));
-                }
-            }
-        }
-    };
+    let (kind, url) = locate(kind, given, remote).await?;
     let project = project_at(&url, remote);
 
     let token = variable("FORGE_TOKEN").or_else(|| stored("FORGE_TOKEN")).or_else(|| ask_for_token(kind, &url));
@@ -75,6 +57,27 @@ pub async fn find(options: &Setup, remote: &Remote, stored: &impl Fn(&str) -> Op
         url,
         settings: settings.chain(app_id.map(|id| ("FORGE_APP_ID", id))).collect(),
     })
+}
+
+/// The kind and the address of the remote's forge. It finds out what is not given, and needs no token.
+pub async fn locate(kind: Option<ForgeKind>, url: Option<String>, remote: &Remote) -> Result<(ForgeKind, String), Failure> {
+    if let Some(given) = kind.zip(url.clone()) {
+        return Ok(given);
+    }
+    // The forge can lie below a path. The last two names always belong to the project.
+    let names: Vec<&str> = remote.path.split('/').collect();
+    let below = |site: &String| Vec::from_iter((0..names.len() - 1).map(|count| [&[site.as_str()], &names[..count]].concat().join("/")));
+    let addresses = url.map_or_else(|| below(&remote.site), |url| vec![url]);
+    match (recognize(&addresses).await, kind) {
+        (Ok((found, url)), kind) => Ok((kind.unwrap_or(found), url)),
+        (Err(why), None) if certificate::is_refused(&why) => Err(wrong(untrusted(&addresses[0], &why))),
+        // The site of an SSH remote is only a guess, so it gets no token unless it answers like a forge.
+        (Err(_), Some(kind)) if !remote.is_ssh => Ok((kind, remote.site.clone())),
+        (Err(why), _) => {
+            let advice = "give its address with --forge-url, and its kind with --forge";
+            Err(wrong(format!("no forge was recognized at {} ({why}); {advice}", addresses[0])))
+        }
+    }
 }
 
 /// The remote's path, without the path below which its forge lies.

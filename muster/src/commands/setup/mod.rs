@@ -6,12 +6,14 @@ mod forge;
 mod generated;
 mod join;
 mod partition;
+mod question;
 mod renamed;
 mod stack;
 mod team;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
+use std::path::PathBuf;
 
 use adapters::config::Secret;
 use adapters::forge::ForgeKind;
@@ -41,12 +43,15 @@ type Changes = BTreeMap<&'static str, String>;
 #[derive(Debug, Args)]
 #[command(after_help = "The command asks for a token of your forge, unless FORGE_TOKEN is set.")]
 pub struct Setup {
-    /// Prepare this stack on AWS, with your AWS credentials [default: prepare `muster serve` on this machine]
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["forge", "database"], value_parser = NonEmptyStringValueParser::new())]
+    /// Prepare this stack on AWS with your AWS credentials, or print the command that deploys it [default: prepare `muster serve` on this machine]
+    #[arg(long, value_name = "NAME", conflicts_with = "database", value_parser = NonEmptyStringValueParser::new())]
     stack: Option<String>,
     /// Show the plan for the stack, and change nothing
-    #[arg(long, requires = "stack", conflicts_with_all = ["forge", "database"])]
+    #[arg(long, requires = "stack", conflicts_with_all = ["database", "separate"])]
     dry_run: bool,
+    /// Check this file of API tokens and issuers of CI jobs, and store it in the stack
+    #[arg(long, value_name = "FILE", requires = "stack", conflicts_with_all = ["database", "separate", "team", "Options"])]
+    callers: Option<PathBuf>,
     /// Kind of your forge: gitlab, github, or gitea for Gitea and Forgejo [default: Muster asks the forge]
     #[arg(long, value_name = "KIND", value_parser = forge_kind)]
     forge: Option<ForgeKind>,
@@ -66,6 +71,14 @@ pub struct Setup {
     partition: partition::Options,
     #[command(flatten)]
     team: Box<team::TeamOptions>,
+    #[command(flatten)]
+    install: Box<stack::InstallOptions>,
+}
+
+impl Setup {
+    fn can_ask(&self) -> bool {
+        !self.yes && std::io::stdin().is_terminal()
+    }
 }
 
 fn wrong(why: impl std::fmt::Display) -> Failure {
@@ -74,7 +87,7 @@ fn wrong(why: impl std::fmt::Display) -> Failure {
 
 pub async fn setup(connection: &Connection, options: &Setup, screen: &Screen) -> Result<(), Failure> {
     if let Some(name) = &options.stack {
-        return Box::pin(stack::setup(name, options, connection, &Remote::of_checkout().map_err(wrong)?, screen)).await;
+        return Box::pin(stack::setup(name, options, connection, screen)).await;
     }
     if options.team.team {
         return Box::pin(team::on_this_machine(connection, options, screen)).await;
@@ -269,7 +282,7 @@ fn confirm(options: &Setup) -> Result<(), Failure> {
 }
 
 fn asking(options: &Setup) -> Asking<'static> {
-    if options.yes || !std::io::stdin().is_terminal() { None } else { Some(&is_agreed) }
+    if options.can_ask() { Some(&is_agreed) } else { None }
 }
 
 fn is_agreed(question: &str) -> bool {

@@ -101,6 +101,7 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     for said in ["ACCEPTS NO REQUEST", "logins as names", "(CORS)", "API tokens that may deploy: ci.", "Restart `muster serve`"] {
         expect(&done, 0, said);
     }
+    expect(&done, 0, "add --login-client-id");
     assert_eq!(olga.missing().await, "settings");
     let settings = olga.settings();
     let rules = olga.rules().expect("the first rules") + "# Ours.\n";

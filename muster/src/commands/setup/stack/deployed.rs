@@ -2,7 +2,8 @@
 
 use adapters::forge::ForgeKind;
 
-use super::aws::{Description, SecretKey};
+use super::aws::SecretKey;
+use super::xml::Description;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::setup::wrong;
 
@@ -17,8 +18,15 @@ pub struct Stack {
 }
 
 impl Stack {
-    pub fn of(description: Description) -> Result<Self, Failure> {
+    pub fn of(description: Description, region: &str) -> Result<Self, Failure> {
         let Description { name, status, parameters, outputs } = &description;
+        if matches!(status.as_str(), "ROLLBACK_COMPLETE" | "ROLLBACK_FAILED" | "CREATE_FAILED" | "REVIEW_IN_PROGRESS") {
+            let why = format!("the stack {name} is {status}, so its first deployment has not succeeded");
+            return Err(Failure::new(Kind::No, why).then(&format!(
+                "Read the cause in SAM's output or in the stack's events. Then delete the stack, and run this command again:\n  \
+                 sam delete --stack-name {name} --region {region}"
+            )));
+        }
         if outputs.is_empty() && status != "CREATE_COMPLETE" {
             return Err(Failure::new(Kind::No, format!("the stack {name} is {status}; run the command after a successful deployment")));
         }

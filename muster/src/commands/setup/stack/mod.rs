@@ -3,9 +3,14 @@
 //! Its orders invoke the function `ops` with the user's AWS credentials, because a new stack may know no operator yet.
 
 mod aws;
+mod callers;
 mod deployed;
+mod install;
+mod network;
 mod profile;
+mod sam;
 mod team;
+mod xml;
 
 use super::forge::{self, ChosenForge};
 use super::join::{Join, TOKEN_STAYS};
@@ -17,24 +22,50 @@ use crate::remote::Remote;
 use crate::screen::Screen;
 use aws::{Account, SecretKey};
 use deployed::Stack;
+pub use install::InstallOptions;
 use profile::NewProfile;
 
 const TOKEN_DELAY: &str = "The functions use the new token within a minute.";
 
-/// It stores a token only after the forge has accepted it.
-pub async fn setup(name: &str, options: &Setup, connection: &Connection, remote: &Remote, screen: &Screen) -> Result<(), Failure> {
-    let account = Account::find().await?;
-    let stack = Stack::of(account.describe(name).await?)?;
-    refuse_other_addresses(&stack, options, connection, remote)?;
-    if options.team.team {
-        return Box::pin(team::setup(&account, &stack, options, remote, screen)).await;
+pub async fn setup(name: &str, options: &Setup, connection: &Connection, screen: &Screen) -> Result<(), Failure> {
+    let account = Account::find(options.can_ask()).await?;
+    let stack = match account.describe(name).await {
+        Err(failure) if failure.kind() == Kind::NotFound && !options.team.team && options.callers.is_none() => {
+            return Box::pin(install::propose(&account, name, options, screen)).await;
+        }
+        description => Stack::of(description?, account.region())?,
+    };
+    refuse_contradictions(&stack, options, connection)?;
+    if options.install.are_given() {
+        screen.progress("The stack exists, so --network and --alarm-email change nothing.");
     }
+    if let Some(path) = &options.callers {
+        return callers::store(&account, &stack, path, options, screen).await;
+    }
+    let remote = Remote::of_checkout().map_err(wrong)?;
+    forge::refuse_another(&format!("the stack {}", stack.name), &stack.forge_url, options, &remote)?;
+    if options.team.team {
+        return Box::pin(team::setup(&account, &stack, options, &remote, screen)).await;
+    }
+    Box::pin(connect_repository(&account, &stack, options, connection, &remote, screen)).await?;
+    callers::check_stored(&account, &stack, screen).await
+}
+
+/// It stores a token only after the forge has accepted it.
+async fn connect_repository(
+    account: &Account,
+    stack: &Stack,
+    options: &Setup,
+    connection: &Connection,
+    remote: &Remote,
+    screen: &Screen,
+) -> Result<(), Failure> {
     let profile_name = connection.profile.as_ref().unwrap_or(&stack.name);
-    let profile = NewProfile::plan(profile_name, &stack)?;
+    let profile = NewProfile::plan(profile_name, stack)?;
     screen.say(&format!("Stack {} in {}: {}", stack.name, account.region(), stack.url));
 
     let stored_token = account.read(&stack.forge_token).await?;
-    let forge = forge_of(&stack, stored_token.as_deref(), options, remote).await?;
+    let forge = forge_of(stack, stored_token.as_deref(), options, remote).await?;
     let new_token = forge.settings.get("FORGE_TOKEN").filter(|token| Some(token.as_str()) != stored_token.as_deref().map(str::trim));
     if new_token.is_some() && stack.parameter("SecretVersionId").is_some() {
         return Err(wrong("nothing was done, because the stack would not read a new token; deploy it with an empty SecretVersionId"));
@@ -95,17 +126,20 @@ pub async fn setup(name: &str, options: &Setup, connection: &Connection, remote:
         screen.say(&format!("The new token works, and is stored. {TOKEN_DELAY} Revoke the old one after that."));
         return Ok(());
     }
-    let done = finish(&client, plan, remote, screen, |commands| next_steps(&stack, profile_name, account.region(), commands)).await;
+    let done = finish(&client, plan, remote, screen, |commands| next_steps(stack, profile_name, account.region(), commands)).await;
     done.map_err(|failure| if replaces_token { failure.then(&format!("{TOKEN_DELAY} Then run this command again.")) } else { failure })
 }
 
-fn refuse_other_addresses(stack: &Stack, options: &Setup, connection: &Connection, remote: &Remote) -> Result<(), Failure> {
-    let Stack { name, url, forge_url, .. } = stack;
+fn refuse_contradictions(stack: &Stack, options: &Setup, connection: &Connection) -> Result<(), Failure> {
+    let Stack { name, url, forge, .. } = stack;
     if let Some(given) = connection.url.as_ref().filter(|given| !stack.has_address(given)) {
         let why = format!("nothing was done, because the stack {name} has the address {url}, and not {given}");
         return Err(wrong(why).then("Leave out --url, and unset MUSTER_URL."));
     }
-    forge::refuse_another(&format!("the stack {name}"), forge_url, options, remote)
+    if options.forge.is_some_and(|given| given != *forge) {
+        return Err(wrong(format!("nothing was done, because the stack {name} has Forge={}; leave out --forge", forge.key())));
+    }
+    Ok(())
 }
 
 async fn forge_of(stack: &Stack, token: Option<&str>, options: &Setup, remote: &Remote) -> Result<ChosenForge, Failure> {
@@ -169,8 +203,8 @@ fn next_steps(stack: &Stack, profile: &str, region: &str, commands: &[String]) -
     if let Some(policy) = stack.output("CallerPolicyArn") {
         lines.push(format!("Callers need the policy {policy}."));
     }
-    if let Some(secret) = stack.output("CallersSecret") {
-        lines.push(format!("Put the entries of `muster token`, and the issuers of CI jobs, into the secret {secret}."));
+    if stack.output(callers::OUTPUT).is_some() {
+        lines.push(format!("Store the entries of `muster token`, and the issuers of CI jobs, with `{}`.", callers::command(stack)));
     }
     if let Some((url, at)) = stack.output("WebhookUrl").zip(stack.output("WebhookTokenSecret").and_then(SecretKey::parse)) {
         lines.push(format!("For faster merges, add the webhook {url} to the repository. Its secret is {} in:", at.key));

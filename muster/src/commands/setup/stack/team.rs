@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::aws::{Account, SecretKey};
 use super::deployed::Stack;
+use super::sam;
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
 use crate::commands::setup::team::{Before, TeamPlan, say_steps};
@@ -92,12 +93,8 @@ fn parameter(variable: &str) -> String {
     variable.split('_').map(|word| word[..1].to_owned() + &word[1..].to_lowercase()).collect()
 }
 
+/// `sam deploy --guided` saves all parameters, and a plain `sam deploy` would set them again. `--save-params` replaces them with these.
 fn deployment(stack: &Stack, region: &str, changes: &Changes) -> String {
-    let mut command = format!("sam deploy --stack-name {} --region {region} --parameter-overrides", quoted(&stack.name));
-    for (name, value) in changes {
-        // SAM splits its arguments again, after the shell.
-        let value = if value.is_empty() || value.contains(' ') { format!("\"{value}\"") } else { value.clone() };
-        command += &format!(" {}={}", parameter(name), quoted(&value));
-    }
-    format!("Deploy the settings, in the folder of the first deployment. Also put them into its samconfig.toml:\n  {command}")
+    let command = sam::deploy(&stack.name, region, changes.iter().map(|(name, value)| (parameter(name), value)));
+    format!("Deploy the settings, in the folder of the last deployment:\n  {command} --save-params")
 }

@@ -52,7 +52,7 @@ pub struct TeamOptions {
     /// Muster's client at the provider [default: Muster registers one, if FORGE_TOKEN or the stored token may do that]
     #[arg(long, value_name = "ID", requires = "team")]
     client_id: Option<String>,
-    /// The second client that Okta, Auth0 and Google need for `muster login`; give Google's secret as LOGIN_CLIENT_SECRET
+    /// The second client that Dex, Okta, Auth0 and Google need for `muster login`; give Google's secret as LOGIN_CLIENT_SECRET
     #[arg(long, value_name = "ID", requires = "team")]
     login_client_id: Option<String>,
     /// The chat that gets Muster's messages; give the address of its webhook as NOTIFY_URL

@@ -67,9 +67,9 @@ impl Provider {
         matches!(self, Self::Gitea | Self::Gitlab | Self::Dex | Self::Keycloak)
     }
 
-    /// Whether `muster login` needs another client than the page.
+    /// Whether `muster login` needs another client than the page. Dex keeps only one refresh token for each user and client.
     pub fn has_two_clients(self) -> bool {
-        matches!(self, Self::Okta | Self::Auth0 | Self::Google)
+        matches!(self, Self::Dex | Self::Okta | Self::Auth0 | Self::Google)
     }
 
     /// How a person registers Muster.
@@ -87,9 +87,9 @@ impl Provider {
                  - scopes: openid, profile and email"
             }
             Self::Dex => {
-                "Add an entry to staticClients in the configuration of Dex:\n\
-                 - public: true\n\
-                 - redirectURIs: {url}/ and http://127.0.0.1:8765/\n\
+                "Add two entries with `public: true` to staticClients in the configuration of Dex:\n\
+                 - one for the page, with {url}/ in redirectURIs\n\
+                 - one for `muster login`, with http://127.0.0.1:8765/\n\
                  - also add {url} to web.allowedOrigins"
             }
             Self::Keycloak => {

@@ -1,12 +1,11 @@
-//! Gets each answer from its option, from the person at the terminal, or from its default.
-
-use std::io::IsTerminal;
+//! The questions of `muster setup --team`.
 
 use reqwest::Url;
 
 use super::{Before, TeamOptions};
 use crate::address::is_protected;
-use crate::client::failure::{Failure, Kind};
+use crate::client::failure::Failure;
+use crate::commands::setup::question::{Question, given_up};
 use crate::commands::setup::{Changes, Setup, wrong};
 use crate::environment::variable;
 use crate::typed::trimmed;
@@ -18,35 +17,13 @@ pub struct Questions<'q> {
     pub can_ask: bool,
 }
 
-pub struct Question<'q> {
-    pub text: &'q str,
-    pub option: &'q str,
-    pub given: Option<&'q str>,
-    pub default: Option<&'q str>,
-}
-
 impl<'q> Questions<'q> {
     pub fn new(options: &'q Setup) -> Self {
-        Self { options: &options.team, can_ask: !options.yes && std::io::stdin().is_terminal() }
+        Self { options: &options.team, can_ask: options.can_ask() }
     }
 
-    /// A person is asked again after an answer that `parse` refuses.
     pub fn ask<T>(&self, question: &Question<'_>, parse: impl Fn(&str) -> Result<T, String>) -> Result<T, Failure> {
-        let Question { text, option, given, default } = *question;
-        if given.is_some() || !self.can_ask {
-            let answer = given.or(default).ok_or_else(|| wrong(format!("nothing was done, because {option} is missing ({text})")))?;
-            return parse(trimmed(answer)).map_err(|why| wrong(format!("{option}: {why}")));
-        }
-        loop {
-            eprint!("{text}{}: ", default.map(|default| format!(" [{default}]")).unwrap_or_default());
-            let line = std::io::stdin().lines().next().and_then(Result::ok).ok_or_else(given_up)?;
-            let typed = Some(trimmed(&line)).filter(|typed| !typed.is_empty());
-            match typed.or(default).map(&parse) {
-                Some(Ok(answer)) => return Ok(answer),
-                Some(Err(why)) => eprintln!("  {why}"),
-                None => {}
-            }
-        }
+        question.ask(self.can_ask, parse)
     }
 
     pub fn public_url(&self, before: &Before) -> Result<String, Failure> {
@@ -83,10 +60,6 @@ impl<'q> Questions<'q> {
         }
         Ok([("NOTIFY_FORM", form.to_owned()), ("NOTIFY_URL", url.to_owned())].into())
     }
-}
-
-fn given_up() -> Failure {
-    Failure::new(Kind::No, "nothing was done")
 }
 
 /// An address as a browser writes it, because the provider compares it letter by letter.

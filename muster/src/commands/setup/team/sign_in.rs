@@ -5,10 +5,11 @@ use clap::ValueEnum;
 
 use super::at_forge::{AtForge, Registration, forge_provider};
 use super::providers::{LOGIN_CLAIM, Provider};
-use super::questions::{self, Question, Questions};
+use super::questions::{self, Questions};
 use super::{Before, Names};
 use crate::client::failure::Failure;
 use crate::commands::operate::sign_in::{Discovered, origin};
+use crate::commands::setup::question::Question;
 use crate::commands::setup::{Changes, wrong};
 use crate::environment::variable;
 use crate::screen::Screen;
@@ -192,6 +193,11 @@ impl SignInPlan {
         self.fill("{client}", &client);
         let given = asking.options.login_client_id.as_deref().or(self.kept(before, "LOGIN_CLIENT_ID"));
         if !provider.has_two_clients() && given.is_none() {
+            return Ok(());
+        }
+        if provider == Provider::Dex && given.is_none() && known.is_some() {
+            self.warnings
+                .push("with one client at Dex, the page and `muster login` end each other's sessions; add --login-client-id".to_owned());
             return Ok(());
         }
         let of_login = ask("The id of the client for `muster login`", "--login-client-id", given)?;
