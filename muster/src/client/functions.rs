@@ -4,8 +4,9 @@ use reqwest::{Method, Request, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::Client;
 use super::failure::{Failure, Kind};
-use super::{Client, FIRST_PAUSE, PATIENCE};
+use super::retry::{FIRST_PAUSE, PATIENCE};
 
 /// The functions of one deployed stack.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -7,6 +7,7 @@ mod functions;
 mod orders;
 mod profile;
 pub mod provider;
+mod retry;
 pub mod session;
 pub mod signature;
 
@@ -26,13 +27,11 @@ use credentials::Credentials;
 use failure::{Failure, Kind};
 pub use profile::Connection;
 use profile::Profile;
+use retry::{Retry, is_gateway_error, is_throttled};
 
 /// Limit for one answer: a round with its merge request takes some ten seconds.
 const CALL_LIMIT: Duration = Duration::from_secs(65);
 const CONNECT_LIMIT: Duration = Duration::from_secs(5);
-/// Limit for all tries of one call together.
-const PATIENCE: Duration = Duration::from_secs(30);
-const FIRST_PAUSE: Duration = Duration::from_millis(300);
 
 /// Each item of a call to this path has its own idempotency key.
 pub const BATCH_PATH: &str = "/requests/batch";
@@ -56,11 +55,6 @@ pub struct Call<'c> {
 impl Call<'_> {
     pub fn get(path: impl Into<String>) -> Self {
         Self { method: Method::GET, path: path.into(), query: Vec::new(), key: None, body: None }
-    }
-
-    /// Whether a second identical call changes nothing more.
-    fn is_repeatable(&self) -> bool {
-        self.key.is_some() || self.method != Method::POST || self.path == BATCH_PATH
     }
 }
 
@@ -96,16 +90,16 @@ impl Client {
         self.has_answered.load(Ordering::Relaxed)
     }
 
-    /// Sends the call. Repeats it after a lost answer or a status 429 or 502 to 504, if that does no harm.
+    /// Sends the call. Repeats it after a lost answer, throttling or a failure of a gateway, if that does no harm.
     ///
     /// # Errors
     /// The server's problem, or the reason for the missing answer.
     pub async fn call(&self, call: Call<'_>) -> Result<Value, Failure> {
-        let until = Instant::now() + PATIENCE;
-        let mut pause = FIRST_PAUSE;
+        let started = Instant::now();
+        let mut pauses = 0;
         let mut is_renewed = false;
         loop {
-            let (failure, wait) = match self.once(&call).await {
+            let (failure, retry) = match self.once(&call).await {
                 Ok(answer) => return Ok(answer),
                 Err(tried) => tried,
             };
@@ -113,13 +107,9 @@ impl Client {
                 is_renewed = true;
                 continue;
             }
-            let Some(wait) = wait else { return Err(failure) };
-            let wait = wait.max(pause);
-            if Instant::now() + wait > until {
-                return Err(failure);
-            }
-            sleep(wait).await;
-            pause *= 2;
+            let Some(pause) = retry.and_then(|retry| retry.pause(&call, pauses, started.elapsed())) else { return Err(failure) };
+            sleep(pause).await;
+            pauses += 1;
         }
     }
 
@@ -131,8 +121,8 @@ impl Client {
         Answer::of(self.call(call).await?)
     }
 
-    /// The error contains the time after which the same call may be repeated; `None`: the call must not be repeated.
-    async fn once(&self, call: &Call<'_>) -> Result<Value, (Failure, Option<Duration>)> {
+    /// After an error without a [`Retry`], the call must not be repeated.
+    async fn once(&self, call: &Call<'_>) -> Result<Value, (Failure, Option<Retry>)> {
         let url = format!("{}{}", self.profile.url, call.path);
         let Ok(address) = Url::parse_with_params(&url, &call.query) else {
             return Err((Failure::new(Kind::Usage, format!("{url} is not a valid address")), None));
@@ -154,7 +144,7 @@ impl Client {
         {
             signer.sign("execute-api", &mut request).await.map_err(|failure| (failure, None))?;
         }
-        let again = call.is_repeatable().then_some(Duration::ZERO);
+        let again = call.is_repeatable().then_some(Retry::Failed(Duration::ZERO));
         let answer = match self.http.execute(request).await {
             Ok(answer) => answer,
             // No server listens there, and waiting does not change that.
@@ -175,15 +165,16 @@ impl Client {
             self.has_answered.store(true, Ordering::Relaxed);
             return Ok(body);
         }
-        // A throttled call has done nothing. After other failures only a call that is safe to repeat is sent again.
-        let is_passing =
-            status == StatusCode::TOO_MANY_REQUESTS || is_throttled(&body) || call.is_repeatable() && matches!(status.as_u16(), 502..=504);
-        let wait = is_passing.then(|| asked_to_wait.unwrap_or_default());
+        let retry = Retry::after(call, status, &body, asked_to_wait.unwrap_or_default());
+        let advice = advice_after_gateway(&body, retry);
         let mut failure = self.profile.explain(Failure::of_problem(status.as_u16(), body));
+        if let Some(advice) = advice {
+            failure = failure.then(&advice);
+        }
         if status == StatusCode::NOT_FOUND && failure.name().is_empty() {
             failure = failure.then(&format!("Muster does not answer at {url}. Check the address, and the version of the stack."));
         }
-        Err((failure, wait))
+        Err((failure, retry))
     }
 
     fn unreachable(&self, url: &str, why: &reqwest::Error) -> Failure {
@@ -192,9 +183,16 @@ impl Client {
     }
 }
 
-/// Whether API Gateway says that all sandboxes of a function are busy. It gives the same answer after 30 s, but no function behind it runs so long.
-fn is_throttled(answer: &Value) -> bool {
-    *answer == serde_json::json!({ "message": "Service Unavailable" })
+/// The answers of API Gateway itself have only the name of their status.
+fn advice_after_gateway(answer: &Value, retry: Option<Retry>) -> Option<String> {
+    if is_throttled(answer) {
+        return Some("Lambda had no free capacity for this call. Try again; operators see function-throttles in the runbook.".to_owned());
+    }
+    let next = match retry {
+        Some(_) => "Try again in a few minutes.",
+        None => "The call may have been carried out. Check that before you send it again; `muster log` lists the orders.",
+    };
+    is_gateway_error(answer).then(|| format!("A function of the stack has failed, or Lambda is restoring it after idle weeks.\n{next}"))
 }
 
 /// A client for calls to this address. It uses no proxy for this machine.

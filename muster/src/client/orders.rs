@@ -5,6 +5,8 @@
 
 use api::caller::{Me, SignInMode};
 use api::values::{NoValue, RefusedValue};
+use model::rules::rights::Act;
+use orders::{ORDERS_PATH, READS_PATH};
 use reqwest::Method;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -12,7 +14,8 @@ use serde_json::{Map, Value, json};
 
 use super::failure::{Failure, Kind};
 use super::functions::Functions;
-use super::{Answer, Call, Client, is_throttled};
+use super::retry::is_throttled;
+use super::{Answer, Call, Client};
 
 /// The members that the answer to each order has.
 #[derive(Default, Deserialize)]
@@ -97,8 +100,20 @@ impl Client {
     /// The problem, or the reason for a refusal.
     pub async fn order_by_api(&self, order: &impl Serialize) -> Result<Value, Failure> {
         let body = json!(order);
-        unless_refused(self.call(Call { method: Method::POST, body: Some(&body), ..Call::get("/ops") }).await?)
+        let post = |path: &'static str| self.call(Call { method: Method::POST, body: Some(&body), ..Call::get(path) });
+        if body.get("action").and_then(Value::as_str).map(Act::of_action) == Some(Act::ReadValue) {
+            match post(READS_PATH).await {
+                Err(failure) if lacks_route(&failure) => {}
+                answer => return unless_refused(answer?),
+            }
+        }
+        unless_refused(post(ORDERS_PATH).await?)
     }
+}
+
+/// Whether the server is too old for the route, or the caller's IAM policy does not name it.
+fn lacks_route(failure: &Failure) -> bool {
+    failure.kind() == Kind::NotFound || failure.kind() == Kind::SignIn && failure.name().is_empty()
 }
 
 fn unless_refused(answer: Value) -> Result<Value, Failure> {
