@@ -1,12 +1,13 @@
 //! Which stack gets an order, and under which name. The real handlers answer behind one address, which is both the API of a stack and
 //! Lambda in its account.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use adapters::config::{AdmitConfig, OrdersConfig};
 use admit::AdmitState;
+use admit::bearer::Entries;
 use admit::bearer::tokens::Token;
 use api::caller::{self, SignInMode};
 use axum::extract::{Request, State};
@@ -29,6 +30,8 @@ struct Functions {
     ops: Direct,
     /// So many of the next orders find all sandboxes busy.
     throttled: AtomicU32,
+    /// The gateway answers the next call with its own 500, if the call's path or body has this text.
+    fails_once: Mutex<Option<&'static str>>,
 }
 
 /// Each stack has the name `staging`. Olga and Otto are operators, and Ann is none. Their tokens are their names.
@@ -48,6 +51,8 @@ fn api(database: &str, issuer: &str, entries: &str) -> Result<AdmitState, String
         ("JWT_ISSUER", issuer),
         ("JWT_AUDIENCE", "muster"),
         ("PERSON_CLAIM", "email"),
+        ("OPERATOR_CLAIM", "groups"),
+        ("OPERATOR_VALUE", "operators"),
     ];
     let lookup = |name: &str| settings.iter().find(|(one, _)| *one == name).map(|(_, value)| (*value).to_owned());
     AdmitConfig::from(&lookup).and_then(AdmitState::new).map_err(|why| why.to_string())
@@ -59,7 +64,10 @@ async fn answer(State(functions): State<Arc<Functions>>, request: Request) -> Re
     let event: Value = serde_json::from_slice(&body).unwrap_or_default();
     let path = parts.uri.path().to_owned();
     let request = adapters::Request::from_parts(parts, body);
-    let Functions { orders, ops, throttled } = &*functions;
+    let Functions { orders, ops, throttled, fails_once } = &*functions;
+    if fails_once.lock().expect("no panic").take_if(|text| format!("{path} {event}").contains(*text)).is_some() {
+        return (StatusCode::INTERNAL_SERVER_ERROR, Json(json!({ "message": "Internal Server Error" }))).into_response();
+    }
     let stop_at = Instant::now() + DEADLINE;
     match path.as_str() {
         "/2015-03-31/functions/staging-ops/invocations" => Json(ops.handle(event, stop_at).await.expect("an answer")).into_response(),
@@ -82,7 +90,7 @@ impl Stack {
         let address = listener.local_addr().expect("its address");
         let api_id = format!("api{}", address.port());
         let tokens = [Token::of_operator("olga", "olga"), Token::of_operator("otto", "otto"), Token::of("ann", "ann")];
-        let entries = format!("{}\n{more_entries}", tokens.map(|token| token.to_toml()).join("\n"));
+        let entries = format!("\n{}\n{more_entries}", tokens.map(|token| token.to_toml()).join("\n"));
         let people = Issuer::start().await;
         let mut api = api(journey.world.url(), &people.url, &entries).expect("valid settings");
         api.stack = mode.map(|mode| caller::Stack { name: "staging".into(), api_id: api_id.clone(), callers_sign_in_with: mode });
@@ -90,6 +98,7 @@ impl Stack {
             orders: OrdersState { api, relay: journey.relay.clone(), deployment: Deployment::default() },
             ops: Direct { relay: journey.relay.clone(), deployment: Deployment::default(), api_id: Some(api_id) },
             throttled: AtomicU32::new(0),
+            fails_once: Mutex::default(),
         });
         let router = Router::new().fallback(answer).with_state(Arc::clone(&functions));
         tokio::spawn(async move { axum::serve(listener, router).await });
@@ -194,14 +203,52 @@ async fn a_job_on_github_uses_its_token_at_the_address_of_a_gateway() {
 }
 
 #[tokio::test]
-async fn the_callers_of_a_stack_are_checked_as_those_of_a_server() {
-    let problem = |entries: &str| api("mysql://localhost/unused", "http://localhost", entries).err().unwrap_or_default();
-    let saved_on_windows = format!("\u{feff}{}", Token::of("ci", "secret").to_toml().replace('\n', "\r\n"));
-    for valid in ["", "# no entries", &saved_on_windows] {
-        assert_eq!(problem(valid), "");
+async fn only_a_safe_call_is_repeated_after_an_error_of_the_gateway() {
+    let stack = Stack::start(Some(SignInMode::Tokens), "").await;
+    let fails_once = || stack.functions.fails_once.lock().expect("no panic");
+    for (failing, line, code) in [
+        ("/me", "whoami", 0),
+        ("list_partitions", "partition list", 0),
+        ("pause", "pause default --reason test", 0),
+        ("/requests", "grant ann@example.com billing-db", 0),
+        ("resume", "resume default --reason test", 5),
+    ] {
+        *fails_once() = Some(failing);
+        let done = stack.run("olga", line).await;
+        assert_eq!((done.code, done.err.contains("may have been carried out"), *fails_once()), (Some(code), code == 5, None), "{done:?}");
     }
-    assert!(problem("[[tokens]]\nname = 'ci'").contains("line 1: unknown field `tokens`"));
-    assert!(problem("[[job_issuer]]\nname = 'ci'\nurl = 'https://ci.example.com'\naudience = 'jobs'").contains("require a claim"));
+    assert_eq!((stack.recorded("pause").await, stack.recorded("resume").await), (json!([["olga", "test"]]), json!([])));
+}
+
+#[test]
+fn each_mistake_in_the_callers_of_a_stack_has_its_line() {
+    let saved_on_windows = format!("\u{feff}{}\n", Token::of("ci", "secret").to_toml()).replace('\n', "\r\n");
+    for valid in ["", "# no entries", &saved_on_windows] {
+        assert!(Entries::parse(valid, None).is_ok(), "{valid}");
+    }
+    for (wrong, line, cause) in [
+        ("[[tokens]]\nname = 'ci'", 4, "unknown field `tokens`"),
+        ("[[token]]\nname = 'ci", 5, "string"),
+        ("\n[[job_issuer]]\nname = 'ci'\nurl = 'https://ci.example.com'\naudience = 'jobs'", 5, "require a claim"),
+        (&Token::of("HR portal", "secret").to_toml(), 4, "give it a name"),
+    ] {
+        let found = Entries::parse(&format!("{saved_on_windows}{wrong}"), None).expect_err("a mistake");
+        let is_described = found.description.contains(&format!("line {line}: ")) && found.description.contains(cause);
+        assert!(found.first_line == Some(line) && is_described, "{found:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_mistake_in_the_callers_of_a_stack_stops_no_person() {
+    let stack = Stack::start(Some(SignInMode::Tokens), "[[job_issuer]]\naudiance = 'jobs'").await;
+    let operator = stack.people.sign(&json!({ "email": PERSON, "groups": ["operators"] }));
+    assert_eq!(stack.run(&operator, "pause default --reason test").await.code, Some(0));
+    let doctor = stack.run(&operator, "doctor").await;
+    assert!(doctor.code == Some(1) && doctor.out.contains("line 14: unknown field `audiance`"), "{doctor:?}");
+    for token in ["olga".to_owned(), stack.people.sign(&json!({ "aud": "jobs" })), stack.people.sign(&json!({ "sub": "job:ci:shop" }))] {
+        let refused = stack.run(&token, "doctor").await;
+        assert!(refused.code == Some(5) && refused.err.contains("in line 14") && !refused.err.contains("audiance"), "{refused:?}");
+    }
 }
 
 #[tokio::test]

@@ -40,7 +40,8 @@ impl Reading<'_> {
         CallersConfig {
             mode,
             issuer: self.issuer(mode),
-            entries: self.optional("CALLERS").unwrap_or_default(),
+            // Not trimmed, so that a mistake keeps the number of its line.
+            entries: (self.lookup)("CALLERS").unwrap_or_default(),
             dev_principal: self.dev_principal(stage),
             operators: self.operators(),
             has_company_sign_in: self.optional("JWT_ISSUER").is_some(),

@@ -21,7 +21,7 @@ const RDS_AUTHORITIES: &[u8] = include_bytes!("../../certificates/rds.pem");
 /// Reads one function's variables. A malformed variable gets a harmless value, and `all` then returns an error
 /// instead of the configuration.
 pub(super) struct Reading<'a> {
-    lookup: &'a Lookup<'a>,
+    pub lookup: &'a Lookup<'a>,
     problems: Vec<String>,
 }
 
