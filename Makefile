@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-update sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -210,7 +210,7 @@ forge-clients: ## Open and merge merge requests on the GitLab stand-in with pyth
 	@$(MUSTER) tools clients
 	@.muster/venv/bin/python local/python/forge_clients.py
 
-check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, checkov, and the roles
+check-template: ## Check template.yaml offline: cfn-lint, SAM, SAM's output, deployment rules, checkov, and the roles
 	@$(MUSTER) tools stack lint
 	@.muster/venv/bin/python local/python/check_template.py
 	@.muster/venv/bin/python local/python/least_privilege.py
@@ -243,6 +243,12 @@ journey: ## Run one journey, from setup to a team with two repositories, against
 
 deploy-guide: ## Run the journey only against a stack, in a local cloud that enforces IAM
 	@$(MAKE) --no-print-directory journey ARGS='--only stack $(ARGS)'
+
+stack-install: ## Install two stacks with the SAM CLI on a local cloud, add a team, and upgrade them; some minutes
+	@$(MUSTER) tools stack sql
+	@cargo build --quiet --workspace --bin muster --bin local
+	@functions=$$($(MUSTER) functions) && env -u DATABASE_URL -u TEST_GITEA $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- \
+		.muster/venv/bin/python local/python/stack_install.py "$$functions" "$${CARGO_TARGET_DIR:-target}/debug"
 
 STACK_RELEASE_FOLDER ?= .muster/stack-$(RELEASE)
 stack-update: $(STACK_RELEASE_FOLDER) ## Update, roll back and delete stacks on a local cloud; builds a released stack from Git

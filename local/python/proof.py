@@ -35,7 +35,7 @@ PARTS = {
     "tutorial": ["test-tutorial"],
     "oldest-mysql": ["test-oldest-mysql"],
     "local": ["test-local"],
-    "stack-update": ["stack-update"],
+    "stack-update": ["stack-install", "stack-update"],
     "slow": ["test-slow"],
     "storm": ["storm"],
     "deaths": ["sweeps", "SWEEPS=killed"],
@@ -54,7 +54,9 @@ PARTS = {
     "crash-matrix": ["crash-matrix"],
 }
 # A line with a result, such as `storm: 64 triggers, 500 rounds`, or the test runner's summary.
-COUNT = re.compile(rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)")
+COUNT = re.compile(
+    rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents|stack-install): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)"
+)
 
 
 class Run(TypedDict):
