@@ -2,9 +2,43 @@ AWSTemplateFormatVersion: "2010-09-09"
 Transform: AWS::Serverless-2016-10-31
 Description: Muster, which lands approved change requests on a Git repository as one merge request per round. docs/guides/AWS.md says how to deploy it.
 
-# sam deploy --guided asks in this order. It accepts no empty answer for a parameter with NoEcho, so none has it: with Stage=prod,
-# no parameter is a secret.
+# To see the design, begin at Resources. A repeated block is written once: `&name` marks it, `*name` repeats it, and `<<` adds its
+# entries to a map. SAM writes them out before CloudFormation gets the template.
+
+Metadata:
+  AWS::CloudFormation::Interface:
+    ParameterGroups:
+      - Label: { default: Forge }
+        Parameters: [Forge, ForgeUrl, ForgeAppId]
+      - Label: { default: Database }
+        Parameters: [DatabaseHost, DatabasePort, DatabaseName, DatabaseAdminSecret, DatabaseCa, DatabaseCaLayer]
+      - Label: { default: Network and address }
+        Parameters: [VpcId, SubnetIds, DatabaseSecurityGroup, Endpoints, VpcCidr, DomainName, CertificateArn]
+      - Label: { default: Callers and operators }
+        Parameters: [CallersSignInWith, JwtIssuer, JwtAudience, JwtScopes, MemberClaims, PersonClaim, NamesClaim,
+          GroupsClaim, AssumeEmailVerified, OperatorClaim, OperatorValue, StrictTargets]
+      - Label: { default: Sign-in of the page and the command }
+        Parameters: [PageClientId, PageScope, PageToken, PageTokenOrigin, PageAudience, LoginClientId, LoginClientSecret,
+          LoginPort]
+      - Label: { default: Chat and events }
+        Parameters: [NotifyForm, NotifyEvents, PublicUrl, EventsVisibilitySeconds]
+      - Label: { default: Alarms and logs }
+        Parameters: [AlarmEmail, DatabaseInstance, DatabaseConnectionsMax, LogRetentionDays, Tracing]
+      - Label: { default: Schedules }
+        Parameters: [RoundSchedule, SweepSchedule, AuditSchedule]
+      - Label: { default: Capacity }
+        Parameters: [Architecture, ReserveConcurrency, AdmitConcurrency, SettleConcurrency, ReadsConcurrency, ApiRateLimit, ApiBurstLimit,
+          AdmitCapacityProviderArn, HotRowMode, HotRowGroupMax, HotRowWaitingMax]
+      - Label: { default: Secrets and permissions }
+        Parameters: [SecretName, SecretVersionId, SecretsReadAt, SecretsKeyArn, PermissionsBoundary]
+      - Label: { default: Local development }
+        Parameters: [Stage, DatabaseUrl, ForgeToken, WebhookToken, NotifyUrl, DevPrincipal]
+      - Label: { default: Not needed for a new stack }
+        Parameters: [GitlabUrl, GitlabToken, HotRowPermits, HotRowPatienceMs]
+
+# With Stage=prod, no parameter is a secret. None has NoEcho, because sam deploy --guided would then refuse an empty answer.
 Parameters:
+  # --- forge ---------------------------------------------------------------------------------------------------------
   Forge:
     Type: String
     Default: gitlab
@@ -18,6 +52,15 @@ Parameters:
     Description: >-
       Root URL of the forge. Use https, because each call sends the token. With VpcId the port must be 443: the functions' security
       group allows only this port and the database's.
+  ForgeAppId:
+    Type: String
+    Default: ""
+    AllowedPattern: "[A-Za-z0-9.]{0,64}"
+    Description: >-
+      App ID or Client ID of your GitHub App, only with Forge=github. The forge's token is then the App's private key. Empty
+      means a personal token.
+
+  # --- database ------------------------------------------------------------------------------------------------------
   DatabaseHost:
     Type: String
     Default: ""
@@ -25,6 +68,17 @@ Parameters:
     Description: >-
       Host of the MySQL server. The stack then generates its secrets, and creates and migrates its database. Empty means that
       you create the secrets of SecretName, and invoke migrate.
+  DatabasePort:
+    Type: Number
+    Default: 3306
+    MinValue: 1
+    MaxValue: 65535
+    Description: Port of the database. With VpcId, the functions' security group allows it.
+  DatabaseName:
+    Type: String
+    Default: muster
+    AllowedPattern: "[A-Za-z0-9_]{1,64}"
+    Description: Name of the database on DatabaseHost. Each stack needs its own.
   DatabaseAdminSecret:
     Type: String
     Default: ""
@@ -32,16 +86,20 @@ Parameters:
     Description: >-
       Complete ARN of a secret with username and password of the server's administrator, as RDS manages it. Only the function
       migrate reads it. Only with DatabaseHost.
-  DatabaseName:
+  DatabaseCa:
     Type: String
-    Default: muster
-    AllowedPattern: "[A-Za-z0-9_]{1,64}"
-    Description: Name of the database on DatabaseHost. Each stack needs its own.
-  DatabaseSecurityGroup:
+    Default: rds
+    AllowedPattern: (rds|/\S+)?
+    Description: >-
+      Authorities that the functions trust for the database's certificate, besides public ones. rds: those of Amazon RDS and
+      Aurora. A path such as /opt/ca.pem: those in this PEM file of DatabaseCaLayer. Empty: no others.
+  DatabaseCaLayer:
     Type: String
     Default: ""
-    AllowedPattern: (sg-[0-9a-f]+)?
-    Description: Security group of the database. The stack adds a rule to it that accepts the functions. Only with VpcId.
+    AllowedPattern: (arn:\S+:layer:\S+:[0-9]+)?
+    Description: ARN of the Lambda layer version with DatabaseCa's file. Its files are below /opt.
+
+  # --- network and address -------------------------------------------------------------------------------------------
   VpcId:
     Type: String
     Default: ""
@@ -51,6 +109,46 @@ Parameters:
     Type: CommaDelimitedList
     Default: ""
     Description: Private subnets in two or more zones, with a route to the forge (NAT gateway or inside the VPC). Only with VpcId.
+  DatabaseSecurityGroup:
+    Type: String
+    Default: ""
+    AllowedPattern: (sg-[0-9a-f]+)?
+    Description: Security group of the database. The stack adds a rule to it that accepts the functions. Only with VpcId.
+  Endpoints:
+    Type: String
+    Default: none
+    AllowedValues:
+      - none
+      - sqs
+      - lambda
+      - secretsmanager
+      - sqs-lambda
+      - sqs-secretsmanager
+      - lambda-secretsmanager
+      - sqs-lambda-secretsmanager
+    Description: >-
+      Interface endpoints to create in VpcId, if subnets have no NAT gateway. Choose those that the VPC lacks: an endpoint takes
+      over its service's name for the whole VPC, which needs enableDnsSupport and enableDnsHostnames. The functions call all
+      three services. With DatabaseHost, migrate also needs a route to S3, such as a gateway endpoint.
+  VpcCidr:
+    Type: String
+    Default: 0.0.0.0/0
+    AllowedPattern: "[0-9.]+/[0-9]{1,2}"
+    Description: >-
+      Address range that the endpoints accept. Give the VPC's own, because all its workloads use them. The default accepts all
+      traffic that reaches their private addresses.
+  DomainName:
+    Type: String
+    Default: ""
+    AllowedPattern: "[a-z0-9.-]{0,253}"
+    Description: Your own domain name for the API, such as muster.example.com. Point it to the output DomainTarget.
+  CertificateArn:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:\S+:acm:\S+:certificate/\S+)?
+    Description: Certificate of DomainName, in AWS Certificate Manager of this region.
+
+  # --- callers and operators -----------------------------------------------------------------------------------------
   CallersSignInWith:
     Type: String
     Default: iam
@@ -70,6 +168,60 @@ Parameters:
     Type: CommaDelimitedList
     Default: muster
     Description: Accepted audiences of a token from JwtIssuer.
+  JwtScopes:
+    Type: CommaDelimitedList
+    Default: ""
+    Description: >-
+      A token must have one of these scopes, in its claim scope or scp. Empty accepts any token of the issuer for the audience,
+      ID tokens too. Only with CallersSignInWith=jwt.
+  MemberClaims:
+    Type: String
+    Default: ""
+    AllowedPattern: '(\{.+=.+\}|[^=,"]+=[^,"]+(,[^=,"]+=[^,"]+)*)?'
+    ConstraintDescription: must be NAME=VALUE, or several of them with commas
+    Description: >-
+      Claims that a token from JwtIssuer must have, such as hd=example.com. Separate several with commas. Empty lets each account of
+      the issuer sign in, so set it for a public issuer.
+  PersonClaim:
+    Type: String
+    Default: ""
+    Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
+  NamesClaim:
+    Type: String
+    Default: ""
+    Description: Claim of a token with other names of the person, such as a login. Users must not be able to change it.
+  GroupsClaim:
+    Type: String
+    Default: groups
+    Description: Claim of a token that lists the caller's groups. A dot leads into an object, as in realm_access.roles.
+  AssumeEmailVerified:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: Accept an address without the claim email_verified. Only if JwtIssuer never sends it, and users cannot choose their addresses.
+  OperatorClaim:
+    Type: String
+    Default: groups
+    AllowedPattern: "[A-Za-z0-9_.:/-]{1,128}"
+    Description: >-
+      Field that makes a caller an operator of the API. tokens and jwt: a claim of the token. iam: userArn, userId, accountId or
+      principalOrgId; with the default, groups, no caller is an operator. Operators may give orders by POST /ops, except
+      those by accountId or principalOrgId.
+  OperatorValue:
+    Type: String
+    Default: muster-operators
+    MinLength: 1
+    MaxLength: 512
+    Description: >-
+      Value of OperatorClaim for operators. tokens and jwt: the claim, or one item of its list. iam: the whole field. All sessions of a
+      role have the userArn arn:aws:sts::ACCOUNT:assumed-role/ROLE.
+  StrictTargets:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: Refuse requests for a target that no operator has set up.
+
+  # --- sign-in of the page and the command ---------------------------------------------------------------------------
   PageClientId:
     Type: String
     Default: ""
@@ -85,43 +237,177 @@ Parameters:
     Default: access
     AllowedValues: [access, id]
     Description: Token that the page and muster login send. With id, JwtAudience must contain their client ids, and JwtScopes must be empty.
-  PersonClaim:
+  PageTokenOrigin:
     Type: String
     Default: ""
-    Description: Claim of a token that names the person, such as email. Users must not be able to change it. Without it, no caller can approve.
-  OperatorValue:
+    AllowedPattern: (https?://[^/\s]+)?
+    Description: Scheme and host of JwtIssuer's token endpoint, if they differ from the issuer's, as with Amazon Cognito.
+  PageAudience:
     Type: String
-    Default: muster-operators
-    MinLength: 1
-    MaxLength: 512
+    Default: ""
+    Description: The parameter audience that the page and muster login send to JwtIssuer. Auth0 needs it.
+  LoginClientId:
+    Type: String
+    Default: ""
+    Description: Client id of muster login. Empty uses PageClientId.
+  LoginClientSecret:
+    Type: String
+    Default: ""
+    Description: Secret of LoginClientId, which Google gives to installed programs. It is public, because GET /sign-in shows it.
+  LoginPort:
+    Type: String
+    Default: ""
+    AllowedPattern: "[0-9]{0,5}"
+    Description: Port of the redirect URL of muster login, http://127.0.0.1:PORT/. Empty uses a free port.
+
+  # --- chat and events -----------------------------------------------------------------------------------------------
+  NotifyForm:
+    Type: String
+    Default: ""
+    AllowedValues: ["", json, slack, teams]
     Description: >-
-      Value of OperatorClaim for operators. tokens and jwt: the claim, or one item of its list. iam: the whole field. All sessions of a
-      role have the userArn arn:aws:sts::ACCOUNT:assumed-role/ROLE.
+      Format of the messages that the function notify sends. json: the event itself. slack: for an incoming webhook. teams: for
+      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. Empty: no messages and no
+      function notify.
+  NotifyEvents:
+    Type: String
+    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused
+    Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
+  PublicUrl:
+    Type: String
+    Default: ""
+    AllowedPattern: (https?://[^?# ]+)?
+    Description: Address of Muster's page, for the links in chat messages. Empty - the address of DomainName, or else of the API.
+  EventsVisibilitySeconds:
+    Type: Number
+    Default: 360
+    MinValue: 30
+    MaxValue: 43200
+    Description: Visibility time-out of the queue events. At least six times the time-out of the function that reads it.
+
+  # --- alarms and logs -----------------------------------------------------------------------------------------------
   AlarmEmail:
     Type: String
     Default: ""
     AllowedPattern: (\S+@\S+)?
     Description: Email address for alarms. Its owner must confirm once. Empty adds no subscription to the topic AlarmTopicArn.
-  ReserveConcurrency:
+  DatabaseInstance:
     Type: String
-    Default: "true"
-    AllowedValues: ["true", "false"]
+    Default: ""
+    AllowedPattern: "[A-Za-z0-9-]{0,63}"
     Description: >-
-      Reserve concurrent executions for each function: 36 in all with the defaults. Set it to false if the account's limit
-      leaves fewer than 100 unreserved, as in a new account.
-
-  # A first deployment can keep all defaults from here on.
-  Stage:
+      Identifier of the RDS instance, or of the writer of an Aurora cluster. It turns on alarms for CPU, memory, connections and
+      free storage (no storage alarm for Aurora, which has no such limit).
+  DatabaseConnectionsMax:
+    Type: Number
+    Default: 60
+    MinValue: 1
+    MaxValue: 16000
+    Description: >-
+      Connections at which the alarm database-connections rings: 80 % of max_connections. Only with DatabaseInstance.
+  LogRetentionDays:
+    Type: Number
+    Default: 30
+    AllowedValues: [1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731]
+    Description: Days for which CloudWatch keeps the logs. The database keeps the history of requests separately.
+  Tracing:
     Type: String
-    Default: prod
-    AllowedValues: [prod, local]
-    Description: local is for a developer's machine. It takes secrets as parameters and accepts requests without a token.
+    Default: PassThrough
+    AllowedValues: [PassThrough, Active]
+    Description: Active records the functions' calls in AWS X-Ray, at extra cost.
+
+  # --- schedules -----------------------------------------------------------------------------------------------------
+  RoundSchedule:
+    Type: String
+    Default: rate(1 minute)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: Schedule of the rounds.
+  SweepSchedule:
+    Type: String
+    Default: rate(1 minute)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: >-
+      When sweeps settle batches without a webhook, find time-outs and perform overdue effects. At least every 10 minutes, or
+      the alarm sweep-silent rings.
+  AuditSchedule:
+    Type: String
+    Default: rate(1 hour)
+    AllowedPattern: (rate|cron)\(.+\)
+    Description: >-
+      When audits check the invariants in the database, on the forge and in Git. A broken invariant stops rounds. At least every 6
+      hours, or the alarm audit-silent rings.
+
+  # --- capacity ------------------------------------------------------------------------------------------------------
   Architecture:
     Type: String
     Default: arm64
     AllowedValues: [arm64, x86_64]
     Description: Processor architecture. Give it to both sam build and sam deploy.
+  ReserveConcurrency:
+    Type: String
+    Default: "true"
+    AllowedValues: ["true", "false"]
+    Description: >-
+      Reserve concurrent executions for each function: 41 in all with the defaults. Set it to false if the account's limit
+      leaves fewer than 100 unreserved, as in a new account.
+  AdmitConcurrency:
+    Type: Number
+    Default: 20
+    MinValue: 1
+    MaxValue: 1000
+    Description: Concurrent executions of admit. Each holds one connection, and is busy for some 10 ms per request.
+  SettleConcurrency:
+    Type: Number
+    Default: 2
+    MinValue: 2
+    MaxValue: 100
+    Description: Concurrent executions of settle. 1 per 4 partitions is enough.
+  ReadsConcurrency:
+    Type: Number
+    Default: 5
+    MinValue: 1
+    MaxValue: 1000
+    Description: Concurrent executions of reads, which answers muster get. Each holds one connection, and waits for the forge.
+  ApiRateLimit:
+    Type: Number
+    Default: 100
+    MinValue: 1
+    MaxValue: 10000
+    Description: Requests per second that each API route accepts before it answers 429.
+  ApiBurstLimit:
+    Type: Number
+    Default: 200
+    MinValue: 1
+    MaxValue: 5000
+    Description: Requests that a route accepts at once before it answers 429.
+  AdmitCapacityProviderArn:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:\S+:lambda:\S+:capacity-provider:\S+)?
+    Description: >-
+      Capacity provider of Lambda Managed Instances for admit. One process then has up to 64 requests at once, and admits those
+      for one target together. The provider's network must reach the database. Not run on AWS; see docs/HOT_ROW.md.
+  HotRowMode:
+    Type: String
+    Default: auto
+    AllowedValues: ["off", auto, "on"]
+    Description: >-
+      How a process admits requests for one target that arrive at the same time. auto: together. on: the same as auto. off: each
+      by itself. See docs/HOT_ROW.md.
+  HotRowGroupMax:
+    Type: Number
+    Default: 1000
+    MinValue: 1
+    MaxValue: 1000
+    Description: Limit of requests that a process admits together.
+  HotRowWaitingMax:
+    Type: Number
+    Default: 10000
+    MinValue: 1
+    MaxValue: 100000
+    Description: Limit of requests that wait in one process for one target. Above it, the answer is 503.
 
+  # --- secrets and permissions ---------------------------------------------------------------------------------------
   SecretName:
     Type: String
     Default: muster
@@ -149,6 +435,18 @@ Parameters:
     Description: >-
       ARN of your own KMS key, if it encrypts the secrets. The functions may then use it. Empty means the key of Secrets
       Manager.
+  PermissionsBoundary:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:\S+:iam::\S+:policy/\S+)?
+    Description: ARN of the permissions boundary for every role of this stack, if the account needs one.
+
+  # --- local development ---------------------------------------------------------------------------------------------
+  Stage:
+    Type: String
+    Default: prod
+    AllowedValues: [prod, local]
+    Description: local is for a developer's machine. It takes secrets as parameters and accepts requests without a token.
   DatabaseUrl:
     Type: String
     Default: ""
@@ -157,288 +455,42 @@ Parameters:
     Type: String
     Default: ""
     Description: Only with Stage=local.
-  GitlabToken:
-    Type: String
-    Default: ""
-    Description: Another name of ForgeToken, only with Forge=gitlab.
   WebhookToken:
     Type: String
     Default: ""
     Description: Only with Stage=local.
-
-  ForgeAppId:
+  NotifyUrl:
     Type: String
     Default: ""
-    AllowedPattern: "[A-Za-z0-9.]{0,64}"
-    Description: >-
-      App ID or Client ID of your GitHub App, only with Forge=github. The forge's token is then the App's private key. Empty
-      means a personal token.
+    Description: Address to which notify posts. Only with Stage=local.
+  DevPrincipal:
+    Type: String
+    Default: ""
+    Description: Name that every caller gets. Only with Stage=local.
+
+  # --- not needed for a new stack ------------------------------------------------------------------------------------
   GitlabUrl:
     Type: String
     Default: ""
     AllowedPattern: (https?://[^/\s]+\S*)?
     ConstraintDescription: must be a URL such as https://gitlab.example.com
     Description: Another name of ForgeUrl, only with Forge=gitlab. Give one of the two.
-  JwtScopes:
-    Type: CommaDelimitedList
-    Default: ""
-    Description: >-
-      A token must have one of these scopes, in its claim scope or scp. Empty accepts any token of the issuer for the audience,
-      ID tokens too. Only with CallersSignInWith=jwt.
-  PageTokenOrigin:
+  GitlabToken:
     Type: String
     Default: ""
-    AllowedPattern: (https?://[^/\s]+)?
-    Description: Scheme and host of JwtIssuer's token endpoint, if they differ from the issuer's, as with Amazon Cognito.
-  PageAudience:
-    Type: String
-    Default: ""
-    Description: The parameter audience that the page and muster login send to JwtIssuer. Auth0 needs it.
-  LoginClientId:
-    Type: String
-    Default: ""
-    Description: Client id of muster login. Empty uses PageClientId.
-  LoginClientSecret:
-    Type: String
-    Default: ""
-    Description: Secret of LoginClientId, which Google gives to installed programs. It is public, because GET /sign-in shows it.
-  LoginPort:
-    Type: String
-    Default: ""
-    AllowedPattern: "[0-9]{0,5}"
-    Description: Port of the redirect URL of muster login, http://127.0.0.1:PORT/. Empty uses a free port.
-  MemberClaims:
-    Type: String
-    Default: ""
-    AllowedPattern: '(\{.+=.+\}|[^=,"]+=[^,"]+(,[^=,"]+=[^,"]+)*)?'
-    ConstraintDescription: must be NAME=VALUE, or several of them with commas
-    Description: >-
-      Claims that a token from JwtIssuer must have, such as hd=example.com. Separate several with commas. Empty lets each account of
-      the issuer sign in, so set it for a public issuer.
-  NamesClaim:
-    Type: String
-    Default: ""
-    Description: Claim of a token with other names of the person, such as a login. Users must not be able to change it.
-  AssumeEmailVerified:
-    Type: String
-    Default: "false"
-    AllowedValues: ["true", "false"]
-    Description: Accept an address without the claim email_verified. Only if JwtIssuer never sends it, and users cannot choose their addresses.
-  GroupsClaim:
-    Type: String
-    Default: groups
-    Description: Claim of a token that lists the caller's groups. A dot leads into an object, as in realm_access.roles.
-  OperatorClaim:
-    Type: String
-    Default: groups
-    AllowedPattern: "[A-Za-z0-9_.:/-]{1,128}"
-    Description: >-
-      Field that makes a caller an operator of the API. tokens and jwt: a claim of the token. iam: userArn, userId, accountId or
-      principalOrgId; with the default, groups, no caller is an operator. Operators may give orders by POST /ops, except
-      those by accountId or principalOrgId.
-  NotifyForm:
-    Type: String
-    Default: ""
-    AllowedValues: ["", json, slack, teams]
-    Description: >-
-      Format of the messages that the function notify sends. json: the event itself. slack: for an incoming webhook. teams: for
-      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. Empty: no messages and no
-      function notify.
-  NotifyEvents:
-    Type: String
-    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused
-    Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
-  PublicUrl:
-    Type: String
-    Default: ""
-    AllowedPattern: (https?://[^?# ]+)?
-    Description: Address of Muster's page, for the links in chat messages. Empty - the address of DomainName, or else of the API.
-  NotifyUrl:
-    Type: String
-    Default: ""
-    Description: Address to which notify posts. Only with Stage=local.
-
-  DevPrincipal:
-    Type: String
-    Default: ""
-    Description: Name that every caller gets. Only with Stage=local.
-  StrictTargets:
-    Type: String
-    Default: "false"
-    AllowedValues: ["true", "false"]
-    Description: Refuse requests for a target that no operator has set up.
-  HotRowMode:
-    Type: String
-    Default: auto
-    AllowedValues: ["off", auto, "on"]
-    Description: >-
-      How a process admits requests for one target that arrive at the same time. auto: together. on: the same as auto. off: each
-      by itself. See docs/HOT_ROW.md.
+    Description: Another name of ForgeToken, only with Forge=gitlab.
   HotRowPermits:
     Type: Number
     Default: 4
     MinValue: 1
     MaxValue: 64
     Description: Has no effect. It is accepted so that existing deployments need no change.
-  HotRowGroupMax:
-    Type: Number
-    Default: 1000
-    MinValue: 1
-    MaxValue: 1000
-    Description: Limit of requests that a process admits together.
-  HotRowWaitingMax:
-    Type: Number
-    Default: 10000
-    MinValue: 1
-    MaxValue: 100000
-    Description: Limit of requests that wait in one process for one target. Above it, the answer is 503.
   HotRowPatienceMs:
     Type: Number
     Default: 5000
     MinValue: 100
     MaxValue: 5000
     Description: Has no effect. It is accepted so that existing deployments need no change.
-
-  RoundSchedule:
-    Type: String
-    Default: rate(1 minute)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: Schedule of the rounds.
-  SweepSchedule:
-    Type: String
-    Default: rate(1 minute)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: >-
-      When sweeps settle batches without a webhook, find time-outs and perform overdue effects. At least every 10 minutes, or
-      the alarm sweep-silent rings.
-
-  AuditSchedule:
-    Type: String
-    Default: rate(1 hour)
-    AllowedPattern: (rate|cron)\(.+\)
-    Description: >-
-      When audits check the invariants in the database, on the forge and in Git. A broken invariant stops rounds. At least every 6
-      hours, or the alarm audit-silent rings.
-
-  AdmitConcurrency:
-    Type: Number
-    Default: 20
-    MinValue: 1
-    MaxValue: 1000
-    Description: Concurrent executions of admit. Each holds one connection, and is busy for some 10 ms per request.
-  AdmitCapacityProviderArn:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:lambda:\S+:capacity-provider:\S+)?
-    Description: >-
-      Capacity provider of Lambda Managed Instances for admit. One process then has up to 64 requests at once, and admits those
-      for one target together. The provider's network must reach the database. Not run on AWS; see docs/HOT_ROW.md.
-  SettleConcurrency:
-    Type: Number
-    Default: 2
-    MinValue: 2
-    MaxValue: 100
-    Description: Concurrent executions of settle. 1 per 4 partitions is enough.
-  ApiRateLimit:
-    Type: Number
-    Default: 100
-    MinValue: 1
-    MaxValue: 10000
-    Description: Requests per second that each API route accepts before it answers 429.
-  ApiBurstLimit:
-    Type: Number
-    Default: 200
-    MinValue: 1
-    MaxValue: 5000
-    Description: Requests that a route accepts at once before it answers 429.
-
-  Endpoints:
-    Type: String
-    Default: none
-    AllowedValues:
-      - none
-      - sqs
-      - lambda
-      - secretsmanager
-      - sqs-lambda
-      - sqs-secretsmanager
-      - lambda-secretsmanager
-      - sqs-lambda-secretsmanager
-    Description: >-
-      Interface endpoints to create in VpcId, if subnets have no NAT gateway. Choose those that the VPC lacks: an endpoint takes
-      over its service's name for the whole VPC, which needs enableDnsSupport and enableDnsHostnames. The functions call all
-      three services. With DatabaseHost, migrate also needs a route to S3, such as a gateway endpoint.
-  VpcCidr:
-    Type: String
-    Default: 0.0.0.0/0
-    AllowedPattern: "[0-9.]+/[0-9]{1,2}"
-    Description: >-
-      Address range that the endpoints accept. Give the VPC's own, because all its workloads use them. The default accepts all
-      traffic that reaches their private addresses.
-  DatabaseCa:
-    Type: String
-    Default: rds
-    AllowedPattern: (rds|/\S+)?
-    Description: >-
-      Authorities that the functions trust for the database's certificate, besides public ones. rds: those of Amazon RDS and
-      Aurora. A path such as /opt/ca.pem: those in this PEM file of DatabaseCaLayer. Empty: no others.
-  DatabaseCaLayer:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:layer:\S+:[0-9]+)?
-    Description: ARN of the Lambda layer version with DatabaseCa's file. Its files are below /opt.
-  DatabasePort:
-    Type: Number
-    Default: 3306
-    MinValue: 1
-    MaxValue: 65535
-    Description: Port of the database. With VpcId, the functions' security group allows it.
-
-  LogRetentionDays:
-    Type: Number
-    Default: 30
-    AllowedValues: [1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731]
-    Description: Days for which CloudWatch keeps the logs. The database keeps the history of requests separately.
-  DatabaseInstance:
-    Type: String
-    Default: ""
-    AllowedPattern: "[A-Za-z0-9-]{0,63}"
-    Description: >-
-      Identifier of the RDS instance, or of the writer of an Aurora cluster. It turns on alarms for CPU, memory, connections and
-      free storage (no storage alarm for Aurora, which has no such limit).
-  DatabaseConnectionsMax:
-    Type: Number
-    Default: 60
-    MinValue: 1
-    MaxValue: 16000
-    Description: >-
-      Connections at which the alarm database-connections rings: 80 % of max_connections. Only with DatabaseInstance.
-  PermissionsBoundary:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:iam::\S+:policy/\S+)?
-    Description: ARN of the permissions boundary for every role of this stack, if the account needs one.
-  Tracing:
-    Type: String
-    Default: PassThrough
-    AllowedValues: [PassThrough, Active]
-    Description: Active records the functions' calls in AWS X-Ray, at extra cost.
-  DomainName:
-    Type: String
-    Default: ""
-    AllowedPattern: "[a-z0-9.-]{0,253}"
-    Description: Your own domain name for the API, such as muster.example.com. Point it to the output DomainTarget.
-  CertificateArn:
-    Type: String
-    Default: ""
-    AllowedPattern: (arn:\S+:acm:\S+:certificate/\S+)?
-    Description: Certificate of DomainName, in AWS Certificate Manager of this region.
-  EventsVisibilitySeconds:
-    Type: Number
-    Default: 360
-    MinValue: 30
-    MaxValue: 43200
-    Description: Visibility time-out of the queue events. At least six times the time-out of the function that reads it.
 
 Rules:
   TheForgeHasOneAddress:
@@ -587,7 +639,7 @@ Globals:
       Variables:
         # No code reads it. A new value restarts the function, which then reads its secrets at once.
         SECRETS_READ_AT: !Ref SecretsReadAt
-    LoggingConfig:
+    LoggingConfig: &logging
       LogFormat: JSON
       ApplicationLogLevel: INFO
       SystemLogLevel: WARN
@@ -600,7 +652,518 @@ Globals:
       - !Ref AWS::NoValue
 
 Resources:
-  # --- requests over HTTP ------------------------------------------------------------------------------------------
+  # --- the four functions, their schedules and the queue -------------------------------------------------------------
+
+  # Answers the API, and stores each request.
+  # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
+  AdmitFunction:
+    Type: AWS::Lambda::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: admit
+      cfn-lint:
+        config:
+          ignore_checks: [W3002] # sam deploy uploads the code.
+    Properties:
+      # Lambda accepts a capacity provider only for a new function. With another name, CloudFormation replaces the function.
+      FunctionName: !If [OnInstances, !Sub "${AWS::StackName}-admit-managed", !Sub "${AWS::StackName}-admit"]
+      Role: !GetAtt AdmitRole.Arn
+      Timeout: 10
+      Code: .
+      Runtime: provided.al2023
+      Handler: bootstrap
+      Architectures: [!Ref Architecture]
+      TracingConfig:
+        Mode: !Ref Tracing
+      Layers: !If [WithCaLayer, [!Ref DatabaseCaLayer], !Ref AWS::NoValue]
+      LoggingConfig: *logging
+      Tags:
+        - { Key: "lambda:createdBy", Value: SAM }
+      # Managed Instances need 2 GB or more, use the network of their provider, and have no reserved concurrency.
+      MemorySize: !If [OnInstances, 2048, 256]
+      VpcConfig: !If
+        - OnInstances
+        - !Ref AWS::NoValue
+        - !If [InVpc, { SubnetIds: !Ref SubnetIds, SecurityGroupIds: [!Ref FunctionsGroup] }, !Ref AWS::NoValue]
+      # Each sandbox holds one database connection, so this also limits the connections of admit.
+      ReservedConcurrentExecutions: !If [ReserveAdmit, !Ref AdmitConcurrency, !Ref AWS::NoValue]
+      CapacityProviderConfig: !If
+        - OnInstances
+        - LambdaManagedInstancesCapacityProviderConfig:
+            CapacityProviderArn: !Ref AdmitCapacityProviderArn
+            PerExecutionEnvironmentMaxConcurrency: 64
+        - !Ref AWS::NoValue
+      # Only requests in one process merge, and each process has its own connections. So their number is small and fixed.
+      FunctionScalingConfig: !If [OnInstances, { MinExecutionEnvironments: 3, MaxExecutionEnvironments: 3 }, !Ref AWS::NoValue]
+      # Only published versions run on instances. A call without a version goes to $LATEST.PUBLISHED.
+      PublishToLatestPublished: !If [OnInstances, true, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          <<:
+            - &database-variables
+              STAGE: !Ref Stage
+              METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+              DATABASE_URL: !Ref DatabaseUrl
+              DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
+              # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
+              SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3+${ReadsConcurrency}", ""]
+            - &member-variables
+              JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
+              MEMBER_CLAIMS: !Ref MemberClaims
+              OPERATOR_CLAIM: !Ref OperatorClaim
+              OPERATOR_VALUE: !Ref OperatorValue
+            - &caller-variables
+              CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
+              CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
+              JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
+              DEV_PRINCIPAL: !Ref DevPrincipal
+              PERSON_CLAIM: !Ref PersonClaim
+              NAMES_CLAIM: !Ref NamesClaim
+              GROUPS_CLAIM: !Ref GroupsClaim
+              ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
+          SECRETS_READ_AT: !Ref SecretsReadAt
+          STACK_NAME: !Ref AWS::StackName
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${AdmitSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/admit#database_url"]
+          # settle notes the head of the branch for a new change, so that this never waits for a round.
+          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+          # admit starts a round if the partition's slot is free.
+          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
+          STRICT_TARGETS: !Ref StrictTargets
+          # admit never calls the forge. It only names it in GET /repositories.
+          FORGE_URL: !Ref ForgeUrl
+          GITLAB_URL: !Ref GitlabUrl
+          PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]
+          PAGE_CLIENT_ID: !If [PageSignsIn, !Ref PageClientId, ""]
+          PAGE_SCOPE: !Ref PageScope
+          PAGE_TOKEN_ORIGIN: !Ref PageTokenOrigin
+          PAGE_TOKEN: !Ref PageToken
+          PAGE_AUDIENCE: !Ref PageAudience
+          LOGIN_CLIENT_ID: !Ref LoginClientId
+          LOGIN_CLIENT_SECRET: !Ref LoginClientSecret
+          LOGIN_PORT: !Ref LoginPort
+          HOT_ROW_MODE: !Ref HotRowMode
+          HOT_ROW_PERMITS: !Ref HotRowPermits
+          HOT_ROW_GROUP_MAX: !Ref HotRowGroupMax
+          HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
+          HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
+
+  # Claims the waiting requests as a batch, and opens its merge request.
+  ClaimRoundFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: claim-round
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-claim-round
+      Role: !GetAtt ClaimRoundRole.Arn
+      Timeout: 60
+      # A round handles several partitions at once, and holds a batch's content for each.
+      MemorySize: 512
+      # Two, so that a manual round during a scheduled one is answered with the batch in the slot. The database guards the slot.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      # The end of a batch starts the next round if requests wait. Without webhooks this is a chain of invocations, which Lambda would stop after 16.
+      RecursiveLoop: Allow
+      # The next scheduled call tries again, or the person who waits for the answer.
+      EventInvokeConfig: &no-retries
+        MaximumRetryAttempts: 0
+        MaximumEventAgeInSeconds: 60
+      Environment:
+        Variables:
+          <<:
+            - *database-variables
+            - &relay-variables
+              FORGE: !Ref Forge
+              FORGE_URL: !Ref ForgeUrl
+              FORGE_APP_ID: !Ref ForgeAppId
+              FORGE_TOKEN: !Ref ForgeToken
+              FORGE_TOKEN_SECRET: !If
+                - Generates
+                - !Sub "${ForgeSecret}#forge_token"
+                - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
+              GITLAB_URL: !Ref GitlabUrl
+              GITLAB_TOKEN: !Ref GitlabToken
+              EVENTS_QUEUE_URL: !Ref EventsQueue
+              NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
+              # A name, because claim-round cannot refer to itself.
+              CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
+              # For reminders to check a merge request whose webhook does not arrive.
+              MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${ClaimRoundSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/claim-round#database_url"]
+      Events:
+        Rounds:
+          Type: ScheduleV2
+          Properties:
+            <<: &schedule
+              PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+              RetryPolicy:
+                MaximumRetryAttempts: 0
+            Name: !Sub ${AWS::StackName}-claim-round
+            ScheduleExpression: !Ref RoundSchedule
+            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+
+  # Finds out how a batch has ended, when a hint arrives on the queue.
+  SettleFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: settle
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-settle
+      Role: !GetAtt SettleRole.Arn
+      Timeout: 60
+      RecursiveLoop: Allow # As for claim-round.
+      # The queue's MaximumConcurrency. With fewer, refused messages would become dead letters.
+      ReservedConcurrentExecutions: !If [Reserve, !Ref SettleConcurrency, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables]
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${SettleSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/settle#database_url"]
+      Events:
+        MrStatus:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt MrStatusQueue.Arn
+            BatchSize: 10
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            ScalingConfig:
+              MaximumConcurrency: !Ref SettleConcurrency
+
+  # Finishes the work that a crash or a lost message has left.
+  SweepFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: sweep
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-sweep
+      Role: !GetAtt SweepRole.Arn
+      Timeout: 60
+      MemorySize: 512 # As for claim-round.
+      # One sweep at a time is enough, and two do no harm. The second can start while the first reaches its time limit.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables]
+          DATABASE_SECRET: !If
+            - Generates
+            - !Sub "${SweepSecret}#${Migration.Address}"
+            - !If [IsLocal, "", !Sub "${SecretName}/sweep#database_url"]
+      Events:
+        Sweeps:
+          Type: ScheduleV2
+          Properties:
+            <<: *schedule
+            Name: !Sub ${AWS::StackName}-sweep
+            ScheduleExpression: !Ref SweepSchedule
+            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+
+  # Hints from the webhook. A lost hint only costs time, because the sweep asks the forge.
+  MrStatusQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-mr-status
+      SqsManagedSseEnabled: true
+      # Six times the time-out of its consumer, so that no message is delivered twice in parallel.
+      VisibilityTimeout: 360
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt MrStatusDeadLetters.Arn
+        maxReceiveCount: 5
+
+  MrStatusDeadLetters:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-mr-status-dead
+      SqsManagedSseEnabled: true
+      MessageRetentionPeriod: 1209600
+
+  # --- helper functions ----------------------------------------------------------------------------------------------
+
+  WebhookFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: webhook
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-webhook
+      Role: !GetAtt WebhookRole.Arn
+      Timeout: 10
+      # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
+      # asks the forge.
+      ReservedConcurrentExecutions: !If [Reserve, 5, !Ref AWS::NoValue]
+      Environment:
+        Variables:
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          FORGE: !Ref Forge
+          WEBHOOK_TOKEN: !Ref WebhookToken
+          WEBHOOK_TOKEN_SECRET: !If [NotLocal, !Sub "${WebhookSecret}#webhook_token", ""]
+          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
+
+  # Answers POST /ops. It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
+  OrdersFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: orders
+    Properties:
+      <<: &orders
+        Role: !GetAtt OrdersRole.Arn
+        # The gateway waits for 30 s. A long action continues in the next call.
+        Timeout: 29
+        MemorySize: 512 # As for claim-round.
+        Environment:
+          Variables:
+            <<: [*database-variables, *relay-variables, *member-variables, *caller-variables]
+            DATABASE_SECRET: &database-secret-of-ops !If
+              - Generates
+              - !Sub "${OpsSecret}#${Migration.Address}"
+              - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
+      FunctionName: !Sub ${AWS::StackName}-orders
+      ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
+
+  # Answers POST /ops/read with the code of orders. It has its own sandboxes, so jobs that read values cannot delay an operator.
+  ReadsFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: orders
+    Properties:
+      <<: *orders
+      FunctionName: !Sub ${AWS::StackName}-reads
+      ReservedConcurrentExecutions: !If [Reserve, !Ref ReadsConcurrency, !Ref AWS::NoValue]
+
+  OpsFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: ops
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-ops
+      Role: !GetAtt OpsRole.Arn
+      Timeout: 60
+      # For two operators, or for one and the scheduled audit.
+      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          <<: [*database-variables, *relay-variables, *member-variables]
+          API_ID: !Ref HttpApi
+          DATABASE_SECRET: *database-secret-of-ops
+      Events:
+        Audits:
+          Type: ScheduleV2
+          Properties:
+            <<: *schedule
+            Name: !Sub ${AWS::StackName}-audit
+            ScheduleExpression: !Ref AuditSchedule
+            Input: '{"action":"audit","actor":"schedule","reason":"the scheduled audit","newest":true}'
+
+  NotifyFunction:
+    Type: AWS::Serverless::Function
+    Condition: TellPeople
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: notify
+      checkov:
+        skip:
+          - id: CKV_AWS_115
+            comment: Its queue starts at most two.
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-notify
+      Role: !GetAtt NotifyRole.Arn
+      # Enough to wait for the next turn at Teams.
+      Timeout: 45
+      Environment:
+        Variables:
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          NOTIFY_URL: !Ref NotifyUrl
+          NOTIFY_URL_SECRET: !If [WithNotifySecret, !Sub "${NotifySecret}#notify_url", ""]
+          NOTIFY_FORM: !Ref NotifyForm
+          NOTIFY_EVENTS: !Ref NotifyEvents
+          PUBLIC_URL: !If
+            - HasPublicUrl
+            - !Ref PublicUrl
+            - !If [WithDomain, !Sub "https://${DomainName}", !GetAtt HttpApi.ApiEndpoint]
+      Events:
+        Notices:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt NoticesQueue.Arn
+            # A summary contains the events of one invocation.
+            BatchSize: !If [TellChat, 1000, 10]
+            MaximumBatchingWindowInSeconds: !If [TellChat, 10, 0]
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            ScalingConfig:
+              MaximumConcurrency: 2
+
+  MigrateFunction:
+    Type: AWS::Serverless::Function
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: migrate
+      checkov:
+        skip:
+          - id: CKV_AWS_115
+            comment: Only a deployment or an operator calls it. The database allows one migration at a time.
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-migrate
+      Role: !GetAtt MigrateRole.Arn
+      # Indexing a large table can take minutes.
+      Timeout: 900
+      EventInvokeConfig: *no-retries
+      Environment:
+        Variables:
+          STAGE: !Ref Stage
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          DATABASE_URL: !Ref DatabaseUrl
+          SECRET_NAME: !If [Generates, !Sub "${AWS::StackName}/stack", !If [IsLocal, "", !Ref SecretName]]
+          DATABASE_ADMIN_SECRET: !If
+            - Generates
+            - !Sub "${DatabaseAdminSecret}#mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}"
+            - ""
+          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
+
+  # CloudFormation calls migrate when one of these properties changes. The functions take the database's address from the answer,
+  # so their new code starts after the migration. The answer goes to S3, which a stack without DatabaseHost need not reach.
+  Migration:
+    Type: Custom::Migration
+    Condition: Generates
+    DeletionPolicy: Retain
+    UpdateReplacePolicy: Retain
+    Properties:
+      ServiceToken: !GetAtt MigrateFunction.Arn
+      ServiceTimeout: 960
+      # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
+      Schema: 45
+      Grants: "ce2c87c0c8f3"
+      Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
+      SecretsReadAt: !Ref SecretsReadAt
+      # DependsOn cannot have a condition.
+      After:
+        - !If [OpensDatabase, !Ref DatabaseIngress, ""]
+        - !If [WithSecretsEndpoint, !Ref SecretsEndpoint, ""]
+
+  # --- daily calls ---------------------------------------------------------------------------------------------------
+
+  # Lambda deactivates a function in a VPC after 14 idle days, and its next calls fail. No other schedule calls these functions.
+  WakeAdmit:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: &daily
+        ScheduleExpression: rate(1 day)
+        FlexibleTimeWindow: { Mode: "OFF" }
+      Name: !Sub ${AWS::StackName}-wake-admit
+      Target:
+        <<: &wake
+          RoleArn: !GetAtt WakeRole.Arn
+          Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
+        Arn: !GetAtt AdmitFunction.Arn
+  WakeOrders:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: *daily
+      Name: !Sub ${AWS::StackName}-wake-orders
+      Target: { <<: *wake, Arn: !GetAtt OrdersFunction.Arn }
+  WakeReads:
+    Type: AWS::Scheduler::Schedule
+    Properties:
+      <<: *daily
+      Name: !Sub ${AWS::StackName}-wake-reads
+      Target: { <<: *wake, Arn: !GetAtt ReadsFunction.Arn }
+  WakeRole:
+    Type: AWS::IAM::Role
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal:
+              Service: scheduler.amazonaws.com
+            Action: sts:AssumeRole
+      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+      Policies:
+        - PolicyName: wake
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Effect: Allow
+                Action: lambda:InvokeFunction
+                Resource: [!GetAtt AdmitFunction.Arn, !GetAtt OrdersFunction.Arn, !GetAtt ReadsFunction.Arn]
+
+  # --- queues of events ----------------------------------------------------------------------------------------------
+
+  # Domain events for programs that subscribe, such as request.merged and batch.failed.
+  EventsQueue:
+    Type: AWS::SQS::Queue
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-events
+      SqsManagedSseEnabled: true
+      VisibilityTimeout: !Ref EventsVisibilitySeconds
+      MessageRetentionPeriod: 1209600
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
+        maxReceiveCount: 5
+  EventsDeadLetters:
+    Type: AWS::SQS::Queue
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-events-dead
+      SqsManagedSseEnabled: true
+      MessageRetentionPeriod: 1209600
+  # The same events for the function notify, so that it takes none from other readers. Empty without notify.
+  NoticesQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-notices
+      SqsManagedSseEnabled: true
+      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
+      VisibilityTimeout: 300
+      MessageRetentionPeriod: 345600
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
+        maxReceiveCount: 288 # A day.
+  # Local functions call SQS over plain HTTP.
+  QueuesOverTls:
+    Type: AWS::SQS::QueuePolicy
+    Condition: NotLocal
+    Properties:
+      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue]
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Deny
+            Principal: "*"
+            Action: sqs:*
+            Resource: "*"
+            Condition:
+              Bool:
+                aws:SecureTransport: "false"
+
+  # --- the HTTP API --------------------------------------------------------------------------------------------------
 
   # The template defines each route, because SAM's API events make different routes on AWS and locally.
   HttpApi:
@@ -658,246 +1221,106 @@ Resources:
       JwtConfiguration:
         Issuer: !Ref JwtIssuer
         Audience: !Ref JwtAudience
-
   AdmitIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: &integration
+        ApiId: !Ref HttpApi
+        IntegrationType: AWS_PROXY
+        PayloadFormatVersion: "2.0"
       IntegrationUri: !GetAtt AdmitFunction.Arn
-      PayloadFormatVersion: "2.0"
   AdmitPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: &gateway-may-invoke
+        Action: lambda:InvokeFunction
+        Principal: apigateway.amazonaws.com
       FunctionName: !Ref AdmitFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*
   PostRequestsRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
-      ApiId: !Ref HttpApi
+      <<:
+        - &to-admit
+          ApiId: !Ref HttpApi
+          Target: !Sub integrations/${AdmitIntegration}
+        - &signed-in
+          AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
+          AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
+          AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
       RouteKey: POST /requests
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
   PostBatchRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /requests/batch
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /requests/batch", <<: [*to-admit, *signed-in] }
   ListRequestsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /requests
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /requests", <<: [*to-admit, *signed-in] }
   GetRequestRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /requests/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /requests/{operation_id}", <<: [*to-admit, *signed-in] }
   DeleteRequestRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /requests/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /requests/{operation_id}", <<: [*to-admit, *signed-in] }
   ListAccessesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /accesses
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /accesses", <<: [*to-admit, *signed-in] }
   ListBatchesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /batches
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /batches", <<: [*to-admit, *signed-in] }
   GetBatchRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /batches/{id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /batches/{id}", <<: [*to-admit, *signed-in] }
   GetStatusRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /status
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /status", <<: [*to-admit, *signed-in] }
   ListProposalsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /proposals
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /proposals", <<: [*to-admit, *signed-in] }
   GetProposalRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /proposals/{proposal_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /proposals/{proposal_id}", <<: [*to-admit, *signed-in] }
   DeleteProposalRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /proposals/{proposal_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /proposals/{proposal_id}", <<: [*to-admit, *signed-in] }
   PostDecisionRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /proposals/{proposal_id}/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /proposals/{proposal_id}/decisions", <<: [*to-admit, *signed-in] }
   ListReviewsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /reviews
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /reviews", <<: [*to-admit, *signed-in] }
   ListReviewDecisionsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /reviews/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /reviews/decisions", <<: [*to-admit, *signed-in] }
   PostReviewDecisionsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: POST /reviews/decisions
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "POST /reviews/decisions", <<: [*to-admit, *signed-in] }
   ListOffersRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /offers
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /offers", <<: [*to-admit, *signed-in] }
   ListRepositoriesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /repositories
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /repositories", <<: [*to-admit, *signed-in] }
   GetMeRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /me
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /me", <<: [*to-admit, *signed-in] }
   ListHoldsRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /holds
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /holds", <<: [*to-admit, *signed-in] }
   DeleteHoldRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: DELETE /holds/{operation_id}
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "DELETE /holds/{operation_id}", <<: [*to-admit, *signed-in] }
   ListValuesRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values", <<: [*to-admit, *signed-in] }
   GetValueHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values/history
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values/history", <<: [*to-admit, *signed-in] }
   PlanRollbackRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /values/rollback
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /values/rollback", <<: [*to-admit, *signed-in] }
   GetHistoryRoute:
     Type: AWS::ApiGatewayV2::Route
-    Properties:
-      ApiId: !Ref HttpApi
-      RouteKey: GET /history
-      Target: !Sub integrations/${AdmitIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+    Properties: { RouteKey: "GET /history", <<: [*to-admit, *signed-in] }
   GetPageRoute:
     Type: AWS::ApiGatewayV2::Route
     Metadata:
@@ -906,9 +1329,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The page holds no data. It asks its reader to sign in and reads the other routes.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   SignInRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -918,9 +1340,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The answer has only the public settings with which muster login gets a token.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /sign-in
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetHealthRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -930,9 +1351,8 @@ Resources:
           - id: CKV_AWS_309
             comment: A monitor calls it without a token. The answer has no data of requests.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /health
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetStackRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -942,9 +1362,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The command reads the name of the stack and the kind of sign-in before it signs in.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /stack
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetOpenApiRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -954,9 +1373,8 @@ Resources:
           - id: CKV_AWS_309
             comment: The description of the API is the same for every stack.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /openapi.json
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   GetProblemRoute:
     Type: AWS::ApiGatewayV2::Route
@@ -966,46 +1384,55 @@ Resources:
           - id: CKV_AWS_309
             comment: The explanation of an error is the same for every stack.
     Properties:
-      ApiId: !Ref HttpApi
+      <<: *to-admit
       RouteKey: GET /problems/{name}
-      Target: !Sub integrations/${AdmitIntegration}
       AuthorizationType: NONE
   OrdersIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: *integration
       IntegrationUri: !GetAtt OrdersFunction.Arn
-      PayloadFormatVersion: "2.0"
   OrdersPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: *gateway-may-invoke
       FunctionName: !Ref OrdersFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/ops
   PostOpsRoute:
     Type: AWS::ApiGatewayV2::Route
     Properties:
+      <<: *signed-in
       ApiId: !Ref HttpApi
       RouteKey: POST /ops
       Target: !Sub integrations/${OrdersIntegration}
-      AuthorizationType: !If [GatewayChecksTokens, JWT, !If [CallersSign, AWS_IAM, NONE]]
-      AuthorizerId: !If [GatewayChecksTokens, !Ref Authorizer, !Ref AWS::NoValue]
-      AuthorizationScopes: !If [TokensNeedAScope, !Ref JwtScopes, !Ref AWS::NoValue]
+  ReadsIntegration:
+    Type: AWS::ApiGatewayV2::Integration
+    Properties:
+      <<: *integration
+      IntegrationUri: !GetAtt ReadsFunction.Arn
+  ReadsPermission:
+    Type: AWS::Lambda::Permission
+    Properties:
+      <<: *gateway-may-invoke
+      FunctionName: !Ref ReadsFunction
+      SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/ops/read
+  PostOpsReadRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Properties:
+      <<: *signed-in
+      ApiId: !Ref HttpApi
+      RouteKey: POST /ops/read
+      Target: !Sub integrations/${ReadsIntegration}
   WebhookIntegration:
     Type: AWS::ApiGatewayV2::Integration
     Properties:
-      ApiId: !Ref HttpApi
-      IntegrationType: AWS_PROXY
+      <<: *integration
       IntegrationUri: !GetAtt WebhookFunction.Arn
-      PayloadFormatVersion: "2.0"
   WebhookPermission:
     Type: AWS::Lambda::Permission
     Properties:
+      <<: *gateway-may-invoke
       FunctionName: !Ref WebhookFunction
-      Action: lambda:InvokeFunction
-      Principal: apigateway.amazonaws.com
       SourceArn: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/*/POST/webhooks/${Forge}
   # The forge cannot sign in, so the function checks the token or signature of each delivery.
   WebhookRoute:
@@ -1021,28 +1448,32 @@ Resources:
       Target: !Sub integrations/${WebhookIntegration}
       AuthorizationType: NONE
 
+  # --- roles of the functions ----------------------------------------------------------------------------------------
+
   AdmitRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: &role
+        AssumeRolePolicyDocument:
+          Version: "2012-10-17"
+          Statement:
+            - Effect: Allow
+              Principal:
+                Service: lambda.amazonaws.com
+              Action: sts:AssumeRole
+        PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
+        ManagedPolicyArns:
+          - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
+          - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
+          - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
       Policies:
         - PolicyName: admit
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
               # The group's ARN ends with a star, which means all streams of this group.
-              - Effect: Allow
+              - &write-logs
+                Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt FunctionLogs.Arn
               # Secrets Manager adds a hyphen and six characters to a name.
@@ -1052,193 +1483,30 @@ Resources:
                   - Generates
                   - !GetAtt AdmitSecret.Id
                   - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/admit-??????
-              - Effect: Allow
+              - &send-hints
+                Effect: Allow
                 Action: sqs:SendMessage
                 Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
+              - &start-rounds
+                Effect: Allow
                 Action: lambda:InvokeFunction
                 Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-              - !If
+              - &read-callers !If
                 - FunctionsCheckTokens
                 - Effect: Allow
                   Action: secretsmanager:GetSecretValue
                   Resource: !GetAtt CallersSecret.Id
                 - !Ref AWS::NoValue
-  # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
-  AdmitFunction:
-    Type: AWS::Lambda::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: admit
-      cfn-lint:
-        config:
-          ignore_checks: [W3002] # sam deploy uploads the code.
-    Properties:
-      # Lambda accepts a capacity provider only for a new function. With another name, CloudFormation replaces the function.
-      FunctionName: !If [OnInstances, !Sub "${AWS::StackName}-admit-managed", !Sub "${AWS::StackName}-admit"]
-      Role: !GetAtt AdmitRole.Arn
-      Timeout: 10
-      Code: .
-      Runtime: provided.al2023
-      Handler: bootstrap
-      Architectures: [!Ref Architecture]
-      TracingConfig:
-        Mode: !Ref Tracing
-      Layers: !If [WithCaLayer, [!Ref DatabaseCaLayer], !Ref AWS::NoValue]
-      LoggingConfig:
-        LogFormat: JSON
-        ApplicationLogLevel: INFO
-        SystemLogLevel: WARN
-        LogGroup: !If [IsLocal, !Ref AWS::NoValue, !Ref FunctionLogs]
-      Tags:
-        - { Key: "lambda:createdBy", Value: SAM }
-      # Managed Instances need 2 GB or more, use the network of their provider, and have no reserved concurrency.
-      MemorySize: !If [OnInstances, 2048, 256]
-      VpcConfig: !If
-        - OnInstances
-        - !Ref AWS::NoValue
-        - !If [InVpc, { SubnetIds: !Ref SubnetIds, SecurityGroupIds: [!Ref FunctionsGroup] }, !Ref AWS::NoValue]
-      # Each sandbox holds one database connection, so this also limits the connections of admit.
-      ReservedConcurrentExecutions: !If [ReserveAdmit, !Ref AdmitConcurrency, !Ref AWS::NoValue]
-      CapacityProviderConfig: !If
-        - OnInstances
-        - LambdaManagedInstancesCapacityProviderConfig:
-            CapacityProviderArn: !Ref AdmitCapacityProviderArn
-            PerExecutionEnvironmentMaxConcurrency: 64
-        - !Ref AWS::NoValue
-      # Only requests in one process merge, and each process has its own connections. So their number is small and fixed.
-      FunctionScalingConfig: !If [OnInstances, { MinExecutionEnvironments: 3, MaxExecutionEnvironments: 3 }, !Ref AWS::NoValue]
-      # Only published versions run on instances. A call without a version goes to $LATEST.PUBLISHED.
-      PublishToLatestPublished: !If [OnInstances, true, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          SECRETS_READ_AT: !Ref SecretsReadAt
-          STACK_NAME: !Ref AWS::StackName
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${AdmitSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/admit#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          # settle notes the head of the branch for a new change, so that this never waits for a round.
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # admit starts a round if the partition's slot is free.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          DEV_PRINCIPAL: !Ref DevPrincipal
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-          STRICT_TARGETS: !Ref StrictTargets
-          # admit never calls the forge. It only names it in GET /repositories.
-          FORGE_URL: !Ref ForgeUrl
-          GITLAB_URL: !Ref GitlabUrl
-          CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
-          CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
-          JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          PERSON_CLAIM: !Ref PersonClaim
-          NAMES_CLAIM: !Ref NamesClaim
-          ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
-          GROUPS_CLAIM: !Ref GroupsClaim
-          PAGE_ISSUER: !If [PageSignsIn, !Ref JwtIssuer, ""]
-          PAGE_CLIENT_ID: !If [PageSignsIn, !Ref PageClientId, ""]
-          PAGE_SCOPE: !Ref PageScope
-          PAGE_TOKEN_ORIGIN: !Ref PageTokenOrigin
-          PAGE_TOKEN: !Ref PageToken
-          PAGE_AUDIENCE: !Ref PageAudience
-          LOGIN_CLIENT_ID: !Ref LoginClientId
-          LOGIN_CLIENT_SECRET: !Ref LoginClientSecret
-          LOGIN_PORT: !Ref LoginPort
-          HOT_ROW_MODE: !Ref HotRowMode
-          HOT_ROW_PERMITS: !Ref HotRowPermits
-          HOT_ROW_GROUP_MAX: !Ref HotRowGroupMax
-          HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
-          HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
-  WebhookRole:
-    Type: AWS::IAM::Role
-    Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
-      Policies:
-        - PolicyName: webhook
-          PolicyDocument:
-            Version: "2012-10-17"
-            Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt MrStatusQueue.Arn
-              - !If
-                - NotLocal
-                - Effect: Allow
-                  Action: secretsmanager:GetSecretValue
-                  Resource: !GetAtt WebhookSecret.Id
-                - !Ref AWS::NoValue
-  WebhookFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: webhook
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-webhook
-      Role: !GetAtt WebhookRole.Arn
-      Timeout: 10
-      # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
-      # asks the forge.
-      ReservedConcurrentExecutions: !If [Reserve, 5, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          FORGE: !Ref Forge
-          WEBHOOK_TOKEN: !Ref WebhookToken
-          WEBHOOK_TOKEN_SECRET: !If [NotLocal, !Sub "${WebhookSecret}#webhook_token", ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-
-  # --- rounds ------------------------------------------------------------------------------------------------------
-
   ClaimRoundRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: claim-round
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1247,115 +1515,21 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/claim-round-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
+              - &send-to-all-queues
+                Effect: Allow
                 Action: sqs:SendMessage
                 Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  ClaimRoundFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: claim-round
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-claim-round
-      Role: !GetAtt ClaimRoundRole.Arn
-      Timeout: 60
-      # A round handles several partitions at once, and holds a batch's content for each.
-      MemorySize: 512
-      # Two, so that a manual round during a scheduled one is answered with the batch in the slot. The database guards the slot.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # The end of a batch starts the next round if requests wait. Without webhooks this is a chain of invocations, which Lambda would stop after 16.
-      RecursiveLoop: Allow
-      # No retries: the next scheduled round tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${ClaimRoundSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/claim-round#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          # For reminders to check a merge request whose webhook does not arrive.
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-      Events:
-        Rounds:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-claim-round
-            ScheduleExpression: !Ref RoundSchedule
-            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
-
-  # --- settlement --------------------------------------------------------------------------------------------------
-
-  # Hints from the webhook. A lost hint only costs time, because the sweep asks the forge.
-  MrStatusQueue:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-mr-status
-      SqsManagedSseEnabled: true
-      # Six times the time-out of its consumer, so that no message is delivered twice in parallel.
-      VisibilityTimeout: 360
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt MrStatusDeadLetters.Arn
-        maxReceiveCount: 5
-  MrStatusDeadLetters:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-mr-status-dead
-      SqsManagedSseEnabled: true
-      MessageRetentionPeriod: 1209600
+              - *start-rounds
   SettleRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: settle
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1367,85 +1541,18 @@ Resources:
               - Effect: Allow
                 Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
                 Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  SettleFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: settle
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-settle
-      Role: !GetAtt SettleRole.Arn
-      Timeout: 60
-      RecursiveLoop: Allow # As for claim-round.
-      # The queue's MaximumConcurrency. With fewer, refused messages would become dead letters.
-      ReservedConcurrentExecutions: !If [Reserve, !Ref SettleConcurrency, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${SettleSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/settle#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-      Events:
-        MrStatus:
-          Type: SQS
-          Properties:
-            Queue: !GetAtt MrStatusQueue.Arn
-            BatchSize: 10
-            FunctionResponseTypes: [ReportBatchItemFailures]
-            ScalingConfig:
-              MaximumConcurrency: !Ref SettleConcurrency
+              - *send-to-all-queues
+              - *start-rounds
   SweepRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: sweep
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
+              - *write-logs
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
@@ -1454,196 +1561,37 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/sweep-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  SweepFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: sweep
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-sweep
-      Role: !GetAtt SweepRole.Arn
-      Timeout: 60
-      MemorySize: 512 # As for claim-round.
-      # One sweep at a time is enough, and two do no harm. The second can start while the first reaches its time limit.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # No retries: the next sweep tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${SweepSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/sweep#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-      Events:
-        Sweeps:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-sweep
-            ScheduleExpression: !Ref SweepSchedule
-            Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
-
-  # --- operators and subscribers -----------------------------------------------------------------------------------
-
-  OpsRole:
+              - *send-to-all-queues
+              - *start-rounds
+  WebhookRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
-        - PolicyName: ops
+        - PolicyName: webhook
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
-              - Effect: Allow
-                Action: secretsmanager:GetSecretValue
-                Resource: !If
-                  - Generates
-                  - - !GetAtt OpsSecret.Id
-                    - !GetAtt ForgeSecret.Id
-                  - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
-                    - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]  # For the action doctor.
-                Resource: !GetAtt EventsQueue.Arn
-              - Effect: Allow
-                Action: sqs:SendMessage
-                Resource: !GetAtt NoticesQueue.Arn
-              - Effect: Allow
-                Action: sqs:GetQueueAttributes
-                Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-  OpsFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: ops
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-ops
-      Role: !GetAtt OpsRole.Arn
-      Timeout: 60
-      # For two operators, or for one and the scheduled audit.
-      ReservedConcurrentExecutions: !If [Reserve, 2, !Ref AWS::NoValue]
-      # No retries: an operator waits for the answer, and the next scheduled audit tries again.
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          API_ID: !Ref HttpApi
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${OpsSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-      Events:
-        Audits:
-          Type: ScheduleV2
-          Properties:
-            Name: !Sub ${AWS::StackName}-audit
-            ScheduleExpression: !Ref AuditSchedule
-            Input: '{"action":"audit","actor":"schedule","reason":"the scheduled audit","newest":true}'
-            PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-            RetryPolicy:
-              MaximumRetryAttempts: 0
+              - *write-logs
+              - *send-hints
+              - !If
+                - NotLocal
+                - Effect: Allow
+                  Action: secretsmanager:GetSecretValue
+                  Resource: !GetAtt WebhookSecret.Id
+                - !Ref AWS::NoValue
   OrdersRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: orders
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
-              # Secrets Manager adds a hyphen and six characters to a name.
-              - Effect: Allow
+              - *write-logs
+              - &read-secrets-of-ops
+                Effect: Allow
                 Action: secretsmanager:GetSecretValue
                 Resource: !If
                   - Generates
@@ -1651,134 +1599,41 @@ Resources:
                     - !GetAtt ForgeSecret.Id
                   - - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}-??????
-              - Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]  # For the action doctor.
-                Resource: !GetAtt EventsQueue.Arn
+              - *send-to-all-queues
+              # For the action doctor.
+              - &check-queues
+                Effect: Allow
+                Action: sqs:GetQueueAttributes
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt EventsDeadLetters.Arn, !GetAtt MrStatusQueue.Arn, !GetAtt MrStatusDeadLetters.Arn]
+              - *start-rounds
+              - *read-callers
+  OpsRole:
+    Type: AWS::IAM::Role
+    Properties:
+      <<: *role
+      Policies:
+        - PolicyName: ops
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - *write-logs
+              - *read-secrets-of-ops
               - Effect: Allow
                 Action: sqs:SendMessage
-                Resource: !GetAtt NoticesQueue.Arn
-              - Effect: Allow
-                Action: [sqs:SendMessage, sqs:GetQueueAttributes]
-                Resource: !GetAtt MrStatusQueue.Arn
-              - Effect: Allow
-                Action: lambda:InvokeFunction
-                Resource: !Sub arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${AWS::StackName}-claim-round
-              - !If
-                - FunctionsCheckTokens
-                - Effect: Allow
-                  Action: secretsmanager:GetSecretValue
-                  Resource: !GetAtt CallersSecret.Id
-                - !Ref AWS::NoValue
-  # Answers POST /ops. It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
-  OrdersFunction:
-    Type: AWS::Serverless::Function
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: orders
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-orders
-      Role: !GetAtt OrdersRole.Arn
-      # The gateway waits for 30 s. A long action continues in the next call.
-      Timeout: 29
-      MemorySize: 512 # As for claim-round.
-      ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          DATABASE_SECRET: !If
-            - Generates
-            - !Sub "${OpsSecret}#${Migration.Address}"
-            - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-          # Each sandbox holds one connection. doctor adds up the sum, as CloudFormation cannot.
-          SANDBOXES: !If [Reserve, !Sub "${AdmitConcurrency}+2+${SettleConcurrency}+2+2+3", ""]
-          FORGE: !Ref Forge
-          FORGE_URL: !Ref ForgeUrl
-          FORGE_APP_ID: !Ref ForgeAppId
-          FORGE_TOKEN: !Ref ForgeToken
-          FORGE_TOKEN_SECRET: !If
-            - Generates
-            - !Sub "${ForgeSecret}#forge_token"
-            - !If [IsLocal, "", !Sub "${SecretName}#${Forge}_token#${SecretVersionId}"]
-          GITLAB_URL: !Ref GitlabUrl
-          GITLAB_TOKEN: !Ref GitlabToken
-          EVENTS_QUEUE_URL: !Ref EventsQueue
-          NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
-          MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
-          # A name, because claim-round cannot refer to itself.
-          CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
-          JWT_ISSUER: !If [WithIssuer, !Ref JwtIssuer, ""]
-          MEMBER_CLAIMS: !Ref MemberClaims
-          OPERATOR_CLAIM: !Ref OperatorClaim
-          OPERATOR_VALUE: !Ref OperatorValue
-          CALLERS_SIGN_IN_WITH: !Ref CallersSignInWith
-          CALLERS_SECRET: !If [FunctionsCheckTokens, !Ref CallersSecret, ""]
-          JWT_AUDIENCE: !If [WithIssuer, !Join [",", !Ref JwtAudience], ""]
-          DEV_PRINCIPAL: !Ref DevPrincipal
-          PERSON_CLAIM: !Ref PersonClaim
-          NAMES_CLAIM: !Ref NamesClaim
-          GROUPS_CLAIM: !Ref GroupsClaim
-          ASSUME_EMAIL_VERIFIED: !Ref AssumeEmailVerified
-  # Domain events for programs that subscribe, such as request.merged and batch.failed.
-  EventsQueue:
-    Type: AWS::SQS::Queue
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-events
-      SqsManagedSseEnabled: true
-      VisibilityTimeout: !Ref EventsVisibilitySeconds
-      MessageRetentionPeriod: 1209600
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 5
-  EventsDeadLetters:
-    Type: AWS::SQS::Queue
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-events-dead
-      SqsManagedSseEnabled: true
-      MessageRetentionPeriod: 1209600
-  # The same events for the function notify, so that it takes none from other readers. Empty without notify.
-  NoticesQueue:
-    Type: AWS::SQS::Queue
-    Properties:
-      QueueName: !Sub ${AWS::StackName}-notices
-      SqsManagedSseEnabled: true
-      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
-      VisibilityTimeout: 300
-      MessageRetentionPeriod: 345600
-      RedrivePolicy:
-        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 288 # A day.
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn]
+              - *check-queues
+              - *start-rounds
   NotifyRole:
     Type: AWS::IAM::Role
     Condition: TellPeople
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: notify
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
+              - *write-logs
               - Effect: Allow
                 Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
                 Resource: !GetAtt NoticesQueue.Arn
@@ -1788,86 +1643,16 @@ Resources:
                   Action: secretsmanager:GetSecretValue
                   Resource: !GetAtt NotifySecret.Id
                 - !Ref AWS::NoValue
-  NotifyFunction:
-    Type: AWS::Serverless::Function
-    Condition: TellPeople
-    Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: notify
-      checkov:
-        skip:
-          - id: CKV_AWS_115
-            comment: Its queue starts at most two.
-    Properties:
-      FunctionName: !Sub ${AWS::StackName}-notify
-      Role: !GetAtt NotifyRole.Arn
-      # Enough to wait for the next turn at Teams.
-      Timeout: 45
-      Environment:
-        Variables:
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          NOTIFY_URL: !Ref NotifyUrl
-          NOTIFY_URL_SECRET: !If [WithNotifySecret, !Sub "${NotifySecret}#notify_url", ""]
-          NOTIFY_FORM: !Ref NotifyForm
-          NOTIFY_EVENTS: !Ref NotifyEvents
-          PUBLIC_URL: !If
-            - HasPublicUrl
-            - !Ref PublicUrl
-            - !If [WithDomain, !Sub "https://${DomainName}", !GetAtt HttpApi.ApiEndpoint]
-      Events:
-        Notices:
-          Type: SQS
-          Properties:
-            Queue: !GetAtt NoticesQueue.Arn
-            # A summary contains the events of one invocation.
-            BatchSize: !If [TellChat, 1000, 10]
-            MaximumBatchingWindowInSeconds: !If [TellChat, 10, 0]
-            FunctionResponseTypes: [ReportBatchItemFailures]
-            ScalingConfig:
-              MaximumConcurrency: 2
-  # Local functions call SQS over plain HTTP.
-  QueuesOverTls:
-    Type: AWS::SQS::QueuePolicy
-    Condition: NotLocal
-    Properties:
-      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue]
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Deny
-            Principal: "*"
-            Action: sqs:*
-            Resource: "*"
-            Condition:
-              Bool:
-                aws:SecureTransport: "false"
-
-  # --- the schema and the database's users -------------------------------------------------------------------------
-
   MigrateRole:
     Type: AWS::IAM::Role
     Properties:
-      AssumeRolePolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Principal:
-              Service: lambda.amazonaws.com
-            Action: sts:AssumeRole
-      PermissionsBoundary: !If [WithBoundary, !Ref PermissionsBoundary, !Ref AWS::NoValue]
-      ManagedPolicyArns:
-        - !If [InVpc, !Ref VpcInterfaces, !Ref AWS::NoValue]
-        - !If [WithTracing, !Ref Traces, !Ref AWS::NoValue]
-        - !If [WithSecretsKey, !Ref SecretsKeyUse, !Ref AWS::NoValue]
+      <<: *role
       Policies:
         - PolicyName: migrate
           PolicyDocument:
             Version: "2012-10-17"
             Statement:
-              - Effect: Allow
-                Action: [logs:CreateLogStream, logs:PutLogEvents]
-                Resource: !GetAtt FunctionLogs.Arn
+              - *write-logs
               # Its own secret, and those with the names and passwords of the users that it creates.
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
@@ -1885,170 +1670,41 @@ Resources:
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/settle-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/sweep-??????
                     - !Sub arn:${AWS::Partition}:secretsmanager:${AWS::Region}:${AWS::AccountId}:secret:${SecretName}/ops-??????
-  MigrateFunction:
-    Type: AWS::Serverless::Function
+
+  # --- optional policies of the roles, each for a parameter ----------------------------------------------------------
+
+  Traces:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: WithTracing
     Metadata:
-      BuildMethod: rust-cargolambda
-      BuildProperties:
-        Binary: migrate
       checkov:
         skip:
-          - id: CKV_AWS_115
-            comment: Only a deployment or an operator calls it. The database allows one migration at a time.
+          - id: CKV_AWS_111
+            comment: X-Ray accepts no resource for its write actions.
     Properties:
-      FunctionName: !Sub ${AWS::StackName}-migrate
-      Role: !GetAtt MigrateRole.Arn
-      # Indexing a large table can take minutes.
-      Timeout: 900
-      EventInvokeConfig:
-        MaximumRetryAttempts: 0
-        MaximumEventAgeInSeconds: 60
-      Environment:
-        Variables:
-          STAGE: !Ref Stage
-          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
-          DATABASE_URL: !Ref DatabaseUrl
-          SECRET_NAME: !If [Generates, !Sub "${AWS::StackName}/stack", !If [IsLocal, "", !Ref SecretName]]
-          DATABASE_ADMIN_SECRET: !If
-            - Generates
-            - !Sub "${DatabaseAdminSecret}#mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}"
-            - ""
-          DATABASE_CA: !If [IsLocal, "", !Ref DatabaseCa]
-  # CloudFormation calls migrate when one of these properties changes. The functions take the database's address from the answer,
-  # so their new code starts after the migration. The answer goes to S3, which a stack without DatabaseHost need not reach.
-  Migration:
-    Type: Custom::Migration
-    Condition: Generates
-    DeletionPolicy: Retain
-    UpdateReplacePolicy: Retain
+      Description: Writes traces of Muster's functions to X-Ray.
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
+            Resource: "*"
+  SecretsKeyUse:
+    Type: AWS::IAM::ManagedPolicy
+    Condition: WithSecretsKey
     Properties:
-      ServiceToken: !GetAtt MigrateFunction.Arn
-      ServiceTimeout: 960
-      # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 45
-      Grants: "ce2c87c0c8f3"
-      Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
-      SecretsReadAt: !Ref SecretsReadAt
-      # DependsOn cannot have a condition.
-      After:
-        - !If [OpensDatabase, !Ref DatabaseIngress, ""]
-        - !If [WithSecretsEndpoint, !Ref SecretsEndpoint, ""]
+      Description: Lets Secrets Manager decrypt Muster's secrets for its functions.
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: kms:Decrypt
+            Resource: !Ref SecretsKeyArn
+            Condition:
+              StringEquals:
+                kms:ViaService: !Sub secretsmanager.${AWS::Region}.${AWS::URLSuffix}
 
-  # --- secrets -----------------------------------------------------------------------------------------------------
-
-  # CloudFormation overwrites a stored value when Name, SecretString or GenerateSecretString changes. So never change them.
-  ForgeSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/forge
-      Description: The forge's token. muster setup --stack stores it.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: '{"forge_token":""}'
-  # It stays after the stack is deleted, so it has no fixed name.
-  CallersSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: FunctionsCheckTokens
-    DeletionPolicy: RetainExceptOnCreate
-    UpdateReplacePolicy: Retain
-    Properties:
-      Description: !Sub API tokens and issuers of CI jobs that the stack ${AWS::StackName} accepts.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: "# Entries [[token]] and [[job_issuer]], as in muster.toml.\n"
-  # The secret SecretName also has the forge's token. So without DatabaseHost, webhook and notify read a copy of their own value.
-  # A copy is not JSON, because CloudFormation cannot escape the value.
-  WebhookSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: NotLocal
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/webhook
-      Description: The secret of the forge's webhook.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString: !If
-        - Generates
-        - SecretStringTemplate: "{}"
-          GenerateStringKey: webhook_token
-          ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
-        - !Ref AWS::NoValue
-      SecretString: !If
-        - Generates
-        - !Ref AWS::NoValue
-        - !Sub "read_at=${SecretsReadAt} webhook_token={{resolve:secretsmanager:${SecretName}:SecretString:webhook_token::${SecretVersionId}}}"
-  NotifySecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: WithNotifySecret
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/notify
-      Description: The address to which notify posts.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      SecretString: !If
-        - Generates
-        - '{"notify_url":""}'
-        - !Sub "read_at=${SecretsReadAt} notify_url={{resolve:secretsmanager:${SecretName}:SecretString:notify_url::${SecretVersionId}}}"
-  # A user's name contains the start of the stack's id, so two stacks on one server have different users. These secrets do not
-  # contain the host, because a new host would then generate new passwords.
-  AdmitSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/admit
-      Description: The database user of admit.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_admit"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  ClaimRoundSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/claim-round
-      Description: The database user of claim-round.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_claim_round"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  SettleSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/settle
-      Description: The database user of settle.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_settle"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  SweepSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/sweep
-      Description: The database user of sweep.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_sweep"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-  OpsSecret:
-    Type: AWS::SecretsManager::Secret
-    Condition: Generates
-    Properties:
-      Name: !Sub ${AWS::StackName}/stack/ops
-      Description: The database user of ops and orders.
-      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
-      GenerateSecretString:
-        SecretStringTemplate: !Sub
-          - '{"username":"muster_${Id}_ops"}'
-          - Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
-        GenerateStringKey: password
-
-  # --- policies for callers and operators --------------------------------------------------------------------------
+  # --- policies for callers and operators ----------------------------------------------------------------------------
 
   OperatorPolicy:
     Type: AWS::IAM::ManagedPolicy
@@ -2088,7 +1744,9 @@ Resources:
             Resource: !Sub arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${AWS::StackName}-*
           - Effect: Allow
             Action: execute-api:Invoke
-            Resource: !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+            Resource:
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops/read
   CallerPolicy:
     Type: AWS::IAM::ManagedPolicy
     Condition: CallersSign
@@ -2119,41 +1777,126 @@ Resources:
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/status
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/GET/history
               - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops
+              - !Sub arn:${AWS::Partition}:execute-api:${AWS::Region}:${AWS::AccountId}:${HttpApi}/$default/POST/ops/read
 
-  # --- optional policies of the roles, each for a parameter --------------------------------------------------------
+  # --- secrets -------------------------------------------------------------------------------------------------------
 
-  Traces:
-    Type: AWS::IAM::ManagedPolicy
-    Condition: WithTracing
-    Metadata:
-      checkov:
-        skip:
-          - id: CKV_AWS_111
-            comment: X-Ray accepts no resource for its write actions.
+  # CloudFormation overwrites a stored value when Name, SecretString or GenerateSecretString changes. So never change them.
+  ForgeSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
     Properties:
-      Description: Writes traces of Muster's functions to X-Ray.
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Action: [xray:PutTraceSegments, xray:PutTelemetryRecords]
-            Resource: "*"
-  SecretsKeyUse:
-    Type: AWS::IAM::ManagedPolicy
-    Condition: WithSecretsKey
+      Name: !Sub ${AWS::StackName}/stack/forge
+      Description: The forge's token. muster setup --stack stores it.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: '{"forge_token":""}'
+  # It stays after the stack is deleted, so it has no fixed name.
+  CallersSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: FunctionsCheckTokens
+    DeletionPolicy: RetainExceptOnCreate
+    UpdateReplacePolicy: Retain
     Properties:
-      Description: Lets Secrets Manager decrypt Muster's secrets for its functions.
-      PolicyDocument:
-        Version: "2012-10-17"
-        Statement:
-          - Effect: Allow
-            Action: kms:Decrypt
-            Resource: !Ref SecretsKeyArn
-            Condition:
-              StringEquals:
-                kms:ViaService: !Sub secretsmanager.${AWS::Region}.${AWS::URLSuffix}
+      Description: !Sub API tokens and issuers of CI jobs that the stack ${AWS::StackName} accepts.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: "# Entries [[token]] and [[job_issuer]], as in muster.toml.\n"
+  # The secret SecretName also has the forge's token. So without DatabaseHost, webhook and notify read a copy of their own value.
+  # A copy is not JSON, because CloudFormation cannot escape the value.
+  WebhookSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: NotLocal
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/webhook
+      Description: The secret of the forge's webhook.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString: !If
+        - Generates
+        - SecretStringTemplate: "{}"
+          GenerateStringKey: webhook_token
+          # A comma would split the secret. AWS needs the switch, and the local cloud reads only the list.
+          ExcludePunctuation: true
+          ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
+        - !Ref AWS::NoValue
+      SecretString: !If
+        - Generates
+        - !Ref AWS::NoValue
+        - !Sub "read_at=${SecretsReadAt} webhook_token={{resolve:secretsmanager:${SecretName}:SecretString:webhook_token::${SecretVersionId}}}"
+  NotifySecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: WithNotifySecret
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/notify
+      Description: The address to which notify posts.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      SecretString: !If
+        - Generates
+        - '{"notify_url":""}'
+        - !Sub "read_at=${SecretsReadAt} notify_url={{resolve:secretsmanager:${SecretName}:SecretString:notify_url::${SecretVersionId}}}"
+  # A user's name contains the start of the stack's id, so two stacks on one server have different users. These secrets do not
+  # contain the host, because a new host would then generate new passwords.
+  AdmitSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/admit
+      Description: The database user of admit.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_admit"}'
+          - &stack-id
+            Id: !Select [0, !Split ["-", !Select [2, !Split ["/", !Ref AWS::StackId]]]]
+        GenerateStringKey: password
+  ClaimRoundSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/claim-round
+      Description: The database user of claim-round.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_claim_round"}'
+          - *stack-id
+        GenerateStringKey: password
+  SettleSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/settle
+      Description: The database user of settle.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_settle"}'
+          - *stack-id
+        GenerateStringKey: password
+  SweepSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/sweep
+      Description: The database user of sweep.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_sweep"}'
+          - *stack-id
+        GenerateStringKey: password
+  OpsSecret:
+    Type: AWS::SecretsManager::Secret
+    Condition: Generates
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/ops
+      Description: The database user of ops and orders.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        SecretStringTemplate: !Sub
+          - '{"username":"muster_${Id}_ops"}'
+          - *stack-id
+        GenerateStringKey: password
 
-  # --- inside a VPC ------------------------------------------------------------------------------------------------
+  # --- inside a VPC --------------------------------------------------------------------------------------------------
 
   # Lambda uses the function's role to create network interfaces in the subnets. EC2 accepts no narrower resource. The
   # second statement denies these actions to the functions' code.
@@ -2170,7 +1913,7 @@ Resources:
         Version: "2012-10-17"
         Statement:
           - Effect: Allow
-            Action:
+            Action: &interface-actions
               - ec2:CreateNetworkInterface
               - ec2:DescribeNetworkInterfaces
               - ec2:DescribeSubnets
@@ -2179,13 +1922,7 @@ Resources:
               - ec2:UnassignPrivateIpAddresses
             Resource: "*"
           - Effect: Deny
-            Action:
-              - ec2:CreateNetworkInterface
-              - ec2:DescribeNetworkInterfaces
-              - ec2:DescribeSubnets
-              - ec2:DeleteNetworkInterface
-              - ec2:AssignPrivateIpAddresses
-              - ec2:UnassignPrivateIpAddresses
+            Action: *interface-actions
             Resource: "*"
             Condition:
               ArnLike:
@@ -2234,34 +1971,27 @@ Resources:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithSqsEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: &endpoint
+        VpcEndpointType: Interface
+        VpcId: !Ref VpcId
+        SubnetIds: !Ref SubnetIds
+        SecurityGroupIds: [!Ref EndpointsGroup]
+        PrivateDnsEnabled: true
       ServiceName: !Sub com.amazonaws.${AWS::Region}.sqs
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
   LambdaEndpoint:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithLambdaEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: *endpoint
       ServiceName: !Sub com.amazonaws.${AWS::Region}.lambda
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
   SecretsEndpoint:
     Type: AWS::EC2::VPCEndpoint
     Condition: WithSecretsEndpoint
     Properties:
-      VpcEndpointType: Interface
+      <<: *endpoint
       ServiceName: !Sub com.amazonaws.${AWS::Region}.secretsmanager
-      VpcId: !Ref VpcId
-      SubnetIds: !Ref SubnetIds
-      SecurityGroupIds: [!Ref EndpointsGroup]
-      PrivateDnsEnabled: true
 
-  # --- logs, metrics from logs, alarms -----------------------------------------------------------------------------
+  # --- logs and alarms -----------------------------------------------------------------------------------------------
 
   FunctionLogs:
     Type: AWS::Logs::LogGroup
@@ -2291,6 +2021,13 @@ Resources:
   LoggedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<:
+        - &to-topic
+          AlarmActions: [!Ref AlarmTopic]
+          OKActions: [!Ref AlarmTopic]
+        - &from-threshold
+          ComparisonOperator: GreaterThanOrEqualToThreshold
+          TreatMissingData: notBreaching
       AlarmName: !Sub ${AWS::StackName}-logged-alarm
       AlarmDescription: "The code logged an alarm, or found contradictory data. Read the log. See docs/RUNBOOK.md#logged-alarm"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2299,29 +2036,27 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   BatchBlockedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<:
+        - *to-topic
+        # For values that the sweep reads. While it cannot read them, a ringing alarm goes on ringing.
+        - &from-threshold-at-last-sweep
+          ComparisonOperator: GreaterThanOrEqualToThreshold
+          TreatMissingData: ignore
       AlarmName: !Sub ${AWS::StackName}-batch-blocked
       AlarmDescription: "A batch is BLOCKED: an operator must act. See docs/RUNBOOK.md#batch-blocked"
       Namespace: !Sub Muster/${AWS::StackName}
-      # The number at the last sweep: the alarm lasts as long as the batch is BLOCKED, even if no sweep runs.
       MetricName: PartitionsBlocked
       Statistic: Maximum
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: ignore
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   InvariantBrokenAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-invariant-broken
       AlarmDescription: "An audit found the same invariant broken twice. See docs/RUNBOOK.md#invariant-broken"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2330,13 +2065,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OldestWaitingAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-oldest-waiting
       AlarmDescription: "A request has waited for more than an hour. See docs/RUNBOOK.md#oldest-waiting"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2345,13 +2077,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 3600
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OldestActiveAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-oldest-active
       AlarmDescription: "A batch has been active for more than three hours. See docs/RUNBOOK.md#oldest-active"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2360,13 +2089,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 10800
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   TokenExpiresAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-token-expires
       AlarmDescription: "The forge's token expires within 14 days. See docs/RUNBOOK.md#token-expires"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2377,11 +2103,10 @@ Resources:
       Threshold: 14
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   OutboxLagAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-outbox-lag
       AlarmDescription: "Effects have been due for ten minutes. See docs/RUNBOOK.md#outbox-lag"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2390,13 +2115,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 2
       Threshold: 600
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   EffectsGivenUpAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold-at-last-sweep]
       AlarmName: !Sub ${AWS::StackName}-effects-given-up
       AlarmDescription: "Muster gave up effects: an operator must act. See docs/RUNBOOK.md#effects-given-up"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2405,13 +2127,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseFaultsAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-faults
       AlarmDescription: "Many transactions ended in a fault. See docs/RUNBOOK.md#database-faults"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2420,85 +2139,71 @@ Resources:
       Period: 300
       EvaluationPeriods: 2
       Threshold: 20
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseCpuAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-cpu
       AlarmDescription: "The database has been busy for 15 minutes. See docs/RUNBOOK.md#database-cpu"
       Namespace: AWS/RDS
       MetricName: CPUUtilization
-      Dimensions:
+      Dimensions: &database-instance
         - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
       Statistic: Average
       Period: 300
       EvaluationPeriods: 3
       Threshold: 80
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseMemoryAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-database-memory
       AlarmDescription: "The database has less than 100 MB of free memory. See docs/RUNBOOK.md#database-memory"
       Namespace: AWS/RDS
       MetricName: FreeableMemory
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Minimum
       Period: 300
       EvaluationPeriods: 3
       Threshold: 100000000
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseStorageAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-database-storage
       AlarmDescription: "The database has less than 5 GB of free storage. See docs/RUNBOOK.md#database-storage"
       Namespace: AWS/RDS
       MetricName: FreeStorageSpace
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Minimum
       Period: 300
       EvaluationPeriods: 3
       Threshold: 5000000000
       ComparisonOperator: LessThanThreshold
       TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   DatabaseConnectionsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: WatchDatabase
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-database-connections
       AlarmDescription: "The database is short of connections. See docs/RUNBOOK.md#database-connections"
       Namespace: AWS/RDS
       MetricName: DatabaseConnections
-      Dimensions:
-        - { Name: DBInstanceIdentifier, Value: !Ref DatabaseInstance }
+      Dimensions: *database-instance
       Statistic: Maximum
       Period: 300
       EvaluationPeriods: 3
       Threshold: !Ref DatabaseConnectionsMax
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   ForgeUnreachableAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-forge-unreachable
       AlarmDescription: "The forge does not answer. See docs/RUNBOOK.md#forge-unreachable"
       Namespace: !Sub Muster/${AWS::StackName}
@@ -2507,13 +2212,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 3
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   MrStatusDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-mr-status-dead-letters
       AlarmDescription: "settle failed five times with hints from the forge. See docs/RUNBOOK.md#mr-status-dead-letters"
       Namespace: AWS/SQS
@@ -2524,13 +2226,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   EventsDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-events-dead-letters
       AlarmDescription: "A reader of the events failed five times with an event. See docs/RUNBOOK.md#events-dead-letters"
       Namespace: AWS/SQS
@@ -2541,13 +2240,10 @@ Resources:
       Period: 300
       EvaluationPeriods: 1
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   HintsDelayedAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-hints-delayed
       AlarmDescription: "Hints wait too long for settle. See docs/RUNBOOK.md#hints-delayed"
       Namespace: AWS/SQS
@@ -2558,18 +2254,15 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 900
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # FILL turns missing points into zeros. Without it, CloudWatch looks for older points first and rings hours later. A metric
   # that never had a point has none to fill, which also counts as breaching.
   SweepSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-sweep-silent
-      AlarmDescription: "No sweep started for 15 minutes. See docs/RUNBOOK.md#sweep-silent"
+      AlarmDescription: "No sweep has read the database for 13 minutes. See docs/RUNBOOK.md#sweep-silent"
       Metrics:
         - Id: told
           Label: sweep-silent
@@ -2579,22 +2272,22 @@ Resources:
           ReturnData: false
           MetricStat:
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Invocations
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
-      EvaluationPeriods: 3
+              # A sweep writes one point, but only if the database has answered.
+              Namespace: !Sub Muster/${AWS::StackName}
+              MetricName: OutboxLagSeconds
+            Period: 60
+            Stat: SampleCount
+      # Longer than the slowest SweepSchedule, and short enough to ring within 15 minutes.
+      EvaluationPeriods: 13
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # Only an audit stops rounds if an invariant breaks.
   AuditSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: *to-topic
       AlarmName: !Sub ${AWS::StackName}-audit-silent
       AlarmDescription: "No audit has finished for six hours. See docs/RUNBOOK.md#audit-silent"
       Metrics:
@@ -2614,11 +2307,10 @@ Resources:
       Threshold: 1
       ComparisonOperator: LessThanThreshold
       TreatMissingData: breaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   SweepSlowAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-sweep-slow
       AlarmDescription: "Sweeps take so long that they may miss active batches. See docs/RUNBOOK.md#sweep-slow"
       Namespace: AWS/Lambda
@@ -2629,177 +2321,98 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 28000
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   # Alarms over several metrics. The local cloud refuses them, so they have the condition NotLocal.
   FunctionErrorsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-function-errors
       AlarmDescription: "Functions end in errors or time-outs. See docs/RUNBOOK.md#function-errors"
       Metrics:
         - Id: told
           Label: function-errors
           # Not +, which gives no value until each function has been called once.
-          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0)])
+          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0), FILL(reads, 0)])
           ReturnData: true
         - Id: admit
           ReturnData: false
           MetricStat:
+            <<: &sum { Period: 300, Stat: Sum }
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
+              <<: &errors { Namespace: AWS/Lambda, MetricName: Errors }
               Dimensions: [{ Name: FunctionName, Value: !Ref AdmitFunction }]
-            Period: 300
-            Stat: Sum
         - Id: webhook
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }] } }
         - Id: claimround
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }] } }
         - Id: settle
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] } }
         - Id: sweep
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }] } }
         - Id: ops
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }] } }
         - Id: orders
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Errors
-              Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
+        - Id: reads
+          ReturnData: false
+          MetricStat: { <<: *sum, Metric: { <<: *errors, Dimensions: [{ Name: FunctionName, Value: !Ref ReadsFunction }] } }
       EvaluationPeriods: 2
       Threshold: 3
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   FunctionThrottlesAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-function-throttles
       AlarmDescription: "Lambda refused calls: too many executions at once. See docs/RUNBOOK.md#function-throttles"
       Metrics:
         - Id: told
           Label: function-throttles
           # Not +, which gives no value until each function has been called once.
-          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0)])
+          Expression: SUM([FILL(admit, 0), FILL(webhook, 0), FILL(claimround, 0), FILL(settle, 0), FILL(sweep, 0), FILL(ops, 0), FILL(orders, 0), FILL(reads, 0)])
           ReturnData: true
         - Id: admit
           ReturnData: false
           MetricStat:
+            <<: *sum
             Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
+              <<: &throttles { Namespace: AWS/Lambda, MetricName: Throttles }
               Dimensions: [{ Name: FunctionName, Value: !Ref AdmitFunction }]
-            Period: 300
-            Stat: Sum
         - Id: webhook
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }] } }
         - Id: claimround
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ClaimRoundFunction }] } }
         - Id: settle
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SettleFunction }] } }
         - Id: sweep
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref SweepFunction }] } }
         - Id: ops
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref OpsFunction }] } }
         - Id: orders
           ReturnData: false
-          MetricStat:
-            Metric:
-              Namespace: AWS/Lambda
-              MetricName: Throttles
-              Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }]
-            Period: 300
-            Stat: Sum
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref OrdersFunction }] } }
+        - Id: reads
+          ReturnData: false
+          MetricStat: { <<: *sum, Metric: { <<: *throttles, Dimensions: [{ Name: FunctionName, Value: !Ref ReadsFunction }] } }
       EvaluationPeriods: 2
       Threshold: 5
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   ApiErrorsAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-api-errors
       AlarmDescription: "5 % of the API's answers, and at least five, were a 5xx. See docs/RUNBOOK.md#api-errors"
       Metrics:
@@ -2827,21 +2440,18 @@ Resources:
             Stat: Sum
       EvaluationPeriods: 2
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
   WebhookSilentAlarm:
     Type: AWS::CloudWatch::Alarm
     Condition: NotLocal
     Properties:
+      <<: [*to-topic, *from-threshold]
       AlarmName: !Sub ${AWS::StackName}-webhook-silent
-      AlarmDescription: "Muster claims batches, but no authentic webhook delivery of the forge arrives. See docs/RUNBOOK.md#webhook-silent"
+      AlarmDescription: "The webhook gets calls, but none reaches Muster with the right secret. See docs/RUNBOOK.md#webhook-silent"
       Metrics:
         - Id: told
           Label: webhook-silent
-          # The second term is 0. It gives the sum a value even if no delivery ever arrived.
-          Expression: IF(FILL(claims, 0) >= 1 AND SUM([FILL(hooks, 0), FILL(claims, 0) * 0]) < 1, 1, 0)
+          # The webhook is optional, so the alarm needs calls. The term with * 0 gives the sum a value if no call was ever authentic.
+          Expression: IF(FILL(claims, 0) >= 1 AND FILL(calls, 0) >= 1 AND SUM([FILL(hooks, 0), FILL(claims, 0) * 0]) < 1, 1, 0)
           ReturnData: true
         - Id: claims
           ReturnData: false
@@ -2851,22 +2461,25 @@ Resources:
               MetricName: BatchesClaimed
             Period: 3600
             Stat: Sum
+        - Id: calls
+          ReturnData: false
+          MetricStat:
+            Metric:
+              Namespace: AWS/Lambda
+              MetricName: Invocations
+              Dimensions: [{ Name: FunctionName, Value: !Ref WebhookFunction }]
+            Period: 3600
+            Stat: Sum
         - Id: hooks
           ReturnData: false
           MetricStat:
             Metric:
-              # Not the function's invocations, which include calls with a wrong secret.
               Namespace: !Sub Muster/${AWS::StackName}
               MetricName: DeliveriesAuthentic
             Period: 3600
             Stat: Sum
       EvaluationPeriods: 3
       Threshold: 1
-      ComparisonOperator: GreaterThanOrEqualToThreshold
-      TreatMissingData: notBreaching
-      AlarmActions: [!Ref AlarmTopic]
-      OKActions: [!Ref AlarmTopic]
-
   Dashboard:
     Type: AWS::CloudWatch::Dashboard
     Properties:
@@ -2878,8 +2491,8 @@ Resources:
             {"type": "metric", "x": 0, "y": 6, "width": 12, "height": 6, "properties": {"title": "Trouble", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "LoggedAlarms"], ["Muster/${AWS::StackName}", "DatabaseFaults"], ["Muster/${AWS::StackName}", "Deadlocks"], ["Muster/${AWS::StackName}", "LockWaits"], ["Muster/${AWS::StackName}", "ForgeUnreachable"], ["Muster/${AWS::StackName}", "EffectsGivenUp"]]}},
             {"type": "metric", "x": 12, "y": 6, "width": 12, "height": 6, "properties": {"title": "Requests that wait", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "RequestsWaiting"]]}},
             {"type": "metric", "x": 0, "y": 12, "width": 12, "height": 6, "properties": {"title": "API", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/ApiGateway", "Count", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "4xx", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "5xx", "ApiId", "${HttpApi}"]]}},
-            {"type": "metric", "x": 12, "y": 12, "width": 12, "height": 6, "properties": {"title": "Functions: errors", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Errors", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OrdersFunction}"]]}},
-            {"type": "metric", "x": 0, "y": 18, "width": 12, "height": 6, "properties": {"title": "Functions: slowest, in ms", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Duration", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OrdersFunction}"]]}},
+            {"type": "metric", "x": 12, "y": 12, "width": 12, "height": 6, "properties": {"title": "Functions: errors", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Errors", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${OrdersFunction}"], ["AWS/Lambda", "Errors", "FunctionName", "${ReadsFunction}"]]}},
+            {"type": "metric", "x": 0, "y": 18, "width": 12, "height": 6, "properties": {"title": "Functions: slowest, in ms", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/Lambda", "Duration", "FunctionName", "${AdmitFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${WebhookFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ClaimRoundFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SettleFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${SweepFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OpsFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${OrdersFunction}"], ["AWS/Lambda", "Duration", "FunctionName", "${ReadsFunction}"]]}},
             {"type": "metric", "x": 12, "y": 18, "width": 12, "height": 6, "properties": {"title": "Queues: messages that wait", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${MrStatusQueue.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${MrStatusDeadLetters.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${EventsQueue.QueueName}"], ["AWS/SQS", "ApproximateNumberOfMessagesVisible", "QueueName", "${EventsDeadLetters.QueueName}"]]}}
           ]}
 

@@ -4,7 +4,7 @@ usage: check_template.py            runs all checks and prints their times; exit
        check_template.py build      builds all functions for release with `sam build`, and prints the sizes of the binaries
        check_template.py build quick  builds them without optimization
 
-cfn-lint and `sam validate --lint` do not check the content of SAM's resources, so cfn-lint also checks the output of the SAM transform.
+`sam validate --lint` runs cfn-lint, which skips the content of SAM's resources. So cfn-lint also checks the output of the SAM transform.
 The dependencies of SAM and checkov conflict with those of the local cloud, so each tool has its own environment in .muster.
 """
 
@@ -27,7 +27,11 @@ NETWORK = CHECKOUT / "templates/network.yaml"
 REGION = "eu-west-1"
 SAM = "aws-sam-cli==1.170.0"
 CHECKOV = "checkov==3.3.30"
-FUNCTIONS = 9
+# Only the rules of cdk-preflight are needed, not the CDK that it requires.
+PREFLIGHT = "--no-deps cdk-preflight==1.9.1 cloudformation-validate==1.14.0"
+PROGRESS_EVERY_S = 30
+# In the target folder: PLATFORM/PROFILE/deps.
+LIBRARIES = "*/*/deps/*.rlib"
 
 
 def main(arguments: list[str]) -> int:
@@ -49,13 +53,15 @@ def checks(sam: pathlib.Path, checkov: pathlib.Path) -> Iterator[tuple[str, bool
     cfn_lint = pathlib.Path(sys.executable).with_name("cfn-lint")
     with tempfile.TemporaryDirectory(dir=MUSTER) as folder:
         made = pathlib.Path(folder) / "transformed.json"
-        yield "cfn-lint", run("cfn-lint of both templates", [cfn_lint, TEMPLATE, NETWORK])
         yield "SAM transform", transform(made)
-        yield "cfn-lint of the transformed", run("cfn-lint of the transformed template", [cfn_lint, made])
+        yield "cfn-lint", run("cfn-lint of the transformed template and the network", [cfn_lint, made, NETWORK])
         yield "rules", rules(made)
+        yield "deployment rules", deployment_rules(made)
         validate: list[str | pathlib.Path] = [sam, "validate", "--lint", "--template", TEMPLATE, "--region", REGION]
         yield "sam validate --lint", run("sam validate --lint", validate)
-        yield "checkov", run("checkov", [checkov, "--config-file", CHECKOUT / ".checkov.yaml", "--file", TEMPLATE, NETWORK])
+        scan: list[str | pathlib.Path] = [checkov, "--config-file", CHECKOUT / ".checkov.yaml", "--file", TEMPLATE, NETWORK]
+        # Without the variable, checkov passes a file that it cannot read. It cannot read a map that replaces an entry of `<<`.
+        yield "checkov", run("checkov", scan, CKV_PARSE_ERROR_FAIL="true")
 
 
 def transform(made: pathlib.Path) -> bool:
@@ -77,36 +83,60 @@ def rules(made: pathlib.Path) -> bool:
     return report("rules of this project", started, "\n".join(breaches), not breaches)
 
 
+def deployment_rules(made: pathlib.Path) -> bool:
+    from samtranslator.yaml_helper import yaml_parse  # A build runs without this package.
+
+    network = made.with_name("network.json")
+    network.write_text(json.dumps(yaml_parse(NETWORK.read_text())))
+    python = installed("venv-preflight", PREFLIGHT) / "python"
+    return run("deployment rules of cdk-preflight", [python, CHECKOUT / "local/python/deployment_rules.py", made, network])
+
+
 def build(sam: pathlib.Path, is_release: bool) -> bool:
-    """Builds all functions with SAM. A release build can take an hour."""
-    architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
-    passed = run(
-        "sam build",
-        [sam, "build", "--template", TEMPLATE, "--region", REGION, "--parameter-overrides", f"Architecture={architecture}"],
-        # The build uses the linker and the C library of this machine.
-        CARGO_LAMBDA_COMPILER="cargo",
-        # SAM accepts only this value here. Without it, SAM builds for release.
-        **({} if is_release else {"SAM_BUILD_MODE": "debug"}),
-    )
-    binaries = sorted((CHECKOUT / ".aws-sam/build").glob("*/bootstrap"))
-    if is_release:
-        for binary in binaries:
-            print(f"  {binary.parent.name:20} {binary.stat().st_size / 1e6:5.1f} MB")
-    return passed and len(binaries) == FUNCTIONS
-
-
-def run(name: str, command: Sequence[str | pathlib.Path], **variables: str) -> bool:
+    """Builds all functions with SAM, and shows its progress."""
     started = time.monotonic()
-    environment = os.environ | {
+    architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
+    # The build uses the linker and the C library of this machine.
+    variables = environment() | {"CARGO_LAMBDA_COMPILER": "cargo"}
+    if not is_release:
+        variables["SAM_BUILD_MODE"] = "debug"
+    command = [str(sam), "build", "--region", REGION, "--parameter-overrides", f"Architecture={architecture}"]
+    with subprocess.Popen(command, cwd=CHECKOUT, env=variables, stdin=subprocess.DEVNULL) as building:
+        show_progress(building)
+    binaries = sorted((CHECKOUT / ".aws-sam/build").glob("*/bootstrap"))
+    sizes = [f"{binary.parent.name:20} {binary.stat().st_size / 1e6:5.1f} MB" for binary in binaries if is_release]
+    passed = building.returncode == 0 and len(binaries) == TEMPLATE.read_text().count("BuildMethod:")
+    return report("sam build", started, "\n".join(sizes), passed)
+
+
+def show_progress(building: subprocess.Popen[bytes]) -> None:
+    """SAM names each function, but hides the output of cargo. The first function also builds the libraries, which takes minutes."""
+    started = time.monotonic()
+    target = CHECKOUT / os.environ.get("CARGO_TARGET_DIR", "target")
+    earlier = set(target.glob(LIBRARIES))
+    while True:
+        try:
+            building.wait(PROGRESS_EVERY_S)
+            return
+        except subprocess.TimeoutExpired:
+            print(f"  {time.monotonic() - started:.0f} s: {len(set(target.glob(LIBRARIES)) - earlier)} new libraries compiled", flush=True)
+
+
+def environment() -> dict[str, str]:
+    return os.environ | {
         "SAM_CLI_TELEMETRY": "0",
         "AWS_DEFAULT_REGION": REGION,
         # Provides cargo-lambda from .muster if the machine has none.
         "PATH": f"{os.environ.get('PATH', '')}{os.pathsep}{MUSTER / 'venv/bin'}",
     }
+
+
+def run(name: str, command: Sequence[str | pathlib.Path], **variables: str) -> bool:
+    started = time.monotonic()
     done = subprocess.run(
         [str(word) for word in command],
         cwd=CHECKOUT,
-        env=environment | variables,
+        env=environment() | variables,
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
@@ -124,19 +154,19 @@ def report(name: str, started: float, output: str, passed: bool) -> bool:
     return passed
 
 
-def installed(name: str, wheel: str) -> pathlib.Path:
-    """Installs this wheel in its own environment, and returns the folder of the programs."""
+def installed(name: str, wheels: str) -> pathlib.Path:
+    """Installs these wheels in their own environment, and returns the folder of the programs."""
     environment = MUSTER / name
     programs = environment / "bin"
     marker = environment / "installed"
-    if marker.exists() and marker.read_text() == wheel:
+    if marker.exists() and marker.read_text() == wheels:
         return programs
-    print(f"tools: installing {wheel} into .muster/{name} (once)", flush=True)
+    print(f"tools: installing {wheels} into .muster/{name} (once)", flush=True)
     subprocess.run(["python3", "-m", "venv", "--clear", str(environment)], check=True)
-    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", wheel]
+    pip = [str(programs / "python"), "-m", "pip", "install", "--quiet", "--no-compile", "--disable-pip-version-check", *wheels.split()]
     if subprocess.run(pip, check=False).returncode != 0:
-        sys.exit(f"pip cannot install {wheel}: is the network reachable?")
-    marker.write_text(wheel)
+        sys.exit(f"pip cannot install {wheels}: is the network reachable?")
+    marker.write_text(wheels)
     return programs
 
 

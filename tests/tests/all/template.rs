@@ -3,7 +3,9 @@
 //! Each rule returns its breaches. It must find none in the real template, and at least one in every mutation.
 
 mod document;
+mod outages;
 mod permissions;
+mod routes;
 mod rules;
 mod secrets;
 mod settings;
@@ -267,6 +269,11 @@ fn every_variable_and_parameter_is_in_the_table_of_settings() {
         settings::of_a_deployment,
         &[("/Parameters/ApiRateLimit/Default", json!(101)), ("/Parameters", json!({ "Unknown": { "Default": "" } }))],
     );
+}
+
+#[test]
+fn every_parameter_is_in_one_group() {
+    hold(rules::parameter_groups, &[("/Metadata/AWS::CloudFormation::Interface/ParameterGroups/0/Parameters/0", json!("VpcId"))]);
 }
 
 #[test]

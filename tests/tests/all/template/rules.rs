@@ -197,7 +197,7 @@ pub fn names(template: &Value) -> Vec<String> {
         // Name is the name of a resource only for some types.
         let named = properties.filter(|(key, _)| {
             matches!(key.as_str(), "FunctionName" | "QueueName" | "LogGroupName" | "AlarmName" | "TopicName" | "DashboardName" | "RoleName")
-                || (*key == "Name" && resource["Type"] == "AWS::SecretsManager::Secret")
+                || (*key == "Name" && matches!(resource["Type"].as_str(), Some("AWS::SecretsManager::Secret" | "AWS::Scheduler::Schedule")))
         });
         let refers = |value: &Value| value["Ref"].is_string() || value["Fn::GetAtt"].is_array();
         let fixed = named
@@ -237,7 +237,7 @@ pub fn ways_in(template: &Value) -> Vec<String> {
             breaches.push(format!("{name} does not mean {meaning}"));
         }
     }
-    for name in ["AdmitFunction", "OrdersFunction"] {
+    for name in ["AdmitFunction", "OrdersFunction", "ReadsFunction"] {
         if template["Resources"][name]["Properties"]["Environment"]["Variables"]["CALLERS_SIGN_IN_WITH"] != mode {
             breaches.push(format!("{name} does not know how callers sign in"));
         }
@@ -272,4 +272,12 @@ pub fn descriptions(template: &Value) -> Vec<String> {
     let all = ["Parameters", "Outputs"].into_iter().flat_map(|kind| template[kind].as_object().into_iter().flatten());
     let silent = all.filter(|(_, one)| one["Description"].as_str().is_none_or(|text| text.len() < 12));
     silent.map(|(name, _)| format!("{name} is not described")).collect()
+}
+
+pub fn parameter_groups(template: &Value) -> Vec<String> {
+    let groups = list(&template["Metadata"]["AWS::CloudFormation::Interface"]["ParameterGroups"]);
+    let grouped: Vec<&str> = groups.into_iter().flat_map(|group| list(&group["Parameters"])).filter_map(Value::as_str).collect();
+    let names = template["Parameters"].as_object().into_iter().flatten().map(|(name, _)| name.as_str());
+    let misplaced = names.filter(|name| grouped.iter().filter(|one| *one == name).count() != 1);
+    misplaced.map(|name| format!("{name} must be in exactly one of the ParameterGroups")).collect()
 }
