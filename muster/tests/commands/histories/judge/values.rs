@@ -111,8 +111,13 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
 /// Whether something has happened that lets this run exit 1.
 fn may_fail(seen: &Seen, run: &Run) -> bool {
     let rest = seen.rest_before(age(seen, run));
-    let had_setback =
-        seen.runs.iter().any(|other| other.is_same_job(run) && other.had_setback && other.exit.is_none_or(|(_, at)| at >= run.sent));
+    // A change has the result of an equal one that has replaced it.
+    let is_replaced = seen.request_of(run).is_some_and(|request| request.superseded_by.is_some());
+    let is_equal = |other: &Run| is_replaced && other.values == run.values;
+    let had_setback = seen
+        .runs
+        .iter()
+        .any(|other| (other.is_same_job(run) || is_equal(other)) && other.had_setback && other.exit.is_none_or(|(_, at)| at >= run.sent));
     let has_met_person = run.places().any(|place| may_have_met_commit(seen, run, place) || seen.branch.has_lacked(place.file, run.sent));
     let has_changed = seen.branch.after(rest).any(|state| run.places().any(|place| state.changed.contains(&place)));
     // A rollback expects the value that it has shown. After a force-push, Muster cannot tell who has changed a value.

@@ -123,6 +123,13 @@ impl Team {
         Some(format!("{} -m advised", command.replace(" -m REASON", "")))
     }
 
+    /// Some orders ask a question, which a script answers with `--yes`.
+    async fn follow(&mut self, advice: &str) {
+        if self.command(Operator, advice).await.1.err.contains("add --yes") {
+            self.command(Operator, &format!("{advice} --yes")).await;
+        }
+    }
+
     /// `unblock` is no cure here, because the team does not remove the cause.
     pub(super) async fn end_blocked_batch(&mut self, batch: &BatchAnswer) -> Verdict {
         let details = format!("batch {} is BLOCKED: {}", batch.batch_id, batch.cause().unwrap_or_default());
@@ -131,7 +138,7 @@ impl Team {
         self.note_decided(&batch.batch_id);
         self.seen.note_setback(batch.members.as_deref().unwrap_or_default());
         if let Some(cure) = self.advice(&batch.batch_id, &["accept", "requeue", "abort"]).await {
-            self.command(Operator, &cure).await;
+            self.follow(&cure).await;
         }
         let mut patience = Patience::new();
         while self.state_of_batch(&batch.batch_id).await.settled_at.is_none() {
@@ -159,7 +166,7 @@ impl Team {
         let mut revokes = self.seen.requests.values().filter(|request| request.action == Action::Revoke);
         let Some(failed) = revokes.find(|request| request.status == OperationStatus::Failed).cloned() else { return Ok(()) };
         if let Some(cure) = self.advice(&failed.operation_id, &["recover"]).await {
-            self.command(Operator, &cure).await;
+            self.follow(&cure).await;
         }
         fault(BAD_ADVICE, format!("the revoke of {} {} is FAILED", failed.subject_id, failed.target_key))
     }
