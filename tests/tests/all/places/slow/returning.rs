@@ -89,6 +89,17 @@ async fn the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch() {
 }
 
 #[tokio::test]
+async fn the_permanent_role_stays_if_a_person_has_ended_the_temporary_one_by_hand() {
+    let journey = with_places(teams(), &[(CORE, READER)]).await;
+    ended(&journey, admin(Kind::Temporary)).await;
+    push(&journey, &[(CORE, READER)]).await;
+    crate::places::adopt(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!((file(&journey, CORE).as_str(), end_of_access(&journey).await), (READER, None));
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
 async fn all_access_ends_if_the_earlier_state_cannot_return() {
     for is_removed_by_hand in [true, false] {
         let journey = with_places(teams(), &[(CORE, READER)]).await;
