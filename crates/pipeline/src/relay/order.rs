@@ -17,6 +17,7 @@ use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
 const ADVICE: &str = "to replace that value, send the change again with --overwrite";
+const ADVICE_WITHOUT_FILE: &str = "the file is moved or deleted; if it has moved, send the change again with its new path";
 
 /// What the rules of order do to the members of a batch.
 #[derive(Default)]
@@ -144,7 +145,8 @@ async fn judged(
             }
             Some(Changer::Unknown) => format!("a force-push, or a commit between {noted} and {}", history.head),
         };
-        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first sent{doubt}; {ADVICE}", mark.place()))));
+        let advice = if history.blob(history.head, &mark.path).await?.is_some() { ADVICE } else { ADVICE_WITHOUT_FILE };
+        return Ok(Err((CHANGED_BY_OTHERS, format!("{by} changed {} after this change was first sent{doubt}; {advice}", mark.place()))));
     }
     let mut skipping = Vec::new();
     for mark in own.iter().filter(|mark| split.overtaken.iter().any(|one| one.own.path == mark.path)) {
