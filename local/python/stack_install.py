@@ -191,6 +191,8 @@ def the_mistake_in_the_callers_is_found_and_corrected(site: Installation) -> Non
     entry = site.source.answer("token portal")["configuration"]
     file.write_text(entry)
     site.source.muster(f"{line} --yes", says="Stored.")
+    file.write_text(site.source.answer("token portal")["configuration"])
+    site.source.muster(f"{line} --dry-run", says="REMOVES the present entry for the token portal")
     file.write_text("")
     site.source.muster(f"{line} --yes", exits=WRONG, says="is empty")
     file.write_text("# Nobody\n")

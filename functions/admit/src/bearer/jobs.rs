@@ -20,7 +20,7 @@ const NAME_CHARS_MAX: usize = 32;
 pub const PREFIX: &str = "job:";
 
 /// An entry `[[job_issuer]]` of the configuration.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct JobIssuer {
     /// Its jobs have the principal `job:NAME:SUB`.

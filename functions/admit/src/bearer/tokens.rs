@@ -13,7 +13,7 @@ const LENGTH: usize = 43;
 const PREFIX: &str = "muster_";
 
 /// A caller with a token that this server issued.
-#[derive(Debug, Clone, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Token {
     /// Name of the caller.

@@ -137,6 +137,8 @@ async fn a_mistake_gets_its_cause_and_no_command() {
         ("--stack muster --network one", 2, "--alarm-email is missing"),
         ("--stack muster --network one --alarm-email a@example.com,b@example.com", 2, "give one address"),
         ("--stack my_stack --network one", 2, "letters, digits and hyphens"),
+        ("--stack one", 2, "give --stack another name"),
+        ("--stack muster --network one --forge github --forge-url https://github.com/acme/access.git", 2, "is the repository"),
         ("--network one", 2, "--stack"),
     ] {
         let done = account.setup(line).await;

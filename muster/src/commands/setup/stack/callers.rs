@@ -25,18 +25,25 @@ pub async fn store(account: &Account, stack: &Stack, path: &Path, options: &Setu
     if text.trim().is_empty() {
         return Err(refused("is empty; to remove all callers, give a file with only a comment"));
     }
-    let wanted = names(&text, stack).map_err(|mistakes| refused(&format!("is not valid: {}", mistakes.description)))?;
+    let wanted = parse(&text, stack).map_err(|mistakes| refused(&format!("is not valid: {}", mistakes.description)))?;
     let stored_text = account.text(secret).await?;
     if stored_text == text {
         screen.say("The stack has these callers already.");
         return Ok(());
     }
     screen.say(&format!("Muster replaces the callers of the stack {} in {}.", stack.name, account.region()));
-    for name in &wanted {
+    for name in names(&wanted) {
         screen.say(&format!("  accepts {name}"));
     }
-    match names(&stored_text, stack) {
-        Ok(stored) => stored.difference(&wanted).for_each(|name| screen.say(&format!("  REMOVES {name}"))),
+    match parse(&stored_text, stack) {
+        Ok(mut ending) => {
+            ending.tokens.retain(|token| !wanted.tokens.contains(token));
+            ending.job_issuers.retain(|issuer| !wanted.job_issuers.contains(issuer));
+            for name in names(&ending) {
+                let what = if names(&wanted).contains(&name) { "the present entry for " } else { "" };
+                screen.say(&format!("  REMOVES {what}{name}"));
+            }
+        }
         Err(_) => screen.say("  The stored file has a mistake, so Muster cannot say which callers it removes."),
     }
     if options.dry_run {
@@ -53,7 +60,7 @@ pub async fn store(account: &Account, stack: &Stack, path: &Path, options: &Setu
 pub async fn check_stored(account: &Account, stack: &Stack, screen: &Screen) -> Result<(), Failure> {
     let Some(secret) = stack.output(OUTPUT) else { return Ok(()) };
     match account.text(secret).await {
-        Ok(text) => names(&text, stack).map(drop).map_err(|mistakes| {
+        Ok(text) => parse(&text, stack).map(drop).map_err(|mistakes| {
             let why = format!("API tokens and CI jobs cannot sign in, because the secret {secret} is not valid: {}", mistakes.description);
             Failure::new(Kind::No, why).then(&format!("Correct your file, and run `{}`.", command(stack)))
         }),
@@ -69,10 +76,13 @@ pub fn command(stack: &Stack) -> String {
     format!("muster setup --stack {} --callers FILE", quoted(&stack.name))
 }
 
-fn names(text: &str, stack: &Stack) -> Result<BTreeSet<String>, Mistakes> {
+fn parse(text: &str, stack: &Stack) -> Result<Entries, Mistakes> {
     let audiences = stack.parameter("JwtAudience").unwrap_or_default().split(',').map(|one| one.trim().to_owned()).collect();
     let company = stack.parameter("JwtIssuer").map(|url| Issuer { url: url.to_owned(), audiences });
-    let Entries { tokens, job_issuers } = Entries::parse(text, company.as_ref())?;
+    Entries::parse(text, company.as_ref())
+}
+
+fn names(Entries { tokens, job_issuers }: &Entries) -> BTreeSet<String> {
     let tokens = tokens.iter().map(|token| format!("the {}token {}", if token.operator { "operator's " } else { "" }, token.name));
-    Ok(tokens.chain(job_issuers.iter().map(|issuer| format!("the jobs of {}", issuer.name))).collect())
+    tokens.chain(job_issuers.iter().map(|issuer| format!("the jobs of {}", issuer.name))).collect()
 }

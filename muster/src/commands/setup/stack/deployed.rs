@@ -33,6 +33,9 @@ impl Stack {
         if parameters.get("Stage").is_some_and(|stage| stage == "local") {
             return Err(wrong(format!("the stack {name} has Stage=local; `make run` has set it up already")));
         }
+        if !parameters.contains_key("Stage") && !outputs.contains_key("ApiId") {
+            return Err(wrong(format!("the stack {name} is not one of Muster's template.yaml; give --stack another name, such as muster")));
+        }
         let lacks = |what: &str| wrong(format!("the stack {name} has no {what}; deploy the template.yaml of this version of Muster"));
         let output = |key: &str| outputs.get(key).ok_or_else(|| lacks(&format!("output {key}")));
         let api_id = output("ApiId")?.clone();

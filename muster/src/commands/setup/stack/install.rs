@@ -97,6 +97,9 @@ async fn other_stacks(account: &Account, screen: &Screen) -> Result<Vec<Descript
 async fn forge_parameters(options: &Setup, remote: &Remote, screen: &Screen) -> Result<Parameters, Failure> {
     let (kind, url) = forge::locate(options.forge, forge::given_url(options), remote).await?;
     let address = Url::parse(&url).map_err(|why| wrong(format!("--forge-url: {why}")))?;
+    if address.path().trim_end_matches(".git").trim_matches('/') == remote.path {
+        return Err(wrong(format!("--forge-url: {url} is the repository; give the address of its forge, such as {}", remote.site)));
+    }
     screen.progress(&format!("Forge: {} at {url}, for this checkout of {}.", kind.key(), forge::project_at(&url, remote)));
     if address.port_or_known_default() != Some(443) {
         screen.progress("Warning: the functions reach a forge only on port 443. Give such an address with --forge-url.");
