@@ -37,7 +37,7 @@ fn variables(template: &Value) -> BTreeSet<String> {
     let mut names: BTreeSet<String> = functions(template).filter_map(|(binary, _)| asked_by(binary)).flatten().collect();
     // These calls also find the variables of `muster serve`, and those that are read only if another one is set.
     for source in sources() {
-        let read = arguments(&source, &["self.get(", "self.seconds(", ".optional(", ".number("]);
+        let read = arguments(&source, &["self.get(", "self.seconds(", ".optional(", ".number(", ".lookup)("]);
         names.extend(read.filter(|name| name.starts_with(|one: char| one.is_ascii_uppercase())).map(str::to_owned));
     }
     names
