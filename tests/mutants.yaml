@@ -2188,7 +2188,7 @@
   file: crates/pipeline/src/history.rs
   text: "self.ours.contains(&id)"
   replacement: "false"
-  killers: [values::incidents::the_commits_of_muster_reject_nothing_but_a_force_push_does]
+  killers: [values::reverts::a_build_between_many_commits_to_other_files_rejects_no_change]
 
 - id: R-order-late-in-round
   what: "a round rejects a change after a later one has landed"
@@ -4250,6 +4250,20 @@
   replacement: "false"
   killers: [values::reverts::a_waiting_build_does_not_replace_a_revert]
 
+- id: R-since-unfinished-read
+  what: "a commit that an unfinished read has recorded is compared with the next one"
+  file: crates/pipeline/src/branch/changed.rs
+  text: "moved.commits.len() > 1"
+  replacement: "false"
+  killers: [values::reverts::the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded]
+
+- id: R-since-adopted-role
+  what: "the earlier role returns although adopt has found another role"
+  file: shared/src/transactions/admit/read/accesses.rs
+  text: "access.granted.earlier.is_some()"
+  replacement: "false"
+  killers: [places::slow::returning::the_permanent_role_stays_if_a_person_has_ended_the_temporary_one_by_hand]
+
 - id: R-since-pull
   what: "a merge by git pull hides no commit"
   file: crates/pipeline/src/history/line.rs
@@ -4283,7 +4297,7 @@
   file: crates/model/src/decide/fit.rs
   text: "has_same_values(members, start, head)"
   replacement: "true"
-  killers: [scenarios::open_batches::a_hotfix_stays_also_in_a_key_that_the_batch_did_not_have_to_change]
+  killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
 
 - id: R-since-entries
   what: "the entries of an open batch are untouched"

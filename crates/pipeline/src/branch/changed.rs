@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use shared::read::admit::rewritten::{FOUND, is_recorded};
 use shared::read::sweep::branches::RecentBatch;
+use shared::read::values::current;
 
 use super::{Moved, values};
 use crate::forge::trailer::token_of;
@@ -34,7 +35,14 @@ async fn record_changed(relay: &Relay, moved: &Moved<'_>) -> Result<(), EffectEr
     if let Some(ranges) = ranges
         && !files.is_empty()
     {
-        files = differing(&*relay.forge, moved, &ranges, &files).await?;
+        let mut changed = differing(&*relay.forge, moved, &ranges, &files).await?;
+        // A read may have recorded a commit without moving the position. If the next commit undoes it, the ends of the range are equal.
+        if moved.commits.len() > 1 {
+            let rows = current::of_files(&relay.store, &files.difference(&changed).map(String::as_str).collect()).await?;
+            let new: BTreeSet<&String> = moved.commits.iter().map(|commit| &commit.id).collect();
+            changed.extend(rows.into_iter().filter(|row| row.commit_sha.as_ref().is_some_and(|id| new.contains(id))).map(|row| row.path));
+        }
+        files = changed;
     }
     if files.is_empty() { Ok(()) } else { Box::pin(values::record(relay, moved, &files)).await }
 }

@@ -85,7 +85,7 @@ async fn record_files(relay: &Relay, moved: &Moved<'_>, partition: &Partition, p
 /// All commits since the stored position are known.
 async fn follow(contents: &mut Contents<'_>, line: &Line<'_>, files: &mut Files<'_>) -> ForgeResult<Vec<FileCommit>> {
     let paths = files.keys().map(ToString::to_string).collect();
-    let ranges = line.ranges(|commit| files.values().any(|file| file.has_batch_of(commit)));
+    let ranges = line.ranges(|commit| files.values().any(|file| file.has_row_of(commit)));
     let steps = contents.steps(line, ranges, paths).await?;
     Ok(steps.iter().filter_map(|step| files.get_mut(step.path.as_str())?.follow(step, line, contents)).collect())
 }

@@ -2,6 +2,8 @@
 
 use model::ids::OperationId;
 use muster_tests::journey::Journey;
+use muster_tests::probes::{At, Pause};
+use pipeline::branch::follow_all;
 use pipeline::settlement::Progress;
 
 use super::incidents::{assert_ends, by_hand, sent, shop, text};
@@ -54,4 +56,35 @@ async fn two_commits_that_cancel_each_other_reject_only_a_change_of_their_key() 
     assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
     assert_ends(&journey, &replicas, "MERGED").await;
     assert_eq!(file(&journey, SHOP), text("v40", "two"));
+}
+
+#[tokio::test]
+async fn a_build_between_many_commits_to_other_files_rejects_no_change() {
+    let journey = shop().await;
+    let waiting = waiting_behind_a_landed_build(&journey).await;
+    for number in 0..12 {
+        push(&journey, &[("notes.txt", &number.to_string())]).await;
+    }
+    assert_ends(&journey, &waiting, "MERGED").await;
+}
+
+#[tokio::test]
+async fn the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(41, &[("tag", "v41")])).await, "MERGED").await;
+    follow_all(&journey.relay).await;
+    let hotfix = by_hand(&journey, "main", &text("hotfix", "one")).await;
+    let pause = Pause::new("advance_branch", At::Named("advance_branch.move_read_position"));
+    let mut slow = journey.runner(|_| {});
+    slow.store = journey.world.store_probed(pause.clone());
+    let meanwhile = async {
+        pause.reached().await;
+        let revert = by_hand(&journey, "main", &text("v41", "one")).await;
+        follow_all(&journey.relay).await;
+        pause.release();
+        revert
+    };
+    let ((), revert) = tokio::join!(follow_all(&slow), meanwhile);
+    let commits: String = journey.world.scalar("SELECT GROUP_CONCAT(commit_sha ORDER BY operation_id) FROM value_change", ()).await;
+    assert_eq!(commits, format!("{hotfix},{revert}"));
 }

@@ -43,8 +43,8 @@ impl<'f> KnownFile<'f> {
         self.values.iter().any(Kept::is_known)
     }
 
-    pub fn has_batch_of(&self, commit: &Commit) -> bool {
-        self.rows.iter().any(|row| is_merged_by(row, commit))
+    pub fn has_row_of(&self, commit: &Commit) -> bool {
+        self.rows.iter().any(|row| is_merged_by(row, commit) || row.commit_sha.as_ref() == Some(&commit.id))
     }
 
     /// One value for each key.

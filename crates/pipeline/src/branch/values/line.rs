@@ -58,15 +58,15 @@ impl<'m> Line<'m> {
         if step.before + 1 == step.after { self.commit(step.after).map(|commit| commit.author.clone()) } else { None }
     }
 
-    /// The series of commits of others. A commit that may be Muster's stands alone, because the next commit may undo it.
-    pub fn ranges(&self, may_be_own: impl Fn(&Commit) -> bool) -> Vec<(usize, usize)> {
+    /// The series of commits of others. A commit that has a row in the history stands alone, because the next commit may undo it.
+    pub fn ranges(&self, has_row: impl Fn(&Commit) -> bool) -> Vec<(usize, usize)> {
         let mut ranges = Vec::new();
         let mut start = 0;
         for (before, commit) in self.commits.iter().enumerate() {
             if self.own.contains(&commit.id) {
                 ranges.push((start, before));
                 start = before + 1;
-            } else if may_be_own(commit) {
+            } else if has_row(commit) {
                 ranges.extend([(start, before), (before, before + 1)]);
                 start = before + 1;
             }
