@@ -37,8 +37,8 @@ pub enum MigrationError {
     #[error("the database cannot be reached for the migrations")]
     Unreachable(#[source] mysql_async::Error),
     #[error(
-        "Muster does not know the authority that signed the database's certificate: name its PEM file in DATABASE_CA, \
-         or for a stack in the parameters DatabaseCa and DatabaseCaLayer"
+        "the database cannot be reached for the migrations, because Muster does not know the authority that signed its certificate: \
+         name its PEM file in DATABASE_CA, or for a stack in the parameters DatabaseCa and DatabaseCaLayer"
     )]
     UnknownAuthority,
     #[error("{problem}; nothing was changed: {}", shared::server_version::UPGRADE)]
