@@ -2503,6 +2503,7 @@
 - id: R-kept-return-waits
   what: "an open request delays the return, and does not turn it into a revoke"
   file: shared/src/transactions/admit/read/accesses.rs
+  within: "delays_return = granted.is_temporary"
   text: "granted.is_temporary"
   replacement: "false"
   killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
