@@ -141,7 +141,7 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@cat .muster/soak.txt
 
 # SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories. docs/internals/HISTORIES.md has more settings.
-histories: ## Let a random team use the real program, and judge it by the manual and Git; a quarter of an hour. FORGE=gitea: on a real Gitea
+histories: ## Let a random team use the real program, and judge it by the manual and Git; up to an hour. FORGE=gitea: on a real Gitea
 	@$(MUSTER) with-mysql -- $(if $(filter gitea,$(FORGE)),$(MUSTER) with-gitea --) cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour

@@ -151,7 +151,7 @@ fn a_few_histories_keep_the_promises() {
 }
 
 #[test]
-#[ignore = "a quarter of an hour: `make histories`"]
+#[ignore = "long: `make histories`"]
 fn many_histories_keep_the_promises() {
     if let Some(story) = variable("STORY") {
         let played = play(&read_story(&story));
