@@ -4,6 +4,7 @@
 //! moment, and several processes can read at once.
 
 mod changed;
+mod file;
 pub mod lost_batches;
 mod moved;
 mod notes;
@@ -20,6 +21,7 @@ use shared::{BoxFuture, StoreError};
 
 use crate::forge::ProjectRef;
 use crate::relay::{EffectError, Relay};
+pub use file::ChangedFile;
 pub use moved::Moved;
 pub use notes::note_heads;
 use read::{Occasion, read};

@@ -1,0 +1,15 @@
+//! What the steps of a read learn about a file.
+
+/// A file that commits of others have changed, added, deleted or moved. A later commit may have undone that, so a step compares the head
+/// with the database.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ChangedFile {
+    pub path: String,
+    /// Git's id of its content at the head. `None`: the head has no such file.
+    pub blob_id: Option<String>,
+    /// Its earlier paths, the oldest first. The head has no file there, and they are not listed as deleted.
+    pub moved_from: Vec<String>,
+    /// The last commit of others that has changed it. Without an author: a commit that has this change.
+    pub commit: String,
+    pub author: Option<String>,
+}
