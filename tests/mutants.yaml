@@ -5377,6 +5377,34 @@
   replacement: "false"
   killers: [github::jobs::a_job_has_its_displayed_names_and_a_run_by_hand_counts]
 
+- id: R-apply-event
+  what: "a run of another event counts only by its own name"
+  file: crates/model/src/decide/apply/mod.rs
+  text: "pattern.ends_with(end.as_str())"
+  replacement: "!end.is_empty()"
+  killers: [github::jobs::a_run_that_may_not_have_applied_the_commit_counts_only_by_its_own_name]
+
+- id: R-apply-branch-github
+  what: "a run for another branch confirms nothing on GitHub"
+  file: crates/adapters/src/forge/github/suites.rs
+  text: "name == target_branch"
+  replacement: "name == target_branch || true"
+  killers: [github::jobs::a_run_that_may_not_have_applied_the_commit_counts_only_by_its_own_name]
+
+- id: R-apply-branch-gitea
+  what: "a run for another branch confirms nothing on Gitea"
+  file: crates/adapters/src/forge/gitea/branch_checks.rs
+  text: "task.head_branch == self.target_branch"
+  replacement: "!task.head_branch.is_empty()"
+  killers: [answers::only_the_run_of_the_target_branch_counts_on_gitea]
+
+- id: R-apply-schedule-gitlab
+  what: "a scheduled job replaces no result"
+  file: crates/adapters/src/forge/gitlab/statuses.rs
+  text: "started.contains(&status.name)"
+  replacement: "started.is_empty()"
+  killers: [answers::a_scheduled_job_of_gitlab_replaces_no_result_of_another_pipeline]
+
 - id: R-apply-trigger
   what: "a trigger counts by all pipelines below it"
   file: crates/adapters/src/forge/gitlab/statuses.rs

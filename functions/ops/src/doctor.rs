@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use adapters::config::{OpsConfig, Provider};
 use api::ops::checks::{Check, DoctorAnswer, Findings};
+use model::settings::apply_checks::unreliable;
 use pipeline::forge::{Forge, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::Value;
@@ -97,6 +98,10 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             let mut is_strict = turns::was_outdated(&relay.store, &partition.key).await?;
             let has_time = Instant::now() < stop_at;
             checks.extend(if has_time { preflight(&*relay.forge, partition, &mut is_strict).await } else { vec![unasked(partition)] });
+            for risk in unreliable(&partition.settings.apply_checks) {
+                let todo = "let the workflow post a status on the commit that it deploys, and name that status with --applied-by";
+                checks.push(Check::warning(format!("forge.{}", partition.key), risk, todo));
+            }
             if is_strict && siblings::keys(&relay.store, &partition.key).await?.len() > 1 {
                 let todo = "allow merges of outdated branches, use a merge queue, or give all folders to one partition";
                 checks.push(Check::warning(format!("forge.{}", partition.key), DOES_NOT_PAY, todo));

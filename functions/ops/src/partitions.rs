@@ -6,7 +6,7 @@ use api::ops::partitions::{Advice, PartitionList};
 use model::freeze::FreezeWish;
 use model::ids::PartitionKey;
 use model::layout::Listing;
-use model::settings::apply_checks::never_used;
+use model::settings::apply_checks::{never_used, unreliable};
 use model::settings::limits::{Limits, LimitsWish};
 use model::settings::{PartitionWish, Settings};
 use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
@@ -115,6 +115,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     }
     if transaction.wish.apply_checks.is_some() {
         warnings.extend(never_used(&settings.apply_checks, &settings.allowed_prefixes));
+        warnings.extend(unreliable(&settings.apply_checks));
     }
     if is_shared && is_strict {
         warnings.push(DOES_NOT_PAY.to_owned());

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use adapters::forge::ProjectRef;
 use local::gitea::{Ci, FORBIDDEN_ROLE, RUNNER_LABEL, Runner, Status, TARGET_BRANCH, User};
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
@@ -40,6 +41,24 @@ async fn a_batch_leaves_the_result_of_a_red_target_alone_and_lands_after_the_rep
     site.end(&batch).await;
     assert_eq!(site.codes().await, ["target_was_red"]);
     site.assert_landed(&["ann"]).await;
+}
+
+#[tokio::test]
+async fn a_run_for_another_branch_is_no_check_of_the_target() {
+    let workflow = format!(
+        "name: CD\non: {{push: {{branches: [other]}}}}\njobs:\n  apply:\n    runs-on: {RUNNER_LABEL}\n    steps: [{{run: check}}]\n"
+    );
+    let site = Site::with_files(&[(".gitea/workflows/cd.yaml", &workflow)]).await;
+    let runner = Runner::register(&site.repository).await.expect("a runner");
+    let head = site.repository.head(TARGET_BRANCH).await.expect("a head");
+    site.call(User::Person, "POST", "/branches", json!({ "new_branch_name": "other" })).await;
+    until("the job", async || site.call(User::Person, "GET", &format!("/statuses/{head}"), Value::Null).await[0].is_object()).await;
+    Ci::new(&site.repository).run_jobs(&runner).await.expect("the job runs");
+    let path = site.call(User::Person, "GET", "", Value::Null).await["full_name"].as_str().expect("a name").to_owned();
+    for (branch, name) in [(TARGET_BRANCH, "CD / apply (other ref)"), ("other", "CD / apply (push)")] {
+        let checks = site.relay.forge.branch_checks(&ProjectRef::new(&path, None, branch), &head).await.expect("an answer");
+        assert_eq!(Vec::from_iter(checks.iter().map(|check| check.name.as_str())), [name]);
+    }
 }
 
 /// A person pushes this file after Muster's last read of the target branch, and before its first commit.

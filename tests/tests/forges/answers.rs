@@ -109,3 +109,33 @@ async fn only_a_reviewer_who_counts_stops_the_call_to_merge() {
         assert_eq!(matches!(answer, Ok(MergeAnswer::NeedsPeople { .. })), stops, "{login}, {state}: {answer:?}");
     }
 }
+
+#[tokio::test]
+async fn a_scheduled_job_of_gitlab_replaces_no_result_of_another_pipeline() {
+    let job = |id: u64, name: &str, status: &str| json!({ "id": id, "name": name, "status": status, "pipeline_id": id / 10 });
+    let jobs = [job(10, "apply", "failed"), job(11, "nightly", "manual"), job(20, "apply", "success"), job(21, "nightly", "success")];
+    let answers = vec![("/statuses", json!(jobs)), ("source=schedule", json!([{ "id": 2, "status": "success" }])), ("/bridges", json!([]))];
+    let checks = answering(ForgeKind::GitLab, answers).await.branch_checks(&project(), "a").await.expect("an answer");
+    assert_eq!(["apply", "nightly"].map(|name| deciding(&checks, name).map(|check| check.result)), [Some(Failed), Some(Passed)]);
+}
+
+#[tokio::test]
+async fn only_the_run_of_the_target_branch_counts_on_gitea() {
+    let url = |run: u64| format!("/acme/access/actions/runs/{run}");
+    let status =
+        |run: u64, word: &str| json!({ "id": run, "context": "CD / apply (push)", "status": word, "target_url": url(run) + "/jobs/0" });
+    for (branches, expected) in
+        [(&["main", "new"][..], Some(Failed)), (&["old", "main"], Some(Passed)), (&["old", "new"], None), (&[], Some(Failed))]
+    {
+        let tasks: Vec<Value> = (1..).zip(branches).map(|(run, branch)| json!({ "url": url(run), "head_branch": branch })).collect();
+        let answers = vec![
+            ("settings/api", json!({ "max_response_items": 50 })),
+            ("/statuses", json!([status(1, "failure"), status(2, "success")])),
+            ("/status", json!({ "statuses": [status(2, "success")] })),
+            ("/tasks", json!({ "workflow_runs": tasks })),
+            ("acme/access", settings()),
+        ];
+        let checks = answering(ForgeKind::Gitea, answers).await.branch_checks(&project(), "a").await.expect("an answer");
+        assert_eq!(deciding(&checks, "CD / *").map(|check| check.result), expected, "{branches:?}");
+    }
+}

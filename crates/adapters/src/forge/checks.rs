@@ -14,6 +14,9 @@ const NAMED_MAX: usize = 5;
 const NOTHING_APPLIED: [&str; 6] =
     ["dependency not ready", "dependencynotready", "artifact failed", "health check canceled", "run not triggered", "terraform plan:"];
 
+/// It takes the place of the event in the name of a job that has run for another branch, or for a tag.
+pub(super) const OTHER_REF: &str = " (other ref)";
+
 /// What a check reports. The worst state of a commit decides, and it is the last here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CheckState {
@@ -84,7 +87,7 @@ impl From<Check> for BranchCheck {
             CheckState::Underway | CheckState::Manual => CheckResult::Underway,
             CheckState::Broken | CheckState::Unclear | CheckState::Failed => CheckResult::Failed,
         };
-        Self { name: check.name, long_names: check.long_names, result, url: check.url }
+        Self { name: check.name, long_names: check.long_names, required_end: None, result, url: check.url }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Only this module and its children contain Gitea's status codes, field names and error texts. Muster never sets Gitea's auto-merge,
 //! because that also merges a commit that another writer pushes later.
 
+mod branch_checks;
 mod checks;
 mod comments;
 mod commits;

@@ -46,6 +46,14 @@ pub fn never_used(entries: &[String], prefixes: &[String]) -> Vec<String> {
     entries.iter().filter_map(warning).collect()
 }
 
+/// A warning for each check that GitHub can show on another commit than the one that it has applied.
+pub fn unreliable(entries: &[String]) -> Vec<String> {
+    let checks = entries.iter().filter_map(|entry| Some(entry.split_once('=')?.1));
+    let why = "GitHub shows such a run on the newest commit, also if it has deployed an older one";
+    let unreliable = checks.filter(|check| check.ends_with("(workflow_run)"));
+    unreliable.map(|check| format!("the check {check} can confirm a request that it has not applied: {why}")).collect()
+}
+
 /// Whether the pattern matches a file of the prefix. The last part of a folder's prefix is empty.
 fn can_match(pattern: &[&str], prefix: &[&str]) -> bool {
     match (pattern, prefix) {

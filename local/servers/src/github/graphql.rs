@@ -87,10 +87,10 @@ impl World {
         })
     }
 
-    /// The jobs of one event are one suite.
+    /// The jobs of one event and branch are one suite.
     fn suites(&self, variables: &Value) -> Value {
         let mut contexts = Vec::new();
-        let mut runs: BTreeMap<&str, Vec<Value>> = BTreeMap::new();
+        let mut runs: BTreeMap<(&str, Option<&str>), Vec<Value>> = BTreeMap::new();
         for (at, check) in self.checks.iter().enumerate().filter(|(_, check)| variables["commit"] == check.commit) {
             if check.is_status {
                 let state = check.result.unwrap_or("PENDING");
@@ -101,15 +101,16 @@ impl World {
                 let run = json!({
                     "databaseId": at + 1, "name": check.name, "status": status, "conclusion": check.result, "detailsUrl": self.url,
                 });
-                runs.entry(check.event).or_default().push(run);
+                runs.entry((check.event, check.branch)).or_default().push(run);
             }
         }
         let start = text(&variables["after"]).parse().unwrap_or(0);
         let count = if variables["count"] == 1 { 1 } else { PAGE_SIZE };
         let mut edges = Vec::new();
-        for (at, (event, runs)) in runs.iter().enumerate().skip(start).take(count) {
+        for (at, ((event, branch), runs)) in runs.iter().enumerate().skip(start).take(count) {
             let run = json!({ "event": event, "workflow": { "id": "ci", "name": "CI" } });
-            let suite = json!({ "workflowRun": run, "checkRuns": page(runs, &variables["afterRun"]) });
+            let branch = branch.map(|name| json!({ "prefix": "refs/heads/", "name": name }));
+            let suite = json!({ "branch": branch, "workflowRun": run, "checkRuns": page(runs, &variables["afterRun"]) });
             edges.push(json!({ "cursor": (at + 1).to_string(), "node": suite }));
         }
         let status = (!contexts.is_empty()).then(|| json!({ "contexts": contexts }));

@@ -55,6 +55,8 @@ pub struct Check {
     pub is_status: bool,
     /// What has started its run.
     pub event: &'static str,
+    /// The branch of its run. `None`: it is deleted.
+    pub branch: Option<&'static str>,
     pub has_steps: bool,
     /// The job has `continue-on-error`, so its failure does not fail its run.
     pub may_fail: bool,
@@ -242,6 +244,7 @@ impl World {
                 result,
                 is_status: false,
                 event: "pull_request",
+                branch: Some("main"),
                 has_steps: true,
                 may_fail: false,
                 attempt: 1,

@@ -92,7 +92,7 @@ async fn a_job_has_its_displayed_names_and_a_run_by_hand_counts() {
     {
         let mut world = tested.github().await;
         let job = world.report_job(&commit, "apply", Some("FAILURE")).clone();
-        for (event, result) in [("push", "FAILURE"), ("workflow_dispatch", "SUCCESS"), ("schedule", "SKIPPED")] {
+        for (event, result) in [("push", "FAILURE"), ("workflow_dispatch", "SUCCESS"), ("workflow_dispatch", "SKIPPED")] {
             world.checks.push(Check { event, result: Some(result), ..job.clone() });
         }
         world.checks.push(Check {
@@ -110,4 +110,28 @@ async fn a_job_has_its_displayed_names_and_a_run_by_hand_counts() {
 
     tested.project.required_checks = Some(vec!["CI / test (pull_request)".to_owned()]);
     tested.land(&tested.propose(1).await).await;
+}
+
+#[tokio::test]
+async fn a_run_that_may_not_have_applied_the_commit_counts_only_by_its_own_name() {
+    let tested = as_user().await;
+    let commit = tested.head().await;
+    let failed = Check { event: "push", ..tested.github().await.report_job(&commit, "apply", Some("FAILURE")).clone() };
+    for (event, branch, own_name) in [
+        ("schedule", Some("main"), "CI / apply (schedule)"),
+        ("workflow_run", Some("main"), "apply (workflow_run)"),
+        ("release", None, "CI / * (release)"),
+        ("push", Some("feature"), "CI / apply (other ref)"),
+        ("push", None, "CI / apply (other ref)"),
+        ("workflow_dispatch", Some("feature"), "CI / apply (other ref)"),
+    ] {
+        let passed = Check { event, branch, result: Some("SUCCESS"), ..failed.clone() };
+        for (runs, expected) in [(vec![passed.clone()], None), (vec![failed.clone(), passed], Some(CheckResult::Failed))] {
+            tested.github().await.checks = runs;
+            let checks = tested.forge.branch_checks(&tested.project, &commit).await.expect("an answer");
+            let result = |name: &str| deciding(&checks, name).map(|check| check.result);
+            assert_eq!(["apply", "app*", "CI / apply", "CI / apply (push)", "CI / *"].map(result), [expected; 5], "{event} {branch:?}");
+            assert_eq!(result(own_name), Some(CheckResult::Passed), "{event} {branch:?}");
+        }
+    }
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use super::repository::Repository;
 use crate::forge::checks::{Check, CheckState, CheckedBranch, Checks, Job, RunState};
-use crate::forge::{BranchCheck, ForgeResult, JobFailure, TargetHealth};
+use crate::forge::{ForgeResult, JobFailure, TargetHealth};
 
 /// How Gitea Actions, Forgejo Actions and Woodpecker begin the description of a run that was cancelled or declined, in lower case.
 const CANCELED: [&str; 5] = ["has been cancelled", "cancelled after", "canceled after", "pipeline was canceled", "pipeline was rejected"];
@@ -92,11 +92,6 @@ fn of_push(pattern: &str) -> String {
     parts.join("/").replace("(pull_request)", "(push)")
 }
 
-/// After a fast-forward, a commit of the target branch also has the checks of its pull request. They apply nothing.
-fn is_of_pull_request(name: &str) -> bool {
-    name.contains("/woodpecker/pr/") || ["(pull_request)", "(pull_request_target)", "/drone/pr"].iter().any(|end| name.ends_with(end))
-}
-
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, patterns: &[String]) -> ForgeResult<Checks> {
         if commit.is_empty() {
@@ -108,10 +103,13 @@ impl Repository<'_> {
         Ok(checks_of(statuses, patterns, self.gitea.client.base()))
     }
 
-    pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
-        let mut checks = self.checks(commit, &[]).await?.optional;
-        checks.retain(|check| !is_of_pull_request(&check.name));
-        Ok(checks.into_iter().map(BranchCheck::from).collect())
+    /// Also the statuses that a later one has replaced, the newest first.
+    pub async fn all_statuses(&self, commit: &str) -> ForgeResult<Vec<Check>> {
+        let full = self.gitea.page_size().await?;
+        let route = format!("commits/{commit}/statuses?sort=highestindex");
+        let mut all = self.list("read the statuses", &route, full, |page: Option<Vec<Status>>| page).await?;
+        all.sort_by_key(|status| std::cmp::Reverse(status.id));
+        Ok(all.into_iter().map(|status| status.into_check(self.gitea.client.base())).collect())
     }
 
     pub async fn target_health(&self, commit: &str) -> ForgeResult<TargetHealth> {

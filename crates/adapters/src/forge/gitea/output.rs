@@ -20,7 +20,7 @@ struct Pages {
 }
 
 /// The end of the address of a run or a job, such as `12/jobs/0`. Its numbers count within the repository and the run.
-fn place(url: &str) -> Option<&str> {
+pub(super) fn place(url: &str) -> Option<&str> {
     url.split_once("/actions/runs/").map(|(_, place)| place)
 }
 

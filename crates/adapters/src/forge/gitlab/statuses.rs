@@ -46,8 +46,8 @@ impl Repository<'_> {
     /// After a fast-forward, the commit also has the jobs of its merge request. The filter `ref` leaves them out.
     pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
         let of_branch = ("ref", self.project.target_branch.as_str());
-        let mut statuses =
-            newest(self.pages("list commit statuses", &format!("repository/commits/{commit}/statuses"), &[of_branch]).await?);
+        let all = self.pages("list commit statuses", &format!("repository/commits/{commit}/statuses"), &[of_branch]).await?;
+        let mut statuses = newest(self.without_scheduled_repeats(commit, all).await?);
         let named: Option<BTreeSet<u64>> = statuses.iter().map(|status| status.pipeline_id).collect();
         let pipelines = match named {
             Some(pipelines) => pipelines,
@@ -64,6 +64,19 @@ impl Repository<'_> {
             checks.extend(self.with_children(status).await?);
         }
         Ok(checks)
+    }
+
+    /// A job may only plan when a schedule starts it. So that run does not replace the run of another pipeline.
+    async fn without_scheduled_repeats(&self, commit: &str, mut all: Vec<Status>) -> ForgeResult<Vec<Status>> {
+        if all.iter().all(|status| status.pipeline_id == all[0].pipeline_id) {
+            return Ok(all);
+        }
+        let scheduled: Vec<Pipeline> = self.pages("list pipelines", "pipelines", &[("sha", commit), ("source", "schedule")]).await?;
+        let is_scheduled = |status: &Status| scheduled.iter().any(|pipeline| Some(pipeline.id) == status.pipeline_id);
+        let others = all.iter().filter(|status| !is_scheduled(status) && !matches!(status.status.as_str(), "manual" | "skipped"));
+        let started: BTreeSet<String> = others.map(|status| status.name.clone()).collect();
+        all.retain(|status| !(is_scheduled(status) && started.contains(&status.name)));
+        Ok(all)
     }
 
     /// The check, and the jobs of all pipelines below it. A trigger has the worst result of these pipelines.
@@ -138,5 +151,5 @@ fn check_of(status: Status) -> BranchCheck {
         Some(child) => (result_of(&child.status, ""), child.web_url),
         None => (result_of(&status.status, status.description.as_deref().unwrap_or_default()), status.target_url.or(status.web_url)),
     };
-    BranchCheck { name: status.name, long_names: Vec::new(), result, url }
+    BranchCheck { name: status.name, long_names: Vec::new(), required_end: None, result, url }
 }

@@ -34,6 +34,8 @@ pub struct BranchCheck {
     pub name: String,
     /// Its other names, with its workflow or its trigger: `CD / apply`, `CD / apply (push)`.
     pub long_names: Vec<String>,
+    /// Its run may not have applied the commit. So it counts only for a pattern with this end, such as ` (schedule)`.
+    pub required_end: Option<String>,
     pub result: CheckResult,
     pub url: Option<String>,
 }
@@ -100,8 +102,9 @@ impl Expected {
 pub fn deciding(checks: &[BranchCheck], pattern: &str) -> Option<BranchCheck> {
     // Otherwise `deploy*` would match each job of a workflow `deploy`.
     let is_long = pattern.contains(" / ");
+    let is_asked_for = |check: &&BranchCheck| check.required_end.as_ref().is_none_or(|end| pattern.ends_with(end.as_str()));
     let pattern = Pattern::new(pattern);
-    let matching = checks.iter().filter_map(|check| {
+    let matching = checks.iter().filter(is_asked_for).filter_map(|check| {
         let long_names = if is_long { &check.long_names[..] } else { &[] };
         Some((std::iter::once(&check.name).chain(long_names).find(|name| pattern.matches_text(name))?, check))
     });
