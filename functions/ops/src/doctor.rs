@@ -9,8 +9,9 @@ use std::time::{Duration, Instant};
 
 use adapters::config::{OpsConfig, Provider};
 use api::ops::checks::{Check, DoctorAnswer, Findings};
+use model::ids::branch_prefix;
 use model::settings::apply_checks::unreliable;
-use pipeline::forge::{Forge, ProjectRef};
+use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::read::claim::turns;
@@ -30,6 +31,9 @@ const PREFLIGHT_LIMIT: Duration = Duration::from_secs(15);
 const QUEUE_LIMIT: Duration = Duration::from_secs(10);
 /// Persons that an answer names.
 const FORGOTTEN_MAX: u32 = 10;
+const ASK_AGAIN: &str = "run `muster doctor` again; if this happens again, check FORGE_URL";
+const REPLACE_TOKEN: &str = "make a new token on the forge, and run `FORGE_TOKEN=NEW_TOKEN muster setup` in the checkout of Muster's first \
+    repository, for AWS with `--stack NAME`; if you have not used `muster setup`, change FORGE_TOKEN in the server's settings";
 
 /// What `doctor` must know, and finds neither in the database nor on the forge.
 #[derive(Debug, Clone, Default)]
@@ -184,14 +188,14 @@ async fn preflight(forge: &dyn Forge, partition: &Partition, is_strict: &mut boo
     // The project is found by its path, so that a renamed or replaced project is noticed.
     let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
     let todo = "correct the setting on the forge, or correct the project and the branch with `muster partition set`";
-    match tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await {
-        Err(_) => vec![Check::failed(
-            name,
-            format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()),
-            "run `muster doctor` again; if this happens again, check FORGE_URL",
-        )],
+    let prefix = branch_prefix(&partition.key);
+    let asked = async { Ok::<_, ForgeError>((forge.preflight(&project).await?, forge.branch_in_the_way(&project, &prefix).await)) };
+    match tokio::time::timeout(PREFLIGHT_LIMIT, asked).await {
+        Err(_) => vec![Check::failed(name, format!("the forge did not answer within {} s", PREFLIGHT_LIMIT.as_secs()), ASK_AGAIN)],
+        Ok(Err(error @ ForgeError::Unauthorized { .. })) => vec![Check::failed(name, error.to_string(), REPLACE_TOKEN)],
+        Ok(Err(error)) if error.is_transient() => vec![Check::failed(name, error.to_string(), ASK_AGAIN)],
         Ok(Err(error)) => vec![Check::failed(name, error.to_string(), todo)],
-        Ok(Ok(found)) => {
+        Ok(Ok((found, in_the_way))) => {
             *is_strict |= found.must_be_up_to_date;
             let mut problems = [found.refusals, found.problems].concat();
             if let Some(id) = settings.project_id.filter(|id| *id != found.project_id) {
@@ -201,7 +205,12 @@ async fn preflight(forge: &dyn Forge, partition: &Partition, is_strict: &mut boo
                 ));
             }
             let warnings = found.warnings.into_iter().map(|risk| Check::warning(&name, risk, "look at this setting on the forge"));
-            Check::all(&name, problems, todo).into_iter().chain(warnings).collect()
+            let mut checks = Check::all(&name, problems, todo);
+            if let Some(cause) = in_the_way {
+                checks.retain(Check::is_wrong);
+                checks.push(Check::failed(&name, cause.to_string(), "rename that branch on the forge; Muster then goes on by itself"));
+            }
+            checks.into_iter().chain(warnings).collect()
         }
     }
 }

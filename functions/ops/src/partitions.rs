@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use api::ops::partitions::{Advice, PartitionList};
 use model::freeze::FreezeWish;
-use model::ids::PartitionKey;
+use model::ids::{PartitionKey, branch_prefix};
 use model::layout::Listing;
 use model::settings::apply_checks::{never_used, unreliable};
 use model::settings::limits::{Limits, LimitsWish};
@@ -48,7 +48,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let mut warnings = Vec::new();
     let mut is_strict = false;
     if !settings.closed {
-        match preflight(&*relay.forge, &settings).await {
+        match preflight(&*relay.forge, &key, &settings).await {
             Ok(found) => {
                 wish.project_id = Some(found.project_id);
                 warnings = [found.problems, found.warnings].concat();
@@ -217,14 +217,19 @@ enum Unchecked {
     Refused(String),
 }
 
-async fn preflight(forge: &dyn Forge, settings: &Settings) -> Result<Preflight, Unchecked> {
+async fn preflight(forge: &dyn Forge, key: &PartitionKey, settings: &Settings) -> Result<Preflight, Unchecked> {
     let template = settings.message_template.as_deref().unwrap_or_default().to_lowercase();
     if let Some(mark) = forge.features().skip_marks.iter().find(|mark| template.contains(**mark)) {
         return Err(Unchecked::Refused(format!("message_template contains {mark}, so no pipeline would check a batch")));
     }
     // The project is found by its path, so that the number belongs to the named project.
     let project = ProjectRef { id: None, ..ProjectRef::of(settings) };
-    match tokio::time::timeout(PREFLIGHT_LIMIT, forge.preflight(&project)).await {
+    let asked = async {
+        let mut found = forge.preflight(&project).await?;
+        found.problems.extend(forge.branch_in_the_way(&project, &branch_prefix(key)).await.map(|cause| cause.to_string()));
+        Ok::<_, ForgeError>(found)
+    };
+    match tokio::time::timeout(PREFLIGHT_LIMIT, asked).await {
         Ok(Ok(found)) if found.refusals.is_empty() => Ok(found),
         Ok(Ok(found)) => Err(Unchecked::Refused(found.refusals.join(" "))),
         Ok(Err(error @ ForgeError::NotFound { .. })) => {

@@ -83,6 +83,7 @@ on_every_forge! {
     an_objection_stops_the_merge_and_why_names_the_reviewer,
     a_long_wait_for_a_review_reaches_its_goal,
     a_conflict_is_reported,
+    a_branch_in_the_way_is_named_and_a_tag_stops_nothing,
     a_hotfix_rejects_a_waiting_change_with_its_commit_and_author,
     a_force_push_removes_a_commit_from_the_target,
     the_targets_own_pipelines_give_its_health,
@@ -343,6 +344,27 @@ async fn a_wrong_token_or_name_is_an_error_and_never_an_absence(kind: ForgeKind)
         forge.is_on_target(&ProjectRef { target_branch: "unknown".into(), ..project.clone() }, &tested.head().await).await.err(),
     ];
     assert!(errors.iter().all(|error| matches!(error, Some(ForgeError::NotFound { .. }))), "{errors:?}");
+}
+
+async fn a_branch_in_the_way_is_named_and_a_tag_stops_nothing(kind: ForgeKind) {
+    let tested = TestForge::new(kind).await;
+    let TestForge { forge, project, .. } = &tested;
+    let plan = tested.plan(2, vec![create("a.txt", "a")]).await;
+    for name in ["muster", "muster/default"] {
+        match kind {
+            ForgeKind::Gitea => drop(tested.call_gitea(User::Person, "POST", "/branches", json!({ "new_branch_name": name })).await),
+            _ => drop(tested.git(&["branch", name, &plan.start_sha]).await),
+        }
+        assert_eq!(forge.ensure_commit(project, &plan).await, Err(ForgeError::BranchInTheWay { branch: name.to_owned() }));
+        tested.delete_by_hand(name).await;
+    }
+    for name in ["main", "muster"] {
+        tested.git(&["tag", name, &plan.start_sha]).await;
+    }
+    let proposal = tested.propose(1).await;
+    assert_eq!(forge.branch_in_the_way(project, &plan.branch).await, None);
+    tested.land(&proposal).await;
+    assert_eq!(forge.is_on_target(project, &proposal.head).await, Ok(true));
 }
 
 async fn the_preflight_reports_a_demand_for_signatures(kind: ForgeKind) {

@@ -44,7 +44,7 @@ const API: Api = Api {
     root: "api/v1",
     token_header: "authorization",
     token_prefix: "token ",
-    token_needs: "FORGE_TOKEN must be valid and have the scopes `write:repository` and `read:issue`, and its user must have write access \
+    token_needs: "FORGE_TOKEN must be valid and have the scopes `write:repository` and `write:issue`, and its user must have write access \
                   to the repository",
 };
 
@@ -154,7 +154,8 @@ impl Forge for Gitea {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        self.repository(project).await?.ensure_commit(plan).await
+        let answer = self.repository(project).await?.ensure_commit(plan).await;
+        super::new_branch::with_real_cause(self, project, &plan.branch, answer).await
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
@@ -249,6 +250,10 @@ impl Forge for Gitea {
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
         self.repository(project).await?.open_with_prefix(prefix).await
+    }
+
+    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool> {
+        Ok(self.repository(project).await?.branch(branch).await?.is_some())
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {

@@ -141,7 +141,8 @@ impl Forge for GitHub {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        self.repository(project).await?.ensure_commit(plan).await
+        let answer = self.repository(project).await?.ensure_commit(plan).await;
+        super::new_branch::with_real_cause(self, project, &plan.branch, answer).await
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
@@ -240,6 +241,10 @@ impl Forge for GitHub {
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {
         self.repository(project).await?.open_with_prefix(prefix).await
+    }
+
+    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool> {
+        Ok(self.repository(project).await?.branch_head(branch).await?.is_some())
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()> {

@@ -141,7 +141,8 @@ impl Forge for GitLab {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> Result<CommitAnswer, ForgeError> {
-        self.repository(project).ensure_commit(plan).await
+        let answer = self.repository(project).ensure_commit(plan).await;
+        super::new_branch::with_real_cause(self, project, &plan.branch, answer).await
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> Result<MergeRequestRef, ForgeError> {
@@ -218,6 +219,10 @@ impl Forge for GitLab {
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> Result<Vec<OpenMergeRequest>, ForgeError> {
         self.repository(project).open_with_prefix(prefix).await
+    }
+
+    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> Result<bool, ForgeError> {
+        Ok(self.repository(project).branch(branch).await?.is_some())
     }
 
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> Result<(), ForgeError> {

@@ -8,6 +8,7 @@ pub mod gitlab;
 mod http;
 mod kept;
 mod kind;
+mod new_branch;
 mod optional;
 mod own_merge;
 mod remembered;

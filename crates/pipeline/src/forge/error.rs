@@ -19,6 +19,8 @@ pub enum ForgeError {
     /// The refusal is about us, our account, a quota or a rule for all commits: other content would not help.
     #[error("the forge refuses the call for a reason that does not depend on the requests: {detail}")]
     Refused { detail: String },
+    #[error("the repository has a branch `{branch}`, so Git cannot make Muster's branches below `{branch}/`; rename or delete it")]
+    BranchInTheWay { branch: String },
     /// An answer that no rule covers: it raises an alarm and is never retried in a loop.
     #[error("the forge gave the unexpected answer {status} to {call}: {detail}")]
     Unexpected { call: &'static str, status: u16, detail: String },
@@ -32,6 +34,6 @@ impl ForgeError {
 
     /// Whether the same call may succeed if it is made again.
     pub fn is_transient(&self) -> bool {
-        matches!(self, Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. })
+        matches!(self, Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. } | Self::BranchInTheWay { .. })
     }
 }

@@ -249,6 +249,20 @@ pub trait Forge: Send + Sync {
     /// Open merge requests with a source branch that begins with `prefix`.
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>>;
 
+    /// Whether a branch has exactly this name; one call.
+    async fn has_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<bool>;
+
+    /// Git cannot have both branches `a` and `a/b`. Returns the error for the branch that prevents this name, or each name with this
+    /// prefix. `None` also if the forge does not answer.
+    async fn branch_in_the_way(&self, project: &ProjectRef, name: &str) -> Option<ForgeError> {
+        for (end, _) in name.match_indices('/') {
+            if self.has_branch(project, &name[..end]).await.ok()? {
+                return Some(ForgeError::BranchInTheWay { branch: name[..end].to_owned() });
+            }
+        }
+        None
+    }
+
     /// Removes a branch. If it is already gone, that is success.
     async fn delete_branch(&self, project: &ProjectRef, branch: &str) -> ForgeResult<()>;
 

@@ -89,6 +89,7 @@ pass_on! {
     job_output(project: &ProjectRef, facts: &MrFacts) -> Vec<JobOutput>;
     run_again(project: &ProjectRef, facts: &MrFacts) -> Rerun;
     open_with_prefix(project: &ProjectRef, prefix: &str) -> Vec<OpenMergeRequest>;
+    has_branch(project: &ProjectRef, branch: &str) -> bool;
     delete_branch(project: &ProjectRef, branch: &str) -> ();
     preflight(project: &ProjectRef) -> Preflight;
     ci_signs(project: &ProjectRef) -> CiSigns;

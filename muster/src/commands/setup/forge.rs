@@ -115,6 +115,10 @@ impl ChosenForge {
         self.client.preflight(project).await.map_err(|error| self.failure(error))
     }
 
+    pub async fn branch_in_the_way(&self, project: &ProjectRef, partition: &str) -> Option<ForgeError> {
+        self.client.branch_in_the_way(project, &format!("{}{partition}/", model::ids::BRANCH_ROOT)).await
+    }
+
     pub async fn ci_signs(&self, project: &ProjectRef) -> Result<CiSigns, Failure> {
         self.client.ci_signs(project).await.map_err(|error| self.failure(error))
     }

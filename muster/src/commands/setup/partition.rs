@@ -89,7 +89,9 @@ pub struct Plan {
 /// Checks the project on the forge, and prints the proposal for the partition `default`. It changes nothing.
 pub async fn plan(options: &Options, remote: &Remote, forge: &ChosenForge, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {
     let project = options.project(remote, forge)?;
-    propose(options, remote, examine(project, remote, Some(forge)).await?, asking, screen)
+    let mut examined = examine(project, remote, Some(forge)).await?;
+    examined.warnings.extend(forge.branch_in_the_way(&examined.project, super::calls::PARTITION).await.map(|cause| cause.to_string()));
+    propose(options, remote, examined, asking, screen)
 }
 
 /// A project with its checks.
@@ -118,7 +120,7 @@ pub async fn examine<'r>(mut project: ProjectRef, remote: &'r Remote, forge: Opt
         }
     }
     refuse_if_hopeless(&project, &found)?;
-    Ok(Examined { project, checkout, warnings: found.problems })
+    Ok(Examined { project, checkout, warnings: [found.problems, found.warnings].concat() })
 }
 
 pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use local::gitlab::{Fault, FaultEffect};
 use model::codes::sentence;
 use model::state::FailCause;
 use muster_tests::journey::{Journey, stop_at};
@@ -172,4 +173,25 @@ async fn a_blocked_batch_and_a_failed_revoke_are_explained_everywhere() {
 fn explained(answer: &Value) -> Option<String> {
     let failing = if answer["settled_at"].is_null() { answer["fail_code"].as_str() } else { None };
     model::codes::explained(failing.or(answer["code"].as_str()), answer["message"].as_str())
+}
+
+#[tokio::test]
+async fn doctor_names_a_branch_in_the_way_and_the_command_for_a_new_token() {
+    let journey = Journey::new().await;
+    let ask = async |event: Value| ops::handle(&journey.relay, event, stop_at()).await.expect("the database answers").to_string();
+    let cause = "has a branch `muster`";
+    journey.forge.git(&["branch", "muster", "main"]).expect("a branch");
+    journey.forge.git(&["tag", "main", "muster"]).expect("a tag");
+    assert!(ask(json!({ "action": "doctor" })).await.contains(cause));
+    journey.world.admitted(grant("ann", "db")).await;
+    let batch = journey.claimed().await;
+    assert!(ask(json!({ "action": "why", "batch_id": batch })).await.contains(cause));
+
+    journey.forge.delete_branch_as("muster", "ann").await.expect("it is deleted");
+    journey.world.sql("UPDATE outbox SET due_at = created_at", ()).await;
+    journey.settle_until(batch, pipeline::settlement::Progress::Succeeded).await;
+
+    journey.forge.inject(Fault::new("GET", "/projects", FaultEffect::json(401, "{}")).times(100));
+    let answer = ask(json!({ "action": "doctor" })).await;
+    assert!(answer.contains("FORGE_TOKEN=NEW_TOKEN muster setup") && !answer.contains("partition set"), "{answer}");
 }

@@ -22,6 +22,7 @@ fn protect(world: &mut World, setting: &str, value: bool) {
 enum NamedAs {
     Refusal,
     Problem,
+    Warning,
 }
 
 /// Each change alone must give one sentence, which has this part.
@@ -34,6 +35,7 @@ async fn assert_named(tested: &TestForge, named_as: NamedAs, cases: &[Case]) {
         let found = tested.forge.preflight(&tested.project).await.expect("an answer");
         let (named, others) = match named_as {
             NamedAs::Refusal => (&found.refusals, &found.problems),
+            NamedAs::Warning => (&found.warnings, &found.problems),
             NamedAs::Problem => (&found.problems, &found.refusals),
         };
         assert!(named.len() == 1 && named[0].contains(part) && others.is_empty(), "{part}: {found:?}");
@@ -79,10 +81,8 @@ async fn each_missing_permission_of_an_app_is_refused() {
 #[tokio::test]
 async fn each_setting_that_hinders_a_merge_is_a_problem() {
     let cases: &[Case] = &[
-        (|world| world.rules.push(("main", reviews_rule(1, &["merge"]))), "requires approvals"),
         (|world| world.rules[0].1["parameters"]["strict_required_status_checks_policy"] = json!(true), "up to date"),
         (|world| world.rules.push(("main", rule("required_deployments"))), "requires deployments"),
-        (|world| protect(world, "requiresCodeOwnerReviews", true), "code owners"),
         (|world| protect(world, "viewerCanPush", false), "restricts who can push"),
         (|world| world.rules.push(("main", rule("workflows"))), "waits for people: workflows"),
         (|world| world.can_bypass = true, "may bypass"),
@@ -137,4 +137,13 @@ async fn a_token_that_cannot_do_the_work_is_refused() {
     assert_eq!(refusals(&tested).await, "");
     tested.github().await.settings["isPrivate"] = json!(true);
     assert!(refusals(&tested).await.contains("A fine-grained token cannot read the checks"));
+}
+
+#[tokio::test]
+async fn required_reviews_are_only_a_warning() {
+    let cases: &[Case] = &[
+        (|world| world.rules.push(("main", reviews_rule(1, &["merge"]))), "requires approvals"),
+        (|world| protect(world, "requiresCodeOwnerReviews", true), "code owners"),
+    ];
+    assert_named(&as_user().await, NamedAs::Warning, cases).await;
 }

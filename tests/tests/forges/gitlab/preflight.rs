@@ -150,7 +150,8 @@ async fn the_days_until_the_token_expires_come_from_gitlabs_clock() {
 async fn required_approvals_are_reported_before_the_first_round() {
     let world = World::new().await;
     world.standin.set_knobs(|knobs| knobs.project.approvals_required = 1);
-    let found = problems(&world).await;
+    assert_eq!(problems(&world).await, [""; 0]);
+    let found = world.gitlab.preflight(&world.project).await.unwrap().warnings;
     assert!(found.len() == 1 && found[0].contains("requires approvals") && found[0].contains("alice"), "{found:?}");
 }
 

@@ -43,7 +43,10 @@ impl Repository<'_> {
                 settings.permissions.push && cannot_write,
                 "Muster's token lacks the scope `write:repository`; make a token that has it".to_owned(),
             ),
-            (cannot_read_issues, "Muster's token lacks the scope `read:issue`; make a token that has it".to_owned()),
+            (
+                cannot_read_issues,
+                "Muster's token lacks the scope `read:issue`; make a token with `write:issue`, which includes it".to_owned(),
+            ),
         ];
         let protection = self.protection(&target).await?;
         let must_be_up_to_date = settings.merge_style() == Some(FAST_FORWARD_ONLY) || protection["block_on_outdated_branch"] == true;
@@ -54,6 +57,10 @@ impl Repository<'_> {
              \"Create squash commit\" the repository's default merge style"
         );
         let warnings = [
+            (
+                target.required_approvals > 0,
+                format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
+            ),
             (
                 is_signed && settings.rebases(),
                 format!("The merge style is rebase, and {branch} seems to require signed commits; {cannot_sign}"),
@@ -70,10 +77,6 @@ impl Repository<'_> {
             (
                 protection["require_signed_commits"] == true && settings.rebases(),
                 format!("The merge style is rebase, and {branch} requires signed commits; {cannot_sign}"),
-            ),
-            (
-                target.required_approvals > 0,
-                format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
             ),
             (
                 settings.merge_style() == Some(FAST_FORWARD_ONLY),

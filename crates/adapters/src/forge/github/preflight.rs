@@ -96,14 +96,7 @@ impl Repository<'_> {
         let cannot_queue = has_queue && permissions.is_some_and(|given| given.get("merge_queues").is_none_or(|level| level != "write"));
         let can_bypass = self.can_bypass(&rules).await? == Some(true);
         let days_left = self.github.term().await?.days_left.filter(|days| *days <= EXPIRES_SOON_DAYS);
-        let warnings = found([(
-            is_strict.is_none(),
-            format!(
-                "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would cost \
-                     a batch another pipeline after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
-            ),
-        )]);
-        let problems = found([
+        let warnings = found([
             (
                 rules.approvals > 0,
                 format!("The branch {branch} requires approvals, so each batch waits until people approve its pull request"),
@@ -112,6 +105,15 @@ impl Repository<'_> {
                 needs_owners && rules.approvals == 0,
                 format!("The branch {branch} requires reviews by code owners, so a batch with their files waits until they approve"),
             ),
+            (
+                is_strict.is_none(),
+                format!(
+                    "Muster may not read whether the protection of {branch} requires pull requests to be up to date, which would cost \
+                     a batch another pipeline after each other push; give the App \"Administration: read\", or require the checks in a ruleset"
+                ),
+            ),
+        ]);
+        let problems = found([
             (
                 protection.viewer_can_push == Some(false),
                 format!(

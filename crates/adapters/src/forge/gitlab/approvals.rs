@@ -46,7 +46,7 @@ impl Repository<'_> {
     }
 
     /// Sentences about the project's rules that make every merge request wait for a person.
-    pub async fn approval_problems(&self) -> ForgeResult<Vec<String>> {
+    pub async fn approval_warnings(&self) -> ForgeResult<Vec<String>> {
         // GitLab Free has no rules, and some tokens may not read them.
         let rules: Vec<Rule> = if_readable(self.get("list approval rules", "approval_rules").await)?.unwrap_or_default();
         let needed: Vec<String> =

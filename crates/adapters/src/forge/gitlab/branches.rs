@@ -14,6 +14,11 @@ impl Repository<'_> {
         }
     }
 
+    /// Git takes the short name for a tag, if there is one with that name.
+    pub fn target_ref(&self) -> String {
+        format!("refs/heads/{}", self.project.target_branch)
+    }
+
     /// `None` where the project has no such branch, or does not show it yet.
     pub async fn branch(&self, name: &str) -> ForgeResult<Option<Branch>> {
         self.found(&self.get("read a branch", &route_of(name)).await?)

@@ -14,7 +14,8 @@ use crate::forge::{EDITED_BYTES_MAX, ExistingFile, ForgeResult, PathQuery};
 impl Git for Repository<'_> {
     /// If the commit is an ancestor of the target's head, the merge base of the two is the commit itself.
     async fn reachable(&self, id: &str) -> ForgeResult<Option<git::Commit>> {
-        let query = [("refs[]", id), ("refs[]", self.project.target_branch.as_str())];
+        let target = self.target_ref();
+        let query = [("refs[]", id), ("refs[]", target.as_str())];
         let reply = self.get("find a merge base", &with_query("repository/merge_base", &query)).await?;
         if reply.status == 400 && reply.text().contains("Could not find ref") {
             // Our commit may be missing. If the target branch is missing, there is no answer.
@@ -26,7 +27,7 @@ impl Git for Repository<'_> {
 
     async fn commits_since(&self, start: &str, page: Option<&str>) -> ForgeResult<(Vec<git::Commit>, Option<String>)> {
         let base = "repository/commits";
-        let range = format!("{start}..{}", self.project.target_branch);
+        let range = format!("{start}..{}", self.target_ref());
         let route = page.map_or_else(|| with_query(base, &[("ref_name", &range), ("per_page", "100")]), |query| format!("{base}?{query}"));
         let reply = self.get("list commits", &route).await?;
         let commits: Vec<Commit> = self.required(&reply, &format!("commits {range}"))?;

@@ -44,7 +44,7 @@ impl Repository<'_> {
 
     /// A pipeline runs as Muster's user, and GitLab reads the included files with that user's rights. So does this check.
     pub async fn configuration_warning(&self) -> ForgeResult<Option<String>> {
-        let route = with_query("ci/lint", &[("content_ref", self.project.target_branch.as_str())]);
+        let route = with_query("ci/lint", &[("content_ref", self.target_ref().as_str())]);
         let lint: Option<Lint> = if_readable(self.get("check the CI configuration", &route).await)?;
         Ok(lint.into_iter().flat_map(|lint| lint.errors).find(|error| !error.starts_with(NO_FILE)).map(|error| {
             format!(

@@ -39,10 +39,9 @@ impl Repository<'_> {
         }
         problems.extend(token::problems(client).await?);
         problems.extend(too_old(client).await?);
-        problems.extend(self.approval_problems().await?);
         problems.extend(self.push_rule_problems().await?);
         problems.extend(self.hook_problems().await?);
-        let mut warnings = Vec::new();
+        let mut warnings = self.approval_warnings().await?;
         if settings.has_pipelines() {
             warnings.extend(self.protection_warning().await?);
             warnings.extend(self.configuration_warning().await?);
