@@ -1,6 +1,7 @@
 //! Identifies a person, a CI job or a program by its bearer token. The functions and `muster serve` both use it.
 
 mod entries;
+mod issuer_keys;
 pub mod jobs;
 mod oidc;
 mod public_key;

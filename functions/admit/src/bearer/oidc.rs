@@ -1,16 +1,13 @@
-//! Verifies tokens of an OpenID Connect issuer. Its keys are found by discovery, cached, and read again when a token names a new one.
-
-use std::time::{Duration, Instant};
+//! Verifies tokens of an OpenID Connect issuer.
 
 use adapters::config::Issuer;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use jsonwebtoken::errors::ErrorKind;
-use jsonwebtoken::jwk::{Jwk, JwkSet, PublicKeyUse};
 use jsonwebtoken::{Algorithm, Validation, decode, decode_header};
-use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use tokio::sync::Mutex;
 
+use super::issuer_keys::IssuerKeys;
 use super::public_key;
 
 /// Algorithms with a private key, which only the issuer has.
@@ -25,11 +22,6 @@ const ALGORITHMS: [Algorithm; 9] = [
     Algorithm::ES384,
     Algorithm::EdDSA,
 ];
-const CALL_LIMIT: Duration = Duration::from_secs(5);
-/// An unknown key makes us read the keys again, but not more often than this: every caller can send a token with any key name.
-const ASKED_AGAIN_AFTER: Duration = Duration::from_secs(30);
-/// Longest time for which a key is accepted after the issuer has withdrawn it.
-const KEPT_FOR: Duration = Duration::from_secs(3600);
 
 /// Why a token does not identify a caller.
 #[derive(Debug, PartialEq, Eq)]
@@ -43,22 +35,7 @@ pub enum Refusal {
 /// Checks tokens of one issuer.
 pub struct Verifier {
     issuer: Issuer,
-    client: reqwest::Client,
-    keys: Mutex<Keys>,
-}
-
-#[derive(Default)]
-struct Keys {
-    set: Option<JwkSet>,
-    /// Times at which the issuer returned the keys, and was last asked for them.
-    given_at: Option<Instant>,
-    asked_at: Option<Instant>,
-}
-
-#[derive(Deserialize)]
-struct Discovery {
-    issuer: String,
-    jwks_uri: String,
+    keys: IssuerKeys,
 }
 
 impl Verifier {
@@ -67,8 +44,7 @@ impl Verifier {
     /// # Errors
     /// If no HTTP client can be created.
     pub fn new(issuer: Issuer) -> reqwest::Result<Self> {
-        let client = reqwest::Client::builder().timeout(CALL_LIMIT).build()?;
-        Ok(Self { issuer, client, keys: Mutex::default() })
+        Ok(Self { keys: IssuerKeys::new(&issuer.url)?, issuer })
     }
 
     /// The claims of an authentic token.
@@ -76,14 +52,10 @@ impl Verifier {
     /// # Errors
     /// If it is not authentic, not valid now or not for this server, or if the issuer does not return its keys.
     pub async fn claims(&self, token: &str) -> Result<Map<String, Value>, Refusal> {
-        let header = decode_header(token).map_err(|_| Refusal::Token("the bearer token is neither an API token nor a JWT".into()))?;
-        if !ALGORITHMS.contains(&header.alg) {
-            return Err(Refusal::Token(format!(
-                "the token is signed with {:?}; use a method with a private key, such as RS256",
-                header.alg
-            )));
-        }
-        let key = self.key(header.kid.as_deref()).await?;
+        let header = decode_header(token).ok().filter(|header| ALGORITHMS.contains(&header.alg)).ok_or_else(|| unreadable(token))?;
+        let key = self.keys.find(|keys| public_key::pick(keys, &header)).await.map_err(Refusal::Issuer)?;
+        let key =
+            key.ok_or_else(|| Refusal::Token(format!("{} has no key with the token's key id for {:?}", self.issuer.url, header.alg)))?;
         let key = public_key::read(&key).map_err(|why| Refusal::Issuer(format!("the issuer's key is not usable ({why})")))?;
         let mut validation = Validation::new(header.alg);
         validation.set_issuer(&[&self.issuer.url]);
@@ -108,57 +80,24 @@ impl Verifier {
             other => format!("the token is not valid ({other:?})"),
         }
     }
-
-    /// The key with this name. If the token names none, the only key.
-    async fn key(&self, name: Option<&str>) -> Result<Jwk, Refusal> {
-        let mut keys = self.keys.lock().await;
-        let is_fresh = keys.given_at.is_some_and(|at| at.elapsed() < KEPT_FOR);
-        if is_fresh && let Some(key) = keys.set.as_ref().and_then(|set| pick(set, name)) {
-            return Ok(key);
-        }
-        if keys.set.is_none() || keys.asked_at.is_none_or(|at| at.elapsed() >= ASKED_AGAIN_AFTER) {
-            keys.asked_at = Some(Instant::now());
-            keys.set = Some(self.ask().await.map_err(Refusal::Issuer)?);
-            keys.given_at = Some(Instant::now());
-        }
-        let found = keys.set.as_ref().and_then(|set| pick(set, name));
-        found.ok_or_else(|| Refusal::Token(format!("{} has no key with the token's key id", self.issuer.url)))
-    }
-
-    async fn ask(&self) -> Result<JwkSet, String> {
-        let url = format!("{}/.well-known/openid-configuration", self.issuer.url.trim_end_matches('/'));
-        let found: Discovery = self.get(&url).await?;
-        if found.issuer != self.issuer.url {
-            return Err(format!(
-                "{url} describes the issuer {:?}; give exactly this text as JWT_ISSUER, or as the url of the job_issuer",
-                found.issuer
-            ));
-        }
-        self.get(&found.jwks_uri).await
-    }
-
-    async fn get<T: DeserializeOwned>(&self, url: &str) -> Result<T, String> {
-        let answer = async { self.client.get(url).send().await?.error_for_status()?.json().await };
-        answer.await.map_err(|why| format!("the token issuer did not return its keys at {url} ({})", why.without_url()))
-    }
 }
 
-fn pick(set: &JwkSet, name: Option<&str>) -> Option<Jwk> {
-    let signs = |key: &&Jwk| !matches!(key.common.public_key_use, Some(PublicKeyUse::Encryption));
-    let mut those = set.keys.iter().filter(signs).filter(|key| name.is_none() || key.common.key_id.as_deref() == name);
-    let first = those.next()?;
-    if name.is_none() && those.next().is_some() {
-        return None;
-    }
-    Some(first.clone())
+fn unreadable(token: &str) -> Refusal {
+    let header = token.split_once('.').and_then(|(header, _)| URL_SAFE_NO_PAD.decode(header).ok()).unwrap_or_default();
+    let header: Value = serde_json::from_slice(&header).unwrap_or_default();
+    let is_supported = |name: &str| name.parse().is_ok_and(|method: Algorithm| ALGORITHMS.contains(&method));
+    Refusal::Token(match header["alg"].as_str().filter(|name| !is_supported(name)) {
+        Some(name) => format!("the token is signed with {name:.20}, and Muster accepts only {ALGORITHMS:?}"),
+        None => "the bearer token is neither an API token nor a JWT".to_owned(),
+    })
 }
 
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
 
-    use base64::Engine;
-    use base64::engine::general_purpose::{URL_SAFE, URL_SAFE_NO_PAD};
+    use base64::engine::general_purpose::URL_SAFE;
+    use jsonwebtoken::jwk::Jwk;
     use jsonwebtoken::{EncodingKey, Header, encode, get_current_timestamp};
     use rcgen::SigningKey;
     use serde_json::json;
@@ -186,12 +125,19 @@ mod tests {
         }
     }
 
-    /// An issuer on this machine that publishes this key.
+    /// An issuer on this machine that publishes this key, after some that Muster cannot use.
     async fn issuer(key: Value) -> Verifier {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let found = json!({ "issuer": url, "jwks_uri": format!("{url}/keys") });
-        let keys = json!({ "keys": [key] });
+        let keys = json!({ "keys": [
+            { "kty": "OKP", "crv": "X25519", "kid": "k1", "x": "AA" },
+            { "kty": "EC", "crv": "secp256k1", "kid": "k1", "x": "AA", "y": "AA" },
+            { "kty": "RSA", "use": "enc", "n": "AQAB", "e": "AQAB" },
+            { "kty": "AKP", "alg": "ML-DSA-44" },
+            null,
+            key,
+        ] });
         let routes = axum::Router::new()
             .route("/.well-known/openid-configuration", axum::routing::get(async move || axum::Json(found)))
             .route("/keys", axum::routing::get(async move || axum::Json(keys)));
@@ -220,6 +166,7 @@ mod tests {
             (foreign.sign(&claims(json!({}))), "signature is wrong"),
             (Signer::new("k2").sign(&claims(json!({}))), "no key with the token's key id"),
             (encode(&Header::default(), &claims(json!({})), &EncodingKey::from_secret(b"x")).unwrap(), "HS256"),
+            (URL_SAFE_NO_PAD.encode(r#"{"alg":"ES256K"}"#) + ".e30.AA", "signed with ES256K"),
             ("nonsense".to_owned(), "neither an API token nor a JWT"),
         ] {
             match verifier.claims(&token).await {

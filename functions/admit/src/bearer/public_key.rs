@@ -1,32 +1,45 @@
-//! Reads a public key that an issuer publishes.
+//! Chooses and reads a public key that an issuer publishes.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::DecodingKey;
 use jsonwebtoken::errors::Result;
-use jsonwebtoken::jwk::{AlgorithmParameters, EllipticCurve, Jwk};
+use jsonwebtoken::{Algorithm, DecodingKey, Header};
+use serde::Deserialize;
+use serde_json::Value;
+
+/// The key for the token's method with the token's key id. If the token names none, the only key for its method.
+/// Other keys are not read, so they can be of any kind.
+pub fn pick(keys: &[Value], header: &Header) -> Option<Value> {
+    let (member, kind) = match header.alg {
+        Algorithm::ES256 => ("crv", "P-256"),
+        Algorithm::ES384 => ("crv", "P-384"),
+        Algorithm::EdDSA => ("crv", "Ed25519"),
+        _ => ("kty", "RSA"),
+    };
+    let is_named = |key: &Value| header.kid.as_ref().is_none_or(|name| key["kid"] == *name);
+    let mut fitting = keys.iter().filter(|key| key[member] == kind && key["use"] != "enc" && is_named(key));
+    let first = fitting.next()?;
+    if header.kid.is_none() && fitting.next().is_some() {
+        return None;
+    }
+    Some(first.clone())
+}
 
 /// The verifier needs each number of a key in the exact length of RFC 7518, and some issuers publish another length. Gitea omits the
 /// leading zeros of a coordinate, which one of 128 keys has. Some Java libraries write a zero before an RSA modulus.
 ///
 /// # Errors
-/// If a number is not in base64url.
-pub fn read(key: &Jwk) -> Result<DecodingKey> {
-    match &key.algorithm {
-        AlgorithmParameters::RSA(rsa) => {
-            let modulus = without_leading_zeros(&rsa.n)?;
-            let exponent = without_leading_zeros(&rsa.e)?;
-            Ok(DecodingKey::from_rsa_raw_components(&modulus, &exponent))
-        }
-        AlgorithmParameters::EllipticCurve(point) => {
-            let length = match point.curve {
-                EllipticCurve::P256 | EllipticCurve::Ed25519 => 32,
-                EllipticCurve::P384 => 48,
-                EllipticCurve::P521 => 66,
-            };
-            DecodingKey::from_ec_components(&padded(&point.x, length)?, &padded(&point.y, length)?)
-        }
-        AlgorithmParameters::OctetKey(_) | AlgorithmParameters::OctetKeyPair(_) => DecodingKey::from_jwk(key),
+/// If a number is missing, or not in base64url.
+pub fn read(key: &Value) -> Result<DecodingKey> {
+    let number = |name: &str| String::deserialize(&key[name]);
+    let point = |length| -> Result<DecodingKey> {
+        DecodingKey::from_ec_components(&padded(&number("x")?, length)?, &padded(&number("y")?, length)?)
+    };
+    match key["crv"].as_str() {
+        Some("P-256") => point(32),
+        Some("P-384") => point(48),
+        Some("Ed25519") => DecodingKey::from_ed_components(number("x")?.trim_end_matches('=')),
+        _ => Ok(DecodingKey::from_rsa_raw_components(&without_leading_zeros(&number("n")?)?, &without_leading_zeros(&number("e")?)?)),
     }
 }
 
