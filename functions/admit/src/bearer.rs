@@ -7,6 +7,8 @@ mod oidc;
 mod public_key;
 pub mod tokens;
 
+use std::sync::{PoisonError, RwLock, RwLockReadGuard};
+
 use adapters::config::{CallersConfig, ClaimNames, OperatorRule, has_claim};
 use adapters::problem::{Problem, ProblemType};
 use http::HeaderMap;
@@ -36,7 +38,7 @@ pub struct Bearer {
     /// The issuer of the tokens of people.
     company: Option<Verifier>,
     jobs: Vec<(JobIssuer, Verifier)>,
-    tokens: Vec<Token>,
+    tokens: RwLock<Vec<Token>>,
     claim_names: ClaimNames,
     operators: Option<OperatorRule>,
     /// Why there are no jobs and no tokens.
@@ -58,7 +60,16 @@ impl Bearer {
     }
 
     pub fn of_tokens(tokens: Vec<Token>) -> Self {
-        Self { tokens, ..Self::default() }
+        Self { tokens: RwLock::new(tokens), ..Self::default() }
+    }
+
+    /// The keys of the issuers stay.
+    pub fn replace_tokens(&self, tokens: Vec<Token>) {
+        *self.tokens.write().unwrap_or_else(PoisonError::into_inner) = tokens;
+    }
+
+    fn tokens(&self) -> RwLockReadGuard<'_, Vec<Token>> {
+        self.tokens.read().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// With the entries of the stack's secret. After a mistake in it, only people can sign in. Earlier entries do not stay, because the
@@ -79,7 +90,7 @@ impl Bearer {
     }
 
     pub fn accepts_nobody(&self) -> bool {
-        self.company.is_none() && self.jobs.is_empty() && self.tokens.is_empty()
+        self.company.is_none() && self.jobs.is_empty() && self.tokens().is_empty()
     }
 
     /// # Errors
@@ -93,8 +104,13 @@ impl Bearer {
         {
             return Err(without_entries(mistakes));
         }
-        if let Some(known) = tokens::find(&self.tokens, token) {
+        if let Some(known) = tokens::find(&self.tokens(), token) {
             return Ok(Identity { kind: Kind::Token, is_operator: known.operator, ..named(&known.name)? });
+        }
+        if token.starts_with(tokens::PREFIX) {
+            return Err(NO_PRINCIPAL.because(
+                "nothing was done, because this server has no entry for the API token; an operator must add the entry that `muster token` has printed",
+            ));
         }
         if let Some(job) = self.job(token).await? {
             return Ok(job);

@@ -73,6 +73,7 @@ impl Credentials {
     pub fn hint(&self) -> &'static str {
         match self {
             Self::None => "Run `muster login`, or set MUSTER_TOKEN to a bearer token, or give the profile a token_command that prints one.",
+            Self::Variable(token) if token.expose().starts_with(admit::bearer::tokens::PREFIX) => "The token comes from MUSTER_TOKEN.",
             Self::Variable(_) => "The token comes from MUSTER_TOKEN: set it to a new one.",
             Self::Printed(..) => "The token comes from the profile's token_command: sign in again with the tool that it calls.",
             Self::Unstored(_) => {

@@ -101,7 +101,7 @@ pub enum Command {
     Backup(backup::Backup),
     /// Update a database to the schema of this version
     Migrate(migrate::MigrateOptions),
-    /// Make an API token for a job or a program
+    /// Make an API token for a job or a program, or list them
     Token(token::TokenOptions),
     /// Print the completion script for a shell
     Completions { shell: clap_complete::Shell },

@@ -1,5 +1,6 @@
 //! `muster serve`: one process that does the work of all functions, through the same handlers.
 
+mod api_tokens;
 mod background;
 mod bodies;
 mod connections;
@@ -49,6 +50,7 @@ pub(crate) use installed::Installed;
 use installed::Upgrade;
 pub use listener::{Reach, listen};
 use outbound::Within;
+pub(crate) use settings::tokens_in;
 use settings::{Settings, Sources};
 use sign_in::SignIn;
 use tasks::Tasks;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, RunnerConfig, WebhookConfig};
+use adapters::config::{AdmitConfig, ConfigError, NotifyConfig, RunnerConfig, WebhookConfig, from_toml};
 use admit::bearer::Entries;
 use admit::bearer::jobs::JobIssuer;
 use admit::bearer::tokens::{self, Token, new_secret};
@@ -35,6 +35,8 @@ pub struct Settings {
     pub hints_queue: Option<String>,
     pub listen: String,
     pub entries: Entries,
+    /// The token of the user who has run `muster setup`. It is among the entries, but not in the file.
+    pub own_token: Option<Token>,
     /// `METRICS_TOKEN`.
     pub scraper: Option<Token>,
     pub round_every: Duration,
@@ -57,11 +59,34 @@ struct File {
     values: BTreeMap<String, toml::Value>,
 }
 
+impl File {
+    fn parse(text: &str) -> Result<Self, String> {
+        // Only an entry refuses a name. In TOML, each line below the heading of an entry belongs to it.
+        from_toml(text).map_err(|why| match why.split_once("unknown field `").and_then(|(_, rest)| rest.split_once('`')) {
+            Some((name, _)) => {
+                format!("{why}. If {name} is a setting of the server, move it up, above the first [[token]] or [[job_issuer]]")
+            }
+            None => why,
+        })
+    }
+
+    fn read(path: &Path) -> Result<Self> {
+        let text = input::unicode(path).map_err(|why| anyhow!("the configuration {} cannot be read: {why}", path.display()))?;
+        Self::parse(&text).map_err(|why| anyhow!("the configuration {} is not valid: {why}", path.display()))
+    }
+}
+
+/// The API tokens in the text of a file of settings.
+pub fn tokens_in(text: &str) -> Result<Vec<Token>, String> {
+    File::parse(text).map(|file| file.tokens)
+}
+
 /// Sources of the settings, and the names that were read.
 pub struct Sources {
     /// By the variable's name; an option wins over the environment.
     options: BTreeMap<&'static str, String>,
     file: File,
+    own_token: Option<Token>,
     path: String,
     /// Variables whose names begin with one of these texts are ignored.
     ignored: &'static [&'static str],
@@ -72,20 +97,20 @@ impl Sources {
     /// # Errors
     /// If there is no such file, or it is not TOML.
     pub fn new(options: BTreeMap<&'static str, String>, path: Option<&Path>) -> Result<Self> {
-        let file = path.map(input::settings).transpose().map_err(|why| anyhow!("the configuration {why}"))?.unwrap_or_default();
+        let file = path.map(File::read).transpose()?.unwrap_or_default();
         let path = path.map(|path| path.display().to_string()).unwrap_or_default();
-        Ok(Self { options, file, path, ignored: &[], asked: RefCell::default() })
+        Ok(Self { options, file, own_token: None, path, ignored: &[], asked: RefCell::default() })
     }
 
     /// Uses only these settings, because the settings of another server must not affect a demo.
     pub fn only(options: BTreeMap<&'static str, String>) -> Self {
-        Self { options, file: File::default(), path: String::new(), ignored: &[""], asked: RefCell::default() }
+        Self { options, file: File::default(), own_token: None, path: String::new(), ignored: &[""], asked: RefCell::default() }
     }
 
     /// For a server of `muster setup`. A shell in a checkout often has these variables for other programs, or from a committed file.
     pub fn installed(mut self, operator: Token) -> Self {
-        self.file.tokens.push(operator);
-        Self { ignored: &["FORGE", "GITLAB_", "DATABASE_", "STAGE"], ..self }
+        self.file.tokens.push(operator.clone());
+        Self { own_token: Some(operator), ignored: &["FORGE", "GITLAB_", "DATABASE_", "STAGE"], ..self }
     }
 
     /// Gives a value to a setting that has none.
@@ -157,6 +182,7 @@ impl Sources {
             hints_queue,
             listen,
             entries,
+            own_token: self.own_token,
             scraper,
             round_every,
             sweep_every,

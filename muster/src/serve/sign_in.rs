@@ -1,5 +1,7 @@
 //! What `muster serve` adds to the checks of tokens: calls without a token if only this machine can call, and the reader of metrics.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use adapters::config::Provider;
 use adapters::problem::{Problem, ProblemType};
 use admit::bearer::tokens::{self, Token};
@@ -11,6 +13,7 @@ use shared::Store;
 use shared::read::partitions::partitions;
 use shared::read::rules::rule_sets;
 
+use super::api_tokens::{FileState, TokenFile};
 use super::settings::Settings;
 
 const FOREIGN_PAGE: ProblemType = ProblemType { status: 403, name: "foreign-page", title: "The call comes from a page of another site" };
@@ -21,6 +24,9 @@ pub const LOCAL_CALLER: &str = "developer@localhost";
 #[derive(Default)]
 pub struct SignIn {
     bearer: Bearer,
+    file: Option<TokenFile>,
+    /// The removal of the last token must not make every caller an operator.
+    has_had_callers: AtomicBool,
     /// The token that may read the metrics, and nothing else.
     scraper: Option<Token>,
     /// The persons of a demo with samples. No setting gives them.
@@ -31,7 +37,14 @@ impl SignIn {
     /// # Errors
     /// If no HTTP client can be created.
     pub(super) fn new(settings: &Settings, persons: Vec<Claims>) -> reqwest::Result<Self> {
-        Ok(Self { bearer: Bearer::new(&settings.admit.callers, settings.entries.clone())?, scraper: settings.scraper.clone(), persons })
+        let bearer = Bearer::new(&settings.admit.callers, settings.entries.clone())?;
+        Ok(Self {
+            bearer,
+            file: TokenFile::of(settings),
+            has_had_callers: AtomicBool::default(),
+            scraper: settings.scraper.clone(),
+            persons,
+        })
     }
 
     pub fn persons(&self) -> &[Claims] {
@@ -54,12 +67,18 @@ impl SignIn {
 
     /// Without tokens, callers cannot be distinguished: then only this machine may call.
     pub fn is_open(&self) -> bool {
-        self.bearer.accepts_nobody()
+        self.bearer.accepts_nobody() && !self.has_had_callers.load(Ordering::SeqCst)
+    }
+
+    fn replace_tokens(&self, tokens: Vec<Token>) {
+        self.has_had_callers.fetch_or(!self.bearer.accepts_nobody(), Ordering::SeqCst);
+        self.bearer.replace_tokens(tokens);
     }
 
     /// # Errors
     /// The problem to answer: no token, a wrong one, or one that cannot be checked now.
     pub async fn caller(&self, headers: &HeaderMap) -> Result<Identity, Problem> {
+        let file = self.file.as_ref().map(|file| file.follow(|tokens| self.replace_tokens(tokens)));
         if self.is_open() {
             refuse_foreign_pages(headers)?;
             if self.persons.is_empty() {
@@ -67,7 +86,13 @@ impl SignIn {
             }
             return self.sample_person(bearer(headers));
         }
-        self.bearer.caller(headers).await
+        let caller = self.bearer.caller(headers).await;
+        if caller.is_err() && file == Some(FileState::Unusable) && bearer(headers).is_some_and(|token| token.starts_with(tokens::PREFIX)) {
+            return Err(NO_PRINCIPAL.because(
+                "nothing was done, because the server takes no new API token while its file of settings has a mistake; its log names the mistake",
+            ));
+        }
+        caller
     }
 
     /// The token of a sample person is the person's name. A call without a token comes from the first person.

@@ -10,7 +10,7 @@ use crate::caller::is_reserved;
 
 /// Letters and digits of a token: too many to guess, so a plain digest protects it.
 const LENGTH: usize = 43;
-const PREFIX: &str = "muster_";
+pub const PREFIX: &str = "muster_";
 
 /// A caller with a token that this server issued.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
@@ -51,11 +51,16 @@ impl Token {
         Some(format!("token {:?}: {why}; give it a name such as hr-portal", self.name))
     }
 
+    /// As in the configuration.
+    pub fn sha256(&self) -> String {
+        hex::encode(self.sha256)
+    }
+
     /// The entry's text for the configuration.
     pub fn to_toml(&self) -> String {
         let name = toml::Value::from(self.name.as_str());
         let operator = if self.operator { "\noperator = true" } else { "" };
-        format!("[[token]]\nname = {name}\nsha256 = \"{}\"{operator}", hex::encode(self.sha256))
+        format!("[[token]]\nname = {name}\nsha256 = \"{}\"{operator}", self.sha256())
     }
 }
 

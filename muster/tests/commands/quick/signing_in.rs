@@ -41,6 +41,20 @@ async fn callers_need_a_token_and_operator_actions_an_operator_token() {
         let refused = as_bearer(wrong, &["status"]).await;
         assert!(refused.code == Some(3) && refused.err.contains("MUSTER_TOKEN"), "{refused:?}");
     }
+
+    let (new, new_line) = token(&["list", "--create"]).await;
+    let list = async || run(muster(&["token", "list", "--config", file.to_str().expect("text")])).await;
+    assert_eq!(run(muster(&["token", "revoke"])).await.code, Some(2));
+    std::fs::write(&file, format!("{new_line}\nwebhook_token = 'x'")).expect("it can be written");
+    assert!(list().await.err.contains("move it up"));
+    assert!(as_bearer(Some(&new), &["status"]).await.err.contains("has a mistake"));
+    assert_eq!(as_bearer(Some(&ci), &["status"]).await.code, Some(0));
+    std::fs::write(&file, new_line).expect("it can be written");
+    assert!(list().await.out.starts_with("list\tcaller\t"));
+    assert_eq!(as_bearer(Some(&new), &["status"]).await.code, Some(0));
+    assert_eq!(as_bearer(Some(&ci), &["status"]).await.code, Some(3));
+    std::fs::write(&file, "").expect("it can be written");
+    assert_eq!(as_bearer(None, &["status"]).await.code, Some(3));
 }
 
 #[tokio::test]
