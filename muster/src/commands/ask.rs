@@ -237,7 +237,7 @@ impl Sending {
         if self.wait {
             return screen.say(&format!("{kind} {id}: {asked}{notes}"));
         }
-        let again = if is_repeated { " (it was requested before with the same --key)" } else { "" };
+        let again = if is_repeated { " (it was requested before)" } else { "" };
         screen.answer(&admitted.json, |screen| {
             screen.say(&format!("{kind} {id} is {status}{again}: {asked}{notes}\nFollow it: muster watch {id}"))
         });
