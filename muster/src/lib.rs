@@ -37,7 +37,7 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    let output = if cli.json && !matches!(cli.command, Command::Setup(_)) { Output::Json } else { Output::Text };
+    let output = if cli.json { Output::Json } else { Output::Text };
     let screen = Screen::new(output);
     let done = match cli.command {
         Command::Serve(options) => return exit_code(serve::run(options).await),

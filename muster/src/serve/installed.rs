@@ -23,6 +23,13 @@ use no_database::{Kept, keep_in};
 /// The caller's name of the user who has run `muster setup`.
 const OPERATOR: &str = "operator@localhost";
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    Work,
+    /// The server migrates nothing, and starts no round or sweep.
+    DryRun,
+}
+
 pub struct Installed {
     /// Each start has a new one.
     pub token: String,
@@ -36,6 +43,7 @@ impl Installed {
         installation: &Installation,
         given: BTreeMap<&'static str, String>,
         upgrade: Upgrade,
+        purpose: Purpose,
     ) -> Result<(Self, Sources)> {
         let lock = installation.lock()?;
         let token = new_secret();
@@ -59,7 +67,7 @@ impl Installed {
                 anyhow::Ok(())
             };
             let own = database.insert(Kept::start(&installation.folder, upgrade, prepare).await?);
-            if !migrations::missing(migrations::options(&own.url, &[])?).await?.is_empty() {
+            if purpose == Purpose::Work && !migrations::missing(migrations::options(&own.url, &[])?).await?.is_empty() {
                 migrations::apply(&own.url).await?;
             }
             sources.or("DATABASE_URL", &own.url);
@@ -72,12 +80,14 @@ impl Installed {
     pub async fn serve_for<T>(
         installation: &Installation,
         mut given: BTreeMap<&'static str, String>,
+        purpose: Purpose,
         work: impl AsyncFnOnce(String, String) -> T,
     ) -> Result<T> {
-        let may_migrate = given.contains_key("DATABASE_URL");
+        let may_migrate = purpose == Purpose::Work && given.contains_key("DATABASE_URL");
         given.insert("LISTEN", "127.0.0.1:0".to_owned());
-        let (installed, sources) = Self::open(installation, given, Upgrade::NotAsked).await?;
+        let (installed, sources) = Self::open(installation, given, Upgrade::NotAsked, purpose).await?;
         let mut settings = sources.settings().map_err(wrong)?;
+        settings.works = purpose == Purpose::Work;
         // A user with only the rights of a server cannot even repeat a migration.
         settings.migrate = may_migrate && schema::prepare(&settings).await.is_err();
         let server = Server::start(settings, Metrics::default(), Vec::new(), installed.data_folder()).await?;

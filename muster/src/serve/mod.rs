@@ -46,8 +46,8 @@ use bodies::Bodies;
 use download::OwnProgram;
 use forge_token::CurrentForge;
 use http::Handlers;
-pub(crate) use installed::Installed;
 use installed::Upgrade;
+pub(crate) use installed::{Installed, Purpose};
 pub use listener::{Reach, listen};
 use outbound::Within;
 pub(crate) use settings::tokens_in;
@@ -153,7 +153,7 @@ pub async fn run(options: ServeOptions) -> Result<ExitCode> {
     let (mut installed, sources) = match (&demo, &installation) {
         (Some(demo), _) => (None, Sources::only(demo.settings(given))),
         (None, Some(installation)) => tokio::select! {
-            opened = Installed::open(installation, given, upgrade) => opened.map(|(installed, sources)| (Some(installed), sources))?,
+            opened = Installed::open(installation, given, upgrade, Purpose::Work) => opened.map(|(installed, sources)| (Some(installed), sources))?,
             code = interrupts.next() => return Ok(ExitCode::from(code)),
         },
         (None, None) => (None, Sources::new(given, options.config.as_deref()).map_err(wrong)?),
@@ -237,9 +237,11 @@ impl Server {
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };
 
         let rhythm = Rhythm { round_every: settings.round_every, sweep_every: settings.sweep_every };
-        background::start(&background, &rhythm, hints, follow_ups);
-        if let Some(queue) = read {
-            background.tasks.spawn(background::read(Arc::clone(&background), queue));
+        if settings.works {
+            background::start(&background, &rhythm, hints, follow_ups);
+            if let Some(queue) = read {
+                background.tasks.spawn(background::read(Arc::clone(&background), queue));
+            }
         }
         let deployment = ops::Deployment { provider, notifies, data_folder };
         let handlers = Arc::new(Handlers {

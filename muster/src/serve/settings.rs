@@ -42,6 +42,8 @@ pub struct Settings {
     pub round_every: Duration,
     pub sweep_every: Duration,
     pub migrate: bool,
+    /// `false`: the server only answers calls, and starts no round or sweep.
+    pub works: bool,
     /// Receiver of messages to people; `None`: no messages.
     pub notify: Option<NotifyConfig>,
     /// The file of the settings.
@@ -187,6 +189,7 @@ impl Sources {
             round_every,
             sweep_every,
             migrate,
+            works: true,
             notify,
             file: (!self.path.is_empty()).then(|| self.path.into()),
         })

@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::examples::listed;
 use crate::running::{Done, Server, muster, run};
 
-/// The tests of changes compare the first three. `setup --dry-run` needs a stack, so the journey runs it.
+/// The tests of changes compare the first three. The tests of `setup` have its dry run.
 const ELSEWHERE: [&str; 4] = ["set", "submit", "rollback", "setup"];
 /// Members that differ in each run.
 const NEW_EACH_TIME: &str = "audit_id operation_id proposal_id pseudonym dry_run created_at updated_at closed_at since";

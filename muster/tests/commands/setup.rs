@@ -71,7 +71,10 @@ async fn a_setup_that_cannot_work_names_the_cause_and_writes_nothing() {
     refused(TOKEN, &[], "add --yes").await;
     refused(TOKEN, &["--yes", "--url", &url], "muster setup --stack NAME").await;
     refused(TOKEN, &["--yes", "--profile", "prod"], "muster setup --stack NAME").await;
-    refused(TOKEN, &["--yes", "--dry-run"], "--dry-run").await;
+    checkout.journey.forge.git(&["branch", "muster", "main"]).expect("a branch");
+    let dry = checkout.setup(TOKEN, &["--dry-run"]).await;
+    assert!(dry.code == Some(0) && dry.out.contains("Plan\n") && dry.out.contains("has a branch `muster`"), "{dry:?}");
+    refused(TOKEN, &["--yes", "--forge", "gitea"], "is gitlab, and not gitea").await;
     refused(TOKEN, &["--yes", "--project", "acme/other"], "--project").await;
     refused(TOKEN, &["--yes", "--branch", "other"], "no branch other").await;
     refused(TOKEN, &["--yes", "--forge-url", &format!("{url}/wiki")], "no forge was recognized").await;
@@ -113,6 +116,7 @@ async fn deploy_folders_are_proposed_and_a_later_run_keeps_the_settings() {
         ("", &[][..], "stays as it is"),
         ("", &["--url", &url], "stays as it is"),
         ("", &["--url", &format!("{url}/_aws/execute-api/id/$default")], "muster setup --stack NAME"),
+        ("", &["--dry-run", "--yes"], "This is a dry run"),
         ("wrong", &["--yes"], "refuses Muster's token"),
         ("", &["--yes", "--forge", "gitlab", "--forge-url", &format!("{url}/other")], "set FORGE_TOKEN to a token"),
     ] {
@@ -179,6 +183,7 @@ async fn a_renamed_repository_keeps_its_installation() {
     let number = checkout.configuration().with_file_name("project-id");
 
     name("acme/deploy").await;
+    says("", &["--dry-run"], "The repository has a new name").await;
     assert!(says("", &["--yes"], "The repository has a new name").await.contains("stays as it is"));
     assert!(!says("", &[], "stays as it is").await.contains("new name"));
     let entries = std::fs::read_dir(checkout.data().join("muster")).expect("a folder").flatten();

@@ -221,6 +221,15 @@ async fn only_a_safe_call_is_repeated_after_an_error_of_the_gateway() {
 }
 
 #[test]
+fn two_tokens_with_one_hash_are_found_and_stop_no_running_stack() {
+    for (secret, names) in [("a", Some(("ci", "ana"))), ("c", None)] {
+        let text = [Token::of("ci", "a"), Token::of("ci", "b"), Token::of_operator("ana", secret)].map(|one| one.to_toml()).join("\n");
+        let entries = Entries::parse(&text, None).expect("the functions accept it");
+        assert_eq!(entries.tokens_with_one_hash().map(|(first, second)| (first.name.as_str(), second.name.as_str())), names);
+    }
+}
+
+#[test]
 fn each_mistake_in_the_callers_of_a_stack_has_its_line() {
     let saved_on_windows = format!("\u{feff}{}\n", Token::of("ci", "secret").to_toml()).replace('\n', "\r\n");
     for valid in ["", "# no entries", &saved_on_windows] {

@@ -59,6 +59,11 @@ impl Entries {
         self.indexed_problems(company).into_iter().map(|(_, problem)| problem).collect()
     }
 
+    pub fn tokens_with_one_hash(&self) -> Option<(&Token, &Token)> {
+        let mut seen = std::collections::BTreeMap::new();
+        self.tokens.iter().find_map(|token| Some((seen.insert(token.sha256(), token)?, token)))
+    }
+
     /// The index counts the tokens first, and then the issuers.
     fn indexed_problems(&self, company: Option<&Issuer>) -> Vec<(usize, String)> {
         let of_tokens = self.tokens.iter().enumerate().filter_map(|(at, token)| Some((at, token.problem()?)));

@@ -69,7 +69,7 @@ pub async fn locate(kind: Option<ForgeKind>, url: Option<String>, remote: &Remot
     let below = |site: &String| Vec::from_iter((0..names.len() - 1).map(|count| [&[site.as_str()], &names[..count]].concat().join("/")));
     let addresses = url.map_or_else(|| below(&remote.site), |url| vec![url]);
     match (recognize(&addresses).await, kind) {
-        (Ok((found, url)), kind) => Ok((kind.unwrap_or(found), url)),
+        (Ok((found, url)), kind) => refuse_other_kind(kind.unwrap_or(found), found, &url).map(|()| (found, url)),
         (Err(why), None) if certificate::is_refused(&why) => Err(wrong(untrusted(&addresses[0], &why))),
         // The site of an SSH remote is only a guess, so it gets no token unless it answers like a forge.
         (Err(_), Some(kind)) if !remote.is_ssh => Ok((kind, remote.site.clone())),
@@ -78,6 +78,14 @@ pub async fn locate(kind: Option<ForgeKind>, url: Option<String>, remote: &Remot
             Err(wrong(format!("no forge was recognized at {} ({why}); {advice}", addresses[0])))
         }
     }
+}
+
+pub fn refuse_other_kind(given: ForgeKind, found: ForgeKind, url: &str) -> Result<(), Failure> {
+    if given == found {
+        return Ok(());
+    }
+    let why = format!("nothing was done, because the forge at {url} is {}, and not {}", found.key(), given.key());
+    Err(wrong(why).then("Leave out --forge. If you mean another forge, give its address with --forge-url."))
 }
 
 /// The remote's path, without the path below which its forge lies.
@@ -166,9 +174,12 @@ async fn recognize(addresses: &[String]) -> Result<(ForgeKind, String), String> 
     Err(first_error.unwrap_or_default())
 }
 
-async fn kind_at(url: &str) -> Result<ForgeKind, String> {
+pub async fn kind_at(url: &str) -> Result<ForgeKind, String> {
     if url == "https://github.com" || url.ends_with(".ghe.com") {
         return Ok(ForgeKind::GitHub);
+    }
+    if url == "https://gitlab.com" {
+        return Ok(ForgeKind::GitLab);
     }
     let http = http_client(url, Policy::none()).map_err(|failure| failure.message().to_owned())?;
     for (kind, route, refusal) in [

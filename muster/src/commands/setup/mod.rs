@@ -27,13 +27,14 @@ use crate::client::{Client, Connection};
 use crate::commands::init::Asking;
 use crate::installation::{CONFIGURATION, Installation};
 use crate::remote::Remote;
-use crate::screen::Screen;
-use crate::serve::{Installed, forge_kind};
+use crate::screen::{Output, Screen};
+use crate::serve::{Installed, Purpose, forge_kind};
 use crate::{home, input, typed};
 pub use folders::deploy_folders;
 use partition::{Layout, Plan};
 
 const NEW_FILE: &str = "# Settings of `muster serve`. Without a webhook, it asks the forge at each sweep.\nsweep_every_s = 10\n";
+const DRY_RUN: &str = "This is a dry run, so nothing was done.";
 /// A running server takes new values of these settings from the file.
 const OF_TOKEN: [&str; 2] = ["FORGE_TOKEN", "FORGE_APP_ID"];
 
@@ -46,8 +47,8 @@ pub struct Setup {
     /// Prepare this stack on AWS with your AWS credentials, or print the command that deploys it [default: prepare `muster serve` on this machine]
     #[arg(long, value_name = "NAME", conflicts_with = "database", value_parser = NonEmptyStringValueParser::new())]
     stack: Option<String>,
-    /// Show the plan for the stack, and change nothing
-    #[arg(long, requires = "stack", conflicts_with_all = ["database", "separate"])]
+    /// Show the plan, and change nothing
+    #[arg(long)]
     dry_run: bool,
     /// Check this file of API tokens and issuers of CI jobs, and store it in the stack
     #[arg(long, value_name = "FILE", requires = "stack", conflicts_with_all = ["database", "separate", "team", "Options"])]
@@ -76,6 +77,10 @@ pub struct Setup {
 }
 
 impl Setup {
+    fn purpose(&self) -> Purpose {
+        if self.dry_run { Purpose::DryRun } else { Purpose::Work }
+    }
+
     fn can_ask(&self) -> bool {
         !self.yes && std::io::stdin().is_terminal()
     }
@@ -89,6 +94,11 @@ pub async fn setup(connection: &Connection, options: &Setup, screen: &Screen) ->
     if let Some(name) = &options.stack {
         return Box::pin(stack::setup(name, options, connection, screen)).await;
     }
+    // Only the command for a new stack has a form in JSON.
+    without_stack(connection, options, &Screen::new(Output::Text)).await.map_err(Failure::shown)
+}
+
+async fn without_stack(connection: &Connection, options: &Setup, screen: &Screen) -> Result<(), Failure> {
     if options.team.team {
         return Box::pin(team::on_this_machine(connection, options, screen)).await;
     }
@@ -116,6 +126,10 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
     let installation = Installation::of(&remote).filter(|found| !found.folder.starts_with(&remote.root));
     let mut installation = installation.ok_or_else(|| wrong("Muster needs a folder outside the checkout; set XDG_DATA_HOME to one"))?;
     if installation.has_added_name(&remote) && !installation.folder.exists() {
+        if options.dry_run {
+            screen.say(&format!("The installation {} is gone, so `setup` begins again. {DRY_RUN}", installation.folder.display()));
+            return Ok(());
+        }
         installation = installation.remove_name(&remote).map_err(wrong)?;
     }
     if !installation.configuration().exists() {
@@ -170,6 +184,11 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
         confirm(options)?;
     }
     let is_only_token = changes.keys().all(|name| OF_TOKEN.contains(name));
+    // Such a run would start a new database, or a server with other settings.
+    if options.dry_run && (is_first || !is_only_token) {
+        screen.say(DRY_RUN);
+        return Ok(());
+    }
     let work = async |url: String, token: String| -> Result<(), Failure> {
         let connection = Connection { url: Some(url), profile: None };
         let client = Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token).into()));
@@ -190,6 +209,10 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
                 None
             }
         };
+        if options.dry_run {
+            screen.say(DRY_RUN);
+            return Ok(());
+        }
         // What `adopt` and `doctor` find decides the exit code, but does not stop the setup.
         let mut adopted = Ok(());
         if let Some(plan) = &plan {
@@ -212,7 +235,7 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
     };
     match installation.running() {
         Some((url, token)) if is_only_token => work(url, token).await,
-        _ => Installed::serve_for(&installation, changes.clone(), work).await.map_err(wrong)?,
+        _ => Installed::serve_for(&installation, changes.clone(), options.purpose(), work).await.map_err(wrong)?,
     }
 }
 
@@ -271,7 +294,7 @@ fn store(installation: &Installation, changes: &Changes) -> Result<(), Failure> 
 }
 
 fn confirm(options: &Setup) -> Result<(), Failure> {
-    if options.yes {
+    if options.yes || options.dry_run {
         return Ok(());
     }
     match answer("Continue? [y/n] ").map(|typed| typed.to_lowercase()).as_deref() {

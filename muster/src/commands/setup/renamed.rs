@@ -15,7 +15,9 @@ pub async fn find(options: &Setup, remote: &Remote, screen: &Screen) -> Result<O
             screen.say(&format!("The repository has a new name. This checkout will use its installation, {folder}."));
             screen.say("`muster partition set --project` gives the new name to a partition.");
             confirm(options)?;
-            installation.add_name(remote).map_err(wrong)?;
+            if !options.dry_run {
+                installation.add_name(remote).map_err(wrong)?;
+            }
             return Ok(Some(installation));
         }
     }

@@ -85,6 +85,9 @@ async fn one_answer_gives_the_whole_command() {
         DatabasePort=net DatabaseSecurityGroup=net Forge=github ForgeUrl='https://github.com' ReserveConcurrency=true SubnetIds=net VpcId=net";
     let done = account.setup(NEW).await;
     assert_eq!((done.code, done.out.trim()), (Some(4), command), "{done:?}");
+    let done = account.setup(&format!("{NEW} --json --profile prod")).await;
+    assert_eq!((done.code, &done.json()["command"]), (Some(4), &json!(command)), "{done:?}");
+    assert!(done.err.contains("AWS_PROFILE=prod") && done.err.contains("--stack muster --profile prod"), "{done:?}");
     assert!(account.setup(&format!("{NEW} --network none")).await.out.contains("DatabaseHost=FILL_IN"));
 }
 
@@ -139,6 +142,8 @@ async fn a_mistake_gets_its_cause_and_no_command() {
         ("--stack my_stack --network one", 2, "letters, digits and hyphens"),
         ("--stack one", 2, "give --stack another name"),
         ("--stack muster --network one --forge github --forge-url https://github.com/acme/access.git", 2, "is the repository"),
+        ("--stack muster --network one --forge gitea", 2, "is github, and not gitea"),
+        ("--stack muster --network one --forge gitlab --forge-url github.com", 2, "is github, and not gitlab"),
         ("--network one", 2, "--stack"),
     ] {
         let done = account.setup(line).await;

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::forge::ChosenForge;
 use super::partition::{self, Layout, Plan};
-use super::{Setup, asking, calls, confirm, first_commands};
+use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::operate::send::ask;
@@ -56,7 +56,7 @@ impl Join<'_> {
             None => plan = Some(self.plan(&name, &all).await?),
         }
         if options.dry_run {
-            screen.say("This is a dry run, so nothing was done.");
+            screen.say(DRY_RUN);
             return Ok(());
         }
         if let Some(plan) = &plan {

@@ -62,7 +62,9 @@ pub async fn on_this_machine(installation: &Installation, options: &Setup, remot
         let connection = Connection { url: Some(url), profile: None };
         let client = Client::without_credentials(&connection)?.with(Credentials::Local(Secret::new(&token).into()));
         // An older release has noted no number, and a later run needs it to tell a renamed repository from one that has joined.
-        if let Some(id) = calls::default_partition(&client).await?.and_then(|partition| partition.project_id) {
+        if !options.dry_run
+            && let Some(id) = calls::default_partition(&client).await?.and_then(|partition| partition.project_id)
+        {
             installation.note_project_id(&id).map_err(wrong)?;
         }
         let join = Join { client: &client, options, remote, project, forge: Some(&forge), start, screen };
@@ -70,7 +72,7 @@ pub async fn on_this_machine(installation: &Installation, options: &Setup, remot
     };
     match running {
         Some((url, token)) => work(url, token).await,
-        None => Installed::serve_for(installation, Changes::new(), work).await.map_err(wrong)?,
+        None => Installed::serve_for(installation, Changes::new(), options.purpose(), work).await.map_err(wrong)?,
     }
 }
 

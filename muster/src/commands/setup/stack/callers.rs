@@ -9,7 +9,7 @@ use admit::bearer::{Entries, Mistakes};
 use super::aws::Account;
 use super::deployed::Stack;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::setup::{Setup, confirm, quoted, wrong};
+use crate::commands::setup::{DRY_RUN, Setup, confirm, quoted, wrong};
 use crate::input;
 use crate::screen::Screen;
 
@@ -26,6 +26,11 @@ pub async fn store(account: &Account, stack: &Stack, path: &Path, options: &Setu
         return Err(refused("is empty; to remove all callers, give a file with only a comment"));
     }
     let wanted = parse(&text, stack).map_err(|mistakes| refused(&format!("is not valid: {}", mistakes.description)))?;
+    // The functions accept such a file, because a stack may have one already.
+    if let Some((first, second)) = wanted.tokens_with_one_hash() {
+        let why = format!("has the same sha256 for the tokens {} and {}, so only the last one would count", first.name, second.name);
+        return Err(refused(&why).then("Remove one entry, or make its own token with `muster token NAME`."));
+    }
     let stored_text = account.text(secret).await?;
     if stored_text == text {
         screen.say("The stack has these callers already.");
@@ -47,7 +52,7 @@ pub async fn store(account: &Account, stack: &Stack, path: &Path, options: &Setu
         Err(_) => screen.say("  The stored file has a mistake, so Muster cannot say which callers it removes."),
     }
     if options.dry_run {
-        screen.say("This is a dry run, so nothing was done.");
+        screen.say(DRY_RUN);
         return Ok(());
     }
     confirm(options)?;

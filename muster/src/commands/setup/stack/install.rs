@@ -6,13 +6,15 @@ use adapters::forge::ForgeKind;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use reqwest::Url;
+use serde_json::json;
 
 use super::aws::Account;
 use super::xml::Description;
 use super::{network, sam};
+use crate::client::Connection;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::setup::question::Question;
-use crate::commands::setup::{Setup, forge, wrong};
+use crate::commands::setup::{Setup, forge, quoted, wrong};
 use crate::environment::variable;
 use crate::remote::Remote;
 use crate::screen::Screen;
@@ -46,10 +48,17 @@ impl InstallOptions {
 }
 
 /// It ends with "not found" also after it has printed the command, so a script with a wrong name or region stops.
-pub async fn propose(account: &Account, name: &str, options: &Setup, screen: &Screen) -> Result<(), Failure> {
+pub async fn propose(account: &Account, name: &str, options: &Setup, connection: &Connection, screen: &Screen) -> Result<(), Failure> {
     let region = account.region();
     let advice = "If you expected it, check its name, AWS_REGION and AWS_PROFILE.";
     let missing = Failure::new(Kind::NotFound, format!("the stack {name} does not exist in {region}"));
+    let mut again = format!("muster setup --stack {name}");
+    if let Some(profile) = connection.profile.as_deref().map(quoted) {
+        screen.progress(&format!(
+            "Warning: --profile and MUSTER_PROFILE name the profile that Muster adds after the deployment. For a profile of AWS, set AWS_PROFILE={profile}."
+        ));
+        again += &format!(" --profile {profile}");
+    }
     if !options.can_ask() && !options.install.are_given() {
         return Err(missing.then(advice).then("To get the command that deploys it, add --alarm-email ADDRESS."));
     }
@@ -65,10 +74,17 @@ pub async fn propose(account: &Account, name: &str, options: &Setup, screen: &Sc
     parameters.insert("CallersSignInWith", "tokens".to_owned());
     parameters.insert("ReserveConcurrency", can_reserve(account, screen).await?.to_string());
 
-    screen.progress("\nRun this in the folder of Muster's source, after `sam build`:\n");
-    screen.say(&sam::deploy(name, region, parameters));
-    screen.progress("");
-    Err(missing.then(&format!("Deploy it. Then run `muster setup --stack {name}` here again.")))
+    let command = sam::deploy(name, region, &parameters);
+    let missing = missing.then(&format!("Deploy it. Then run `{again}` here again."));
+    let mut answer = missing.to_json();
+    answer["command"] = json!(command);
+    answer["parameters"] = json!(parameters);
+    screen.answer(&answer, |screen| {
+        screen.progress("\nRun this in the folder of Muster's source, after `sam build`:\n");
+        screen.say(&command);
+        screen.progress("");
+    });
+    Err(missing.shown())
 }
 
 fn check_name(name: &str) -> Result<(), Failure> {
@@ -99,6 +115,12 @@ async fn forge_parameters(options: &Setup, remote: &Remote, screen: &Screen) -> 
     let address = Url::parse(&url).map_err(|why| wrong(format!("--forge-url: {why}")))?;
     if address.path().trim_end_matches(".git").trim_matches('/') == remote.path {
         return Err(wrong(format!("--forge-url: {url} is the repository; give the address of its forge, such as {}", remote.site)));
+    }
+    if options.forge.is_some()
+        && url == remote.site
+        && let Ok(found) = forge::kind_at(&url).await
+    {
+        forge::refuse_other_kind(kind, found, &url)?;
     }
     screen.progress(&format!("Forge: {} at {url}, for this checkout of {}.", kind.key(), forge::project_at(&url, remote)));
     if address.port_or_known_default() != Some(443) {

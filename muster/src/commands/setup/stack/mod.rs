@@ -15,11 +15,11 @@ mod xml;
 use super::forge::{self, ChosenForge};
 use super::join::{Join, TOKEN_STAYS};
 use super::partition::{self, Plan};
-use super::{Setup, asking, calls, confirm, first_commands, quoted, wrong};
+use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, quoted, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
 use crate::remote::Remote;
-use crate::screen::Screen;
+use crate::screen::{Output, Screen};
 use aws::{Account, SecretKey};
 use deployed::Stack;
 pub use install::InstallOptions;
@@ -31,10 +31,14 @@ pub async fn setup(name: &str, options: &Setup, connection: &Connection, screen:
     let account = Account::find(options.can_ask()).await?;
     let stack = match account.describe(name).await {
         Err(failure) if failure.kind() == Kind::NotFound && !options.team.team && options.callers.is_none() => {
-            return Box::pin(install::propose(&account, name, options, screen)).await;
+            return Box::pin(install::propose(&account, name, options, connection, screen)).await;
         }
         description => Stack::of(description?, account.region())?,
     };
+    Box::pin(prepare(account, stack, options, connection, &Screen::new(Output::Text))).await.map_err(Failure::shown)
+}
+
+async fn prepare(account: Account, stack: Stack, options: &Setup, connection: &Connection, screen: &Screen) -> Result<(), Failure> {
     refuse_contradictions(&stack, options, connection)?;
     if options.install.are_given() {
         screen.progress("The stack exists, so --network and --alarm-email change nothing.");
@@ -107,7 +111,7 @@ async fn connect_repository(
         screen.say(&format!("Muster {verb} the forge's token in the secret {}.", stack.forge_token.secret));
     }
     if options.dry_run {
-        screen.say("This is a dry run, so nothing was done.");
+        screen.say(DRY_RUN);
         return Ok(());
     }
     if plan.is_some() || new_token.is_some() || profile.is_some() {

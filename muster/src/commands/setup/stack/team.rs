@@ -8,7 +8,7 @@ use super::sam;
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
 use crate::commands::setup::team::{Before, TeamPlan, say_steps};
-use crate::commands::setup::{Changes, Setup, quoted, wrong};
+use crate::commands::setup::{Changes, DRY_RUN, Setup, quoted, wrong};
 use crate::remote::Remote;
 use crate::screen::Screen;
 
@@ -44,7 +44,7 @@ pub async fn setup(account: &Account, stack: &Stack, options: &Setup, remote: &R
     }
     plan.show(&before, screen);
     if options.dry_run {
-        screen.say("This is a dry run, so nothing was done.");
+        screen.say(DRY_RUN);
         return Ok(());
     }
     let public_url = plan.public_url.clone();

@@ -8,7 +8,7 @@ use crate::address::is_here;
 use crate::client::credentials::Credentials;
 use crate::client::failure::Failure;
 use crate::client::{Call, Client, Connection};
-use crate::commands::setup::{Changes, Setup, store, wrong};
+use crate::commands::setup::{Changes, DRY_RUN, Setup, store, wrong};
 use crate::input;
 use crate::installation::Installation;
 use crate::remote::Remote;
@@ -43,6 +43,10 @@ pub async fn on_this_machine(connection: &Connection, options: &Setup, screen: &
         let listen = direct.as_deref().or(before.get("LISTEN")).unwrap_or(BEHIND_PROXY);
         plan.settings.insert("LISTEN", listen.to_owned());
         plan.show(&before, screen);
+        if options.dry_run {
+            screen.say(DRY_RUN);
+            return Ok(());
+        }
         let mut rest = plan.apply(&client, &before, options, screen).await?;
         store(&installation, &rest.changes)?;
         if !rest.changes.is_empty() {
@@ -64,7 +68,7 @@ pub async fn on_this_machine(connection: &Connection, options: &Setup, screen: &
     };
     match running {
         Some((url, token)) => work(url, token).await,
-        None => Installed::serve_for(&installation, Changes::new(), work).await.map_err(wrong)?,
+        None => Installed::serve_for(&installation, Changes::new(), options.purpose(), work).await.map_err(wrong)?,
     }
 }
 
