@@ -51,7 +51,7 @@ impl Remote {
             let full = git(&self.root, &["rev-parse", "--verify", "--symbolic-full-name", &format!("{below}{name}")]).ok()?;
             full.strip_prefix(&below).map(str::to_owned)
         });
-        known.or_else(|| git(&self.root, &["symbolic-ref", "--short", "HEAD"]).ok())
+        known.or_else(|| git(&self.root, &["symbolic-ref", "HEAD"]).ok()?.strip_prefix("refs/heads/").map(str::to_owned))
     }
 }
 
