@@ -1057,6 +1057,16 @@ paths:
                   type: [array, string, "null"]
                   maxItems: 200
                   items: { type: string, minLength: 1 }
+                secret_values:
+                  description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that Muster must not show. Null removes all."
+                  type: [array, string, "null"]
+                  maxItems: 100
+                  items: { type: string, minLength: 1, maxLength: 500 }
+                plain_values:
+                  description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that only look like secrets. Null removes all."
+                  type: [array, string, "null"]
+                  maxItems: 100
+                  items: { type: string, minLength: 1, maxLength: 500 }
                 is_one_person: { type: [boolean, "null"], description: "For `link`: confirms names that look like two persons." }
                 other_persons:
                   description: "For `offboard`: the probable logins that belong to somebody else."

@@ -1962,9 +1962,37 @@
 - id: R-secret-name
   what: "a name such as password makes a value secret"
   file: crates/model/src/secrets/mod.rs
-  text: "names::is_secret_place(at)"
+  text: "names::is_secret_at(at, &text)"
   replacement: "false"
   killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
+
+- id: R-secret-plain
+  what: "a plain pattern overrules the guess"
+  file: crates/model/src/secrets/mod.rs
+  text: "!is_plain && "
+  replacement: ""
+  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
+
+- id: R-secret-shared
+  what: "the partitions of a branch share their patterns"
+  file: shared/src/transactions/operate/set_partition/mod.rs
+  text: "one.settings.secrets != *patterns"
+  replacement: "one.settings.closed"
+  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
+
+- id: R-secret-later
+  what: "a pattern also hides what was stored before it"
+  file: shared/src/read/secrets.rs
+  text: "IS NOT NULL"
+  replacement: "IS NOT NULL AND 0"
+  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
+
+- id: R-secret-subject
+  what: "the subject of a change has no secret item"
+  file: crates/model/src/request/subject.rs
+  text: "hidden == sent"
+  replacement: "true"
+  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
 - id: R-secret-address
   what: "the password in an address is secret"
@@ -1983,21 +2011,21 @@
 - id: R-secret-list-entry
   what: "the place of a list entry has no secret"
   file: crates/model/src/request/stored.rs
-  text: "shown_entry(&edit.at, &entry, Origin::Stored)"
+  text: "shown_entry(&edit.at, &entry, InFile::guessed(Origin::Stored))"
   replacement: "entry.clone()"
   killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
 
 - id: R-secret-words
   what: "a commit message has no secret"
   file: crates/model/src/decide/words.rs
-  text: "shown_edit(&file.edit, origin(change, file))"
+  text: "shown_edit(&file.edit, patterns.in_file(&file.path, origin(change, file)))"
   replacement: "file.edit.clone()"
   killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
 
 - id: R-secret-get
   what: "get shows no secret"
   file: functions/ops/src/get.rs
-  text: "is_secret(&edit.at, &value, origin)"
+  text: "is_secret(&edit.at, &value, file)"
   replacement: "false"
   killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
 
@@ -2011,14 +2039,14 @@
 - id: R-secret-proposal
   what: "a proposal shows no secret"
   file: functions/admit/src/proposals/shown.rs
-  text: "shown_edit(&file.edit, origin_by_values(change, file, values))"
+  text: "shown_edit(&file.edit, in_file)"
   replacement: "file.edit.clone()"
   killers: [values::recording::secrets::an_approver_reads_the_edit_of_a_nested_config_map_but_not_of_a_secret_beside_it]
 
 - id: R-secret-stored-value
   what: "a stored value is hidden if it is secret"
   file: crates/model/src/decide/values/mod.rs
-  text: "is_secret(at, value, Origin::Stored)"
+  text: "is_secret(at, value, patterns.in_file(path, Origin::Stored))"
   replacement: "false"
   killers: [values::recording::secrets::secrets_that_the_last_release_has_stored_are_hidden]
 
@@ -2053,7 +2081,7 @@
 - id: R-values-secret
   what: "the data of a Secret is not kept"
   file: crates/model/src/decide/values/mod.rs
-  text: "is_secret(&edit.at, &value, origin)"
+  text: "is_secret(&edit.at, &value, file)"
   replacement: "false"
   killers: [values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back]
 

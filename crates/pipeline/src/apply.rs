@@ -41,7 +41,7 @@ pub(crate) async fn expect(
     let mut idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
     if !idle.is_empty() {
         // If a person has brought an earlier value back, the checks of its first deploy say nothing about the present.
-        let mut unchanged = recording::of_batch(&places, members, base, rendered);
+        let mut unchanged = recording::of_batch(&places, members, base, rendered, &batch.secrets);
         unchanged.retain(ValueChange::changes_nothing);
         let keys: BTreeSet<(&str, &str)> = unchanged.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
         let branches = Branches::read(&relay.store).await?;
@@ -54,7 +54,7 @@ pub(crate) async fn expect(
         }
     }
     let mut transaction = ExpectApply { batch: batch.id, members: Vec::new() };
-    let all = expected_of(&places, members, base, rendered);
+    let all = expected_of(&places, members, base, rendered, &batch.secrets);
     for (operation, expected, digest) in all {
         let Some(check) = expected.checks(&entries).pop_first() else { continue };
         // A job that runs again changes nothing, so no check reports on it. The checks of its first run count.

@@ -12,6 +12,7 @@ use model::decide::render::{
 use model::decide::twins::{Names, folders_of_new_names, twins};
 use model::paths::folders_above;
 use model::request::{Base, Change, blob_id};
+use model::secrets::Patterns;
 use places::{Places, Wish};
 use shared::transactions::settle::record_render::Expelled;
 
@@ -176,18 +177,19 @@ pub async fn first_rendering(
     places: &Places,
     members: &Members,
     allowed_prefixes: &[String],
+    patterns: &Patterns,
 ) -> ForgeResult<(BaseFiles, Rendered)> {
     let mut base = base_for(Purpose::Writing, at, places, members).await?;
     let mismatched = mismatched(members, &base);
     read_texts(at, &mut base, &mismatched).await?;
-    let rendered = render_with_places(places, members, &base, allowed_prefixes);
+    let rendered = render_with_places(places, members, &base, allowed_prefixes, patterns);
     let left = without(members, &rendered.expelled);
     let names = names(at, folders_of_new_names(&left, &base)).await?;
     let twins = twins(&left, &base, &names);
     if twins.is_empty() {
         return Ok((base, rendered));
     }
-    let mut again = render_with_places(places, &without(&left, &twins), &base, allowed_prefixes);
+    let mut again = render_with_places(places, &without(&left, &twins), &base, allowed_prefixes, patterns);
     again.expelled.extend(rendered.expelled.into_iter().chain(twins));
     Ok((base, again))
 }

@@ -14,6 +14,7 @@ use shared::read::admit::proposal_view::{self, ProposalView};
 use shared::read::admit::{id_parts, proposal_list};
 use shared::read::operate::waits::proposal_waits_for;
 use shared::read::partitions::partition;
+use shared::read::secrets::AllPatterns;
 use shared::read::values;
 use shared::read::view::Page;
 use shared::transactions::admit::proposals::{EndOutcome, EndProposal};
@@ -50,9 +51,11 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
     }
     let changes = proposals.iter().filter(|one| one.row.action == Action::Change).map(id).collect();
     let mut found = values::of_requests(&state.store, &changes).await.map_err(problems::store)?;
+    let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
+        let patterns = all.of(&proposal.row.partition);
         let values = found.remove(id(&proposal)).unwrap_or_default();
-        let mut answer = shown(sight, proposal, values);
+        let mut answer = shown(sight, proposal, values, patterns);
         redact::values_of_proposal(sight, &mut answer);
         answer
     };

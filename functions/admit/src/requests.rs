@@ -18,6 +18,7 @@ use shared::read::admit::id_parts;
 use shared::read::admit::requests::{self as read, RequestView};
 use shared::read::claim::changes::{changes, skipped};
 use shared::read::operate::waits::waits_for;
+use shared::read::secrets::AllPatterns;
 use shared::read::values;
 use shared::read::values::apply;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
@@ -148,7 +149,10 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
         let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
         kept.extend(found.into_values().flatten());
     }
-    let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept));
+    let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();
+    let all = AllPatterns::for_rows(&state.store, &edits).await.map_err(problems::store)?;
+    let patterns = all.of(&request.partition);
+    let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept, patterns), patterns);
     let mut details = Details { changes: Some(lines), ..Details::default() };
     if let Some(change) = &change
         && request.action == Action::Change

@@ -9,7 +9,7 @@ use model::paths;
 use model::request::{Change, FileEdit, Writes};
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
-use model::secrets::{Origin, is_secret};
+use model::secrets::{Origin, Patterns, is_secret};
 use model::state::Action;
 use pipeline::contents::base;
 use pipeline::forge::ProjectRef;
@@ -58,7 +58,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     }
     Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
         // A refusal names the commit, too.
-        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head).with("commit", head.into()),
+        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head, &found.settings.secrets).with("commit", head.into()),
         Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
         Ok((_, None)) => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
         Err(error) => refused(NoValue::Unavailable, error),
@@ -100,11 +100,12 @@ pub async fn readable_partition(
     Ok(Ok(found))
 }
 
-fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str) -> OpsAnswer {
+fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns: &Patterns) -> OpsAnswer {
     let place = format!("{path}: {}", edits::place(&edit.at));
-    let origin = Origin::of_file(path, text, edit);
+    let origin = Origin::of_file(path, text, edit, patterns);
+    let file = patterns.in_file(path, origin);
     match edits::value_at(path, text, edit).map(|found| found.map(|value| edits::written(&value).map(Value::from).unwrap_or(value))) {
-        Ok(Some(value)) if (is_single(&value) || origin == Origin::InSecret) && is_secret(&edit.at, &value, origin) => {
+        Ok(Some(value)) if (is_single(&value) || origin == Origin::InSecret) && is_secret(&edit.at, &value, file) => {
             refused(NoValue::Forbidden, format!("{place}: the value is secret or encrypted, so Muster does not show it; read it with Git"))
         }
         Ok(Some(value)) if !is_single(&value) => refused(NoValue::Unreadable, format!("{place}: this is a list or a map; name one value")),

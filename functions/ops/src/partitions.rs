@@ -169,6 +169,8 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         generated_paths: text_list(fields, "generated_paths"),
         apply_checks: text_list(fields, "apply_checks"),
         no_access: text_list(fields, "no_access"),
+        secret_values: text_list(fields, "secret_values"),
+        plain_values: text_list(fields, "plain_values"),
         freeze: FreezeWish { windows: text_list(fields, "freeze_windows"), time_zone: fields.text("freeze_time_zone") },
         limits,
         project_id: None,

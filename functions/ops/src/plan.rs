@@ -49,7 +49,7 @@ fn shown(plan: &Plan, waiting: usize, members: &Members, changes: Option<Planned
         PlannedRequest {
             operation_id: one.operation.to_string(),
             files: change.map(|change| change.writes().paths().len()),
-            changes: asked(change.copied()),
+            changes: asked(change.copied(), &plan.partition.settings.secrets),
             bytes: one.bytes,
             waited_s: one.waited_s,
         }
@@ -101,9 +101,10 @@ async fn changes(relay: &Relay, plan: &Plan, mut members: Members) -> Result<Opt
         project: &project,
         places: &places,
         allowed_prefixes: &settings.allowed_prefixes,
+        secrets: &settings.secrets,
     };
     let Draft { base, rendered, .. } = Box::pin(relay.draft(&scope, &start_sha, &mut members)).await?;
-    let secrets = SecretFiles::of_batch(&members, &base, &rendered.files);
+    let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &settings.secrets);
     Ok(Some(PlannedChanges::Rendered(summary(start_sha, &rendered, &secrets))))
 }
 

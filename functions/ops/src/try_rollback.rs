@@ -53,7 +53,10 @@ async fn rejection(relay: &Relay, partition: &Partition, change: Option<Change>)
     if refused.is_empty() {
         let layout = partition.settings.layout();
         let at = project.at(&*relay.forge, &head);
-        refused = first_rendering(at, &layout.places(), &members, &partition.settings.allowed_prefixes).await?.1.expelled;
+        refused = first_rendering(at, &layout.places(), &members, &partition.settings.allowed_prefixes, &partition.settings.secrets)
+            .await?
+            .1
+            .expelled;
     }
     Ok(refused.pop().map(|one| one.reason))
 }

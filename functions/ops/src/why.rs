@@ -15,6 +15,7 @@ use pipeline::relay::{Relay, project_of};
 use pipeline::settlement::look;
 use serde_json::Value;
 use shared::StoreError;
+use shared::read::admit::requests;
 use shared::read::claim::plan::asked;
 use shared::transactions::operate::commanded::Subject;
 
@@ -101,7 +102,8 @@ pub async fn why(relay: &Relay, mut fields: Fields) -> Answered {
         Subject::Operation(id) => {
             let why = request::why(relay, &id).await?.ok_or_else(|| Halt::refused(format!("there is no request {id}")))?;
             let batch = serde_json::from_value(why.holder["batch_id"].clone()).ok();
-            (Why { changes: asked(&relay.store, &id).await?, ..why }, batch)
+            let partition = requests::request(&relay.store, &id).await?.map(|found| found.partition).unwrap_or_default();
+            (Why { changes: asked(&relay.store, &id, &partition).await?, ..why }, batch)
         }
     };
     if let Some(batch) = batch

@@ -258,6 +258,12 @@ pub struct SetPartition {
     /// Folder (with / at its end) or file that others, such as a bot, may change in a merge request; repeat the option as --label
     #[arg(long = "generated", value_name = "PREFIX")]
     pub generated_paths: Vec<String>,
+    /// Values that Muster must not show, such as "*_PIN" or "apps/vault/:*"; repeat the option for each, because it replaces the list
+    #[arg(long = "secret", value_name = "[FILE:]KEY")]
+    pub secret_values: Vec<String>,
+    /// Values that only look like secrets, such as "features.*"; repeat the option as --secret
+    #[arg(long = "plain", value_name = "[FILE:]KEY")]
+    pub plain_values: Vec<String>,
     /// The check on the target branch that applies these files, such as "apps/{app}/**=argocd/{app}"; repeat the option as --label
     #[arg(long = "applied-by", value_name = "PATHS=CHECK")]
     pub apply_checks: Vec<String>,

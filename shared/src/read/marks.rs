@@ -9,6 +9,7 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;
+use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -110,21 +111,23 @@ pub async fn beside(store: &Store, operations: &[&OperationId]) -> Result<Vec<Ma
 
 /// The marks of these requests and proposals.
 pub async fn of_ids(store: &Store, ids: &[&str]) -> Result<Vec<Mark>, StoreError> {
-    store.rows(READ_MARKS_OF_IDS, (json!(ids).to_string(),)).await.map(without_secrets)
+    without_secrets(store, store.rows(READ_MARKS_OF_IDS, (json!(ids).to_string(),)).await?).await
 }
 
 /// The marks in these files, on all branches.
 pub async fn of_paths(store: &Store, paths: &BTreeSet<&str>) -> Result<Vec<Mark>, StoreError> {
-    store.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await.map(without_secrets)
+    without_secrets(store, store.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?).await
 }
 
-fn without_secrets(mut marks: Vec<Mark>) -> Vec<Mark> {
-    for Mark { places, old_values, new_values, .. } in &mut marks {
+async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<Vec<Mark>, StoreError> {
+    let all = AllPatterns::for_rows(store, &marks).await?;
+    for Mark { path, partition_key, places, old_values, new_values, .. } in &mut marks {
+        let patterns = all.of(partition_key.as_str());
         for values in [old_values, new_values] {
-            values.iter_mut().zip(places.iter().flatten()).for_each(|(value, place)| value.hide_secret(Some(place)));
+            values.iter_mut().zip(places.iter().flatten()).for_each(|(value, place)| value.hide_secret(path, Some(place), patterns));
         }
     }
-    marks
+    Ok(marks)
 }
 
 /// The holds in force, the oldest first.

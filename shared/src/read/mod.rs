@@ -21,6 +21,7 @@ pub mod persons;
 pub(crate) mod recorded;
 pub mod rules;
 pub mod scope;
+pub mod secrets;
 pub mod siblings;
 pub mod spellings;
 pub mod standing;

@@ -6,6 +6,7 @@ use model::freeze::Freeze;
 use model::ids::PartitionKey;
 use model::layout::{Form, Layout, NO_ACCESSES};
 use model::moment::Moment;
+use model::secrets::Patterns;
 use model::settings::Settings;
 use model::settings::limits::Limits;
 use mysql_async::prelude::FromRow;
@@ -67,7 +68,7 @@ macro_rules! select_partition {
             " */ SELECT partition_key, project, target_branch, project_id, path_template, entry_template, allowed_prefixes, message_template, \
              required_checks, freeze_windows, freeze_time_zone, COALESCE(labels, '[]') AS labels, COALESCE(reviewers, '[]') AS reviewers, \
              COALESCE(generated_paths, '[]') AS generated_paths, COALESCE(apply_checks, '[]') AS apply_checks, \
-             COALESCE(no_access, '[]') AS no_access, \
+             COALESCE(no_access, '[]') AS no_access, COALESCE(secret_patterns, '{}') AS secrets, \
              JSON_OBJECT({Limits::JSON_PAIRS}) AS limits, \
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
@@ -106,6 +107,8 @@ pub(crate) struct Row {
     apply_checks: Vec<String>,
     #[mysql(json)]
     no_access: Vec<String>,
+    #[mysql(json)]
+    secrets: Patterns,
     freeze_windows: Option<String>,
     freeze_time_zone: Option<String>,
     #[mysql(json)]
@@ -165,6 +168,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             generated_paths: row.generated_paths,
             apply_checks: row.apply_checks,
             no_access: row.no_access,
+            secrets: row.secrets,
             freeze: Freeze { windows: row.freeze_windows, time_zone: row.freeze_time_zone },
             limits: row.limits,
             closed: row.closed_at.is_some(),
@@ -199,6 +203,8 @@ impl Partition {
             generated_paths: settings.generated_paths,
             apply_checks: settings.apply_checks,
             no_access: settings.no_access,
+            secret_values: settings.secrets.secret,
+            plain_values: settings.secrets.plain,
             freeze_windows: texts(settings.freeze.listed()),
             freeze_time_zone: settings.freeze.time_zone,
             paused: self.pause.as_ref().map(Pause::view),

@@ -16,6 +16,7 @@ use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;
+use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 pub use asked::{LISTED_MAX, of_requests};
@@ -188,9 +189,11 @@ pub async fn keys_of_files(store: &Store, paths: &BTreeSet<&str>) -> Result<Vec<
 
 async fn landed(store: &Store, sql: &'static str, params: impl Into<Params> + Send) -> Result<Vec<Landed>, StoreError> {
     let mut rows: Vec<Landed> = store.rows(sql, params.into()).await?;
+    let all = AllPatterns::for_rows(store, &rows).await?;
     for row in &mut rows {
-        row.old.hide_secret(row.place.as_ref());
-        row.new.hide_secret(row.place.as_ref());
+        let patterns = all.of(row.partition_key.as_str());
+        row.old.hide_secret(&row.path, row.place.as_ref(), patterns);
+        row.new.hide_secret(&row.path, row.place.as_ref(), patterns);
     }
     Ok(rows)
 }

@@ -103,6 +103,8 @@ orders! {
         labels: Vec<String>,
         reviewers: Vec<String>,
         generated_paths: Vec<String>,
+        secret_values: Vec<String>,
+        plain_values: Vec<String>,
         apply_checks: Vec<String>,
         required_checks: Option<Vec<String>>,
         freeze_windows: Option<Vec<String>>,

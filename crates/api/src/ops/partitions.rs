@@ -35,6 +35,10 @@ pub struct PartitionView {
     pub labels: Vec<String>,
     pub reviewers: Vec<String>,
     pub generated_paths: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub secret_values: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub plain_values: Vec<String>,
     pub apply_checks: Vec<String>,
     pub freeze_windows: Vec<String>,
     pub freeze_time_zone: Option<String>,

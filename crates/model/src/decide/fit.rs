@@ -11,11 +11,12 @@ use similar::TextMerge;
 
 use crate::decide::render::{BaseFile, BaseFiles, Kind, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
 use crate::decide::settlement::Start;
+use crate::secrets::Patterns;
 
 /// The batch fits if it [is untouched](is_untouched), and a merge of the lines gives what a new batch would write.
 pub fn compare(places: &Places, members: &Members, start: &BaseFiles, head: &BaseFiles) -> Start {
-    let made = render_with_places(places, members, start, &[String::new()]);
-    let again = render_with_places(places, members, head, &[String::new()]);
+    let made = render_with_places(places, members, start, &[String::new()], Patterns::NONE);
+    let again = render_with_places(places, members, head, &[String::new()], Patterns::NONE);
     let is_broken =
         |file: &RenderedFile| !file.edits.is_empty() && text_at(head, &file.path).is_some_and(|text| data(file, text).is_none());
     if is_untouched(places, members, start, head)

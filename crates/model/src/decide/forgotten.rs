@@ -7,7 +7,7 @@ use crate::ids::{SubjectId, composed, folded};
 use crate::paths::encoded;
 
 /// Members of stored JSON that contain a fixed word of Muster, or a name that is not a person's. They are never changed.
-const OTHER_MEMBERS: [&str; 22] = [
+const OTHER_MEMBERS: [&str; 24] = [
     "type",
     "status",
     "action",
@@ -22,6 +22,8 @@ const OTHER_MEMBERS: [&str; 22] = [
     "entry_template",
     "places",
     "no_access",
+    "secret_values",
+    "plain_values",
     "allowed_prefixes",
     "message_template",
     "required_checks",

@@ -13,6 +13,7 @@ use crate::decide::values::secrets::without_secret;
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, RevokeChange, ValueChange, blob_id, tells_its_opposite};
+use crate::secrets::Patterns;
 pub use encrypted::attribute_files;
 pub use entries::{Listed, REQUIREMENT_REFUSED, explicit_part, render_with_places, texts_of};
 use misfit::misfit;
@@ -99,6 +100,11 @@ pub struct Rendered {
 
 /// Renders the files and edits of the members, in their order, on the base. A member that cannot be rendered is expelled alone.
 pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
+    render_by_patterns(members, base, allowed_prefixes, Patterns::NONE)
+}
+
+/// As [`render`], for refusals that other people read.
+fn render_by_patterns(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefixes: &[String], patterns: &Patterns) -> Rendered {
     let mut rendered = Rendered::default();
     let mut left: Vec<&(OperationId, Change)> = Vec::with_capacity(members.len());
     for member in members {
@@ -109,7 +115,7 @@ pub fn render(members: &[(OperationId, Change)], base: &BaseFiles, allowed_prefi
     }
     // If a member is refused in one file, its edits of other files are removed, too. So the remaining members are rendered again.
     let (edited, changing, inverse) = loop {
-        let Edited { files, refused, changing, inverse } = edit(&left, base);
+        let Edited { files, refused, changing, inverse } = edit(&left, base, patterns);
         if refused.is_empty() {
             break (files, changing, inverse);
         }
@@ -198,7 +204,7 @@ struct Edited {
 }
 
 /// Applies all edits of each file together.
-fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
+fn edit(members: &[&(OperationId, Change)], base: &BaseFiles, patterns: &Patterns) -> Edited {
     let mut by_path: BTreeMap<&str, (Vec<&OperationId>, Vec<Vec<Edit>>)> = BTreeMap::new();
     for (operation, change) in members.iter().filter(|(_, change)| !change.is_rollback()) {
         for (path, edits) in change.all_edits_by_path() {
@@ -235,7 +241,9 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
                 }
                 Ok(_) => {}
                 Err(refusal) => {
-                    edited.refused.insert(operation.clone(), without_secret(refusal, text.unwrap_or_default(), &edits).to_string());
+                    edited
+                        .refused
+                        .insert(operation.clone(), without_secret(refusal, text.unwrap_or_default(), &edits, patterns).to_string());
                 }
             }
         }
@@ -244,7 +252,7 @@ fn edit(members: &[&(OperationId, Change)], base: &BaseFiles) -> Edited {
         }
     }
     for (operation, change) in members.iter().filter(|(_, change)| change.is_rollback()) {
-        if let Err(reason) = edited.roll_back(operation, change, base) {
+        if let Err(reason) = edited.roll_back(operation, change, base, patterns) {
             edited.refused.insert(operation.clone(), reason);
         }
     }

@@ -10,7 +10,7 @@ use crate::decide::render::RenderedFile;
 use crate::decide::values::secrets::{SecretFiles, origin_by_values};
 use crate::moment::Moment;
 use crate::request::{Change, FileEdit, Request};
-use crate::secrets::{Origin, shown_edit};
+use crate::secrets::{Origin, Patterns, shown_edit};
 use crate::state::Action;
 
 /// Most edits of one file that are listed. The rest is counted.
@@ -28,12 +28,16 @@ pub fn words(files: &[RenderedFile], secrets: &SecretFiles) -> Vec<String> {
 }
 
 /// The requested changes, without regard to the branch: a line for each file.
-pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<String> {
-    asked_from(changes, |change, file| origin_by_values(change, file, &[]))
+pub fn asked<'c>(changes: impl IntoIterator<Item = &'c Change>, patterns: &Patterns) -> Vec<String> {
+    asked_from(changes, |change, file| origin_by_values(change, file, &[], patterns), patterns)
 }
 
 /// As [`asked`], for a caller that knows which edits are in a Secret.
-pub fn asked_from<'c>(changes: impl IntoIterator<Item = &'c Change>, origin: impl Fn(&Change, &FileEdit) -> Origin) -> Vec<String> {
+pub fn asked_from<'c>(
+    changes: impl IntoIterator<Item = &'c Change>,
+    origin: impl Fn(&Change, &FileEdit) -> Origin,
+    patterns: &Patterns,
+) -> Vec<String> {
     let mut whole = BTreeMap::new();
     let mut edited = BTreeMap::<&str, Vec<Edit>>::new();
     let mut wanted = Vec::new();
@@ -49,7 +53,7 @@ pub fn asked_from<'c>(changes: impl IntoIterator<Item = &'c Change>, origin: imp
         }
         whole.extend(change.all_files().map(|file| (file.path.as_str(), if file.content.is_some() { "written" } else { "deleted" })));
         for file in change.all_edits() {
-            edited.entry(&file.path).or_default().push(shown_edit(&file.edit, origin(change, file)));
+            edited.entry(&file.path).or_default().push(shown_edit(&file.edit, patterns.in_file(&file.path, origin(change, file))));
         }
     }
     let whole = whole.into_iter().map(|(path, done)| format!("{path}: {done}"));
@@ -63,7 +67,7 @@ pub fn asked_from<'c>(changes: impl IntoIterator<Item = &'c Change>, origin: imp
 }
 
 /// The role of a grant, or the first values of a change. A long text is left out and not cut, because `forget` finds only whole names.
-pub fn recorded(request: &Request) -> Content {
+pub fn recorded(request: &Request, patterns: &Patterns) -> Content {
     let is_whole = |text: &String| text.len() <= RECORDED_BYTES && !text.contains(['…', '\\']);
     match request.action {
         Action::Grant => {
@@ -72,7 +76,7 @@ pub fn recorded(request: &Request) -> Content {
         }
         Action::Revoke => Content::default(),
         Action::Change => {
-            Content { role: None, changes: asked(&request.change).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
+            Content { role: None, changes: asked(&request.change, patterns).into_iter().filter(is_whole).take(RECORDED_FILES).collect() }
         }
     }
 }
@@ -89,7 +93,7 @@ fn listed(edits: &[Edit]) -> String {
 }
 
 fn change(file: &RenderedFile, secrets: &SecretFiles) -> String {
-    let shown = |edit: &Edit| shown_edit(edit, secrets.origin(&file.path, edit));
+    let shown = |edit: &Edit| shown_edit(edit, secrets.in_file(&file.path, edit));
     match (&file.content, file.exists) {
         _ if !file.edits.is_empty() => listed(&file.edits.iter().map(shown).collect::<Vec<_>>()),
         (Some(_), false) => "created".into(),
@@ -130,7 +134,7 @@ mod tests {
         let logged = |key: &str| {
             let edits = json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "b.yaml", "at": [key, "url"], "set": "x" }]);
             let body = json!({ "action": "change", "subject_id": "shop", "target_key": "default", "change": { "edits": edits } });
-            recorded(&Request::parse(body.to_string().as_bytes()).unwrap()).changes
+            recorded(&Request::parse(body.to_string().as_bytes()).unwrap(), Patterns::NONE).changes
         };
         assert_eq!(logged("spec"), ["a.yaml: tag = v2", "b.yaml: spec.url = x"]);
         assert_eq!(logged("data"), ["a.yaml: tag = v2", "b.yaml: data.url = (not shown)"]);
@@ -143,9 +147,9 @@ mod tests {
             json!({ "files": [{ "path": "a/ann", "content": "x" }], "edits": [{ "path": "t.yaml", "at": ["members"], "add": "ann" }] }),
         );
         let ben = change(json!({ "edits": [{ "path": "t.yaml", "at": ["members"], "remove": "ben" }] }));
-        assert_eq!(asked([&ann, &ben]), ["a/ann: written", "t.yaml: members + ann, − ben"]);
+        assert_eq!(asked([&ann, &ben], Patterns::NONE), ["a/ann: written", "t.yaml: members + ann, − ben"]);
         let many: Vec<_> = (0..102).map(|number| json!({ "path": format!("f{number}"), "content": null })).collect();
-        let lines = asked([&change(json!(many))]);
+        let lines = asked([&change(json!(many))], Patterns::NONE);
         assert_eq!((lines.len(), lines[0].as_str(), lines[100].as_str()), (101, "f0: deleted", "and 2 more files"));
     }
 }

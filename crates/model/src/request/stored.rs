@@ -13,7 +13,7 @@ use super::earlier::Earlier;
 use super::entries::Implied;
 use super::writes::{Base, FileChange, FileEdit, Writes};
 use crate::ids::OperationId;
-use crate::secrets::{NOT_SHOWN, Origin, shown_entry};
+use crate::secrets::{InFile, NOT_SHOWN, Origin, shown_entry};
 use crate::state;
 
 /// A rollback stores this member inside `entries`. Release 0.2.0 refuses an unknown member, but ignores the entries of a change.
@@ -236,7 +236,7 @@ pub fn place_of(edit: Edit) -> Edit {
         Action::Add { value, by } | Action::Remove { value, by } => {
             let named = by.as_ref().and_then(|key| Some((key.clone(), value.get(key)?.clone())));
             let entry = named.map_or(value, |pair| Value::Object(Map::from_iter([pair])));
-            Action::Remove { value: told_apart(shown_entry(&edit.at, &entry, Origin::Stored), &entry), by }
+            Action::Remove { value: told_apart(shown_entry(&edit.at, &entry, InFile::guessed(Origin::Stored)), &entry), by }
         }
     };
     Edit { action, was: None, create: false, ..edit }

@@ -4,28 +4,47 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
 
-use super::FileEdit;
+use super::{FileEdit, Request};
 use crate::decide::order::ChangedPlace;
-use crate::ids::NAME_MAX;
-use crate::secrets::{Origin, shown_edit};
+use crate::ids::{NAME_MAX, SubjectId};
+use crate::secrets::{InFile, Origin, Patterns, shown_edit};
 
 /// Hex digits that keep two shortened subjects apart.
 const HASH_DIGITS: usize = 12;
 
 /// The keys are part of the subject, because applications that share a file have their own build numbers.
 pub fn of_edits(edits: &[FileEdit]) -> String {
+    by_patterns(edits, Patterns::NONE)
+}
+
+/// A caller does not know the patterns, so its subject from [`of_edits`] can have a secret item. `None`: the subject can stay.
+pub fn without_secret_items(request: &Request, patterns: &Patterns) -> Option<SubjectId> {
+    if patterns.secret.is_empty() {
+        return None;
+    }
+    let edits = request.change.as_ref()?.edits();
+    let sent = of_edits(edits);
+    let hidden = by_patterns(edits, &Patterns { plain: Vec::new(), ..patterns.clone() });
+    if hidden == sent || SubjectId::parse(shortened(&sent)).ok()? != request.subject {
+        return None;
+    }
+    // The hash keeps the requests for different items apart.
+    SubjectId::parse(shortened(&format!("{hidden}~{}", &hex::encode(Sha256::digest(sent))[..HASH_DIGITS]))).ok()
+}
+
+fn by_patterns(edits: &[FileEdit], patterns: &Patterns) -> String {
     let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for FileEdit { path, edit } in edits {
         let document = edit.named.clone().or(edit.document.map(|number| number.to_string()));
         let file = document.map_or_else(|| path.clone(), |document| format!("{path}#{document}"));
-        files.entry(file).or_default().insert(edits::place(&edit.at) + &shown_item(edit));
+        files.entry(file).or_default().insert(edits::place(&edit.at) + &shown_item(edit, patterns.in_file(path, Origin::Unread)));
     }
     files.into_iter().map(|(file, keys)| format!("{file}:{}", Vec::from_iter(keys).join(","))).collect::<Vec<_>>().join(",")
 }
 
 /// Jobs that add different items to one list have their own numbers, too. Everybody reads a subject, so it gets no secret.
-fn shown_item(edit: &edits::Edit) -> String {
-    ChangedPlace(Some(&shown_edit(edit, Origin::Unread))).item()
+fn shown_item(edit: &edits::Edit, file: InFile<'_>) -> String {
+    ChangedPlace(Some(&shown_edit(edit, file))).item()
 }
 
 /// A name that fits a subject. A longer name keeps its start, and ends with a hash of the whole.

@@ -5,8 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use edits::{Edit, Format, Step};
 use serde_json::Value;
 
-use super::names::is_secret_option;
-use super::{INTO_TEXT, documents, enters_text, key_of, may_be_document};
+use super::{INTO_TEXT, InFile, Patterns, documents, enters_text, key_of, may_be_document};
 
 /// A shorter word can be Base64 by chance.
 const ENCODED_BYTES_MIN: usize = 8;
@@ -25,8 +24,8 @@ pub enum Origin {
 
 impl Origin {
     /// For several edits of a file, [`SecretPlaces`] reads it only once.
-    pub fn of_file(path: &str, text: &str, edit: &Edit) -> Self {
-        SecretPlaces::of(path, [text], edit.format).origin(edit)
+    pub fn of_file(path: &str, text: &str, edit: &Edit, patterns: &Patterns) -> Self {
+        SecretPlaces::of(path, [text], edit.format, patterns).origin(edit)
     }
 
     /// The origin of the members of this map.
@@ -52,12 +51,13 @@ pub struct SecretPlaces {
 
 impl SecretPlaces {
     /// `texts`: versions of one file.
-    pub fn of<'t>(path: &str, texts: impl IntoIterator<Item = &'t str>, format: Option<Format>) -> Self {
+    pub fn of<'t>(path: &str, texts: impl IntoIterator<Item = &'t str>, format: Option<Format>, patterns: &Patterns) -> Self {
+        let file = patterns.in_file(path, Origin::Unread);
         let mut places = Self::default();
         for text in texts {
-            places.search_text(&[], text, Format::of(path));
+            places.search_text(&[], text, Format::of(path), file);
             if format != Format::of(path) {
-                places.search_text(&[], text, format);
+                places.search_text(&[], text, format, file);
             }
         }
         places
@@ -75,32 +75,32 @@ impl SecretPlaces {
         if self.objects.iter().any(|secret| keys.is_empty() || is_in_data(secret)) { Origin::InSecret } else { Origin::OutsideSecret }
     }
 
-    fn search_text(&mut self, keys: &[&str], text: &str, format: Option<Format>) {
+    fn search_text(&mut self, keys: &[&str], text: &str, format: Option<Format>, file: InFile<'_>) {
         let has_option = text.split("--").skip(1).any(|after| after.starts_with(char::is_alphabetic));
         if !text.contains("Secret") && !has_option {
             return;
         }
         for document in documents(text, format).iter().flatten().filter(|document| !document.is_string()) {
-            self.search(keys, document);
+            self.search(keys, document, file);
         }
     }
 
-    fn search(&mut self, keys: &[&str], value: &Value) {
+    fn search(&mut self, keys: &[&str], value: &Value, file: InFile<'_>) {
         match value {
             Value::Object(_) if has_secret_kind(value) => self.objects.push(keys.iter().map(|key| (*key).to_owned()).collect()),
-            Value::Object(pairs) => pairs.iter().for_each(|(key, inner)| self.search(&[keys, &[key.as_str()]].concat(), inner)),
+            Value::Object(pairs) => pairs.iter().for_each(|(key, inner)| self.search(&[keys, &[key.as_str()]].concat(), inner, file)),
             Value::Array(items) => {
                 for pair in items.windows(2) {
-                    if pair[0].as_str().is_some_and(is_secret_option) {
+                    if pair[0].as_str().is_some_and(|option| file.is_secret_option(option)) {
                         self.arguments.extend(pair[1].as_str().map(str::to_owned));
                     }
                 }
-                items.iter().for_each(|item| self.search(keys, item));
+                items.iter().for_each(|item| self.search(keys, item, file));
             }
             Value::String(text)
                 if may_be_document(text) && keys.iter().filter(|key| **key == INTO_TEXT).count() < super::NESTED_TEXTS_MAX =>
             {
-                self.search_text(&[keys, &[INTO_TEXT]].concat(), text, Some(Format::Yaml));
+                self.search_text(&[keys, &[INTO_TEXT]].concat(), text, Some(Format::Yaml), file);
             }
             _ => {}
         }

@@ -2,13 +2,15 @@
 
 use std::ops::Range;
 
-use super::NOT_SHOWN;
-use super::names::{is_harmless, is_secret_name};
+use super::names::{is_harmless, is_secret_pair};
+use super::{Declared, InFile, NOT_SHOWN, Origin, Patterns};
 
 /// How the tokens of GitHub, GitLab, AWS, Google, Vault, Slack, registries, Stripe and age begin. `eyJ` begins a JSON Web Token.
 const TOKENS: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- glptt- gldt- glrt- glcbt- gloas- glagent- AKIA ASIA AIza ya29. hvs. hvb. \
                       xoxb- xoxp- xapp- npm_ pypi-Ag dckr_pat_ sk_live_ rk_live_ whsec_ AGE-SECRET-KEY- eyJ";
 const TOKEN_BYTES_MIN: usize = 20;
+/// The guess reads only so much of a value. Otherwise a long line with many names would take quadratic time.
+const GUESSED_BYTES_MAX: usize = 200;
 /// The rest of the line after one of these is secret.
 const BEGINNINGS: [&str; 2] = ["PRIVATE KEY-----", "hooks.slack.com/services/"];
 /// Terraform and other tools write these between an old and a new value.
@@ -34,16 +36,21 @@ impl Source {
 
 /// A line of a log, or of another free text, with `[secret]` in the place of each secret.
 pub fn without_secrets(line: &str) -> String {
-    hidden(line, Source::Log)
+    hidden(line, Source::Log, InFile::guessed(Origin::Unread))
 }
 
-pub(super) fn hidden(line: &str, source: Source) -> String {
+/// A line of a log about this file, without the values of the names that the patterns call secret.
+pub fn without_declared(line: &str, path: &str, patterns: &Patterns) -> String {
+    without_values(line, Source::Log, patterns.in_file(path, Origin::Unread))
+}
+
+pub(super) fn hidden(line: &str, source: Source, file: InFile<'_>) -> String {
     let end = BEGINNINGS.iter().filter_map(|start| Some(line.find(start)? + start.len())).min();
     let line = match end {
         Some(end) if end < line.len() => [&line[..end], source.mark()].concat(),
         _ => line.to_owned(),
     };
-    without_values(&without_driver_login(&without_logins(&line, source), source), source)
+    without_values(&without_driver_login(&without_logins(&line, source), source), source, file)
 }
 
 /// Hides the user and the password of each address.
@@ -82,7 +89,7 @@ fn without_driver_login(line: &str, source: Source) -> String {
 }
 
 /// Hides tokens of a known form, and the values of names such as `DB_PASSWORD`.
-fn without_values(line: &str, source: Source) -> String {
+fn without_values(line: &str, source: Source, file: InFile<'_>) -> String {
     let is_in_word = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
     let mut shown = String::new();
     let mut rest = line;
@@ -95,12 +102,12 @@ fn without_values(line: &str, source: Source) -> String {
             source == Source::Value && shown.trim_start().is_empty() && !word.starts_with('-') && after.trim_start().starts_with('=');
         shown += if is_token(word) { source.mark() } else { word };
         rest = after;
-        let mut next = value_after(word, rest, source);
+        let mut next = value_after(word, rest, source, file);
         while let Some(value) = next {
             let text = &rest[value.clone()];
             shown += &rest[..value.start];
             rest = &rest[value.end..];
-            if is_harmless(text.trim_end_matches([',', ';'])) {
+            if text.is_empty() || is_harmless(text.trim_end_matches([',', ';'])) && file.declared_in_line(word) != Some(Declared::Secret) {
                 shown += text;
             } else if is_property && rest.starts_with(' ') {
                 return shown + source.mark();
@@ -121,14 +128,21 @@ fn is_token(word: &str) -> bool {
 }
 
 /// Where the secret is in the text after this word: `NAME=…`, `"name": "…"`, `--name …` or `Bearer …`.
-fn value_after(word: &str, after: &str, source: Source) -> Option<Range<usize>> {
+fn value_after(word: &str, after: &str, source: Source, file: InFile<'_>) -> Option<Range<usize>> {
     let after_name = after.trim_start_matches(['"', '\'', '\\']);
     let value = after_name.trim_start_matches([' ', '\t', ':', '=', '>']);
     let gap = &after_name[..after_name.len() - value.len()];
     let has_value = gap.contains([':', '=']) || word.starts_with("--") && gap.starts_with(' ') && !value.starts_with("--");
     let name = word.to_lowercase();
     let is_signature = (name == "sig" || name.ends_with("signature")) && (gap == "=" || source == Source::Log);
-    if !(has_value && (is_signature || is_secret_name(word)) || word == "Bearer" && gap == " ") {
+    let is_secret = || match file.declared_in_line(word) {
+        Some(declared) => declared == Declared::Secret,
+        None => {
+            let start = &value[..value.floor_char_boundary(GUESSED_BYTES_MAX)];
+            is_signature || is_secret_pair(word, &start[value_from(start, 0, &[' '])])
+        }
+    };
+    if !(has_value && is_secret() || word == "Bearer" && gap == " ") {
         return None;
     }
     // An image with its tag, a host with its port, or the beginning of a list, a map or a block of text.

@@ -1,11 +1,13 @@
 //! Says what is secret. All code that copies a value from a file or a request asks [`is_secret`], or takes the result of [`shown`].
 //!
-//! A secret is the data of a Kubernetes Secret, the value of a name such as `password`, or a text with credentials. Muster cannot roll back
-//! a value that it hides. So the name of a Secret, a switch and a reference to a variable are no secrets.
+//! A secret is the data of a Kubernetes Secret, the value of a name such as `password`, or a text with credentials.
+//! The name of a Secret, a switch and a reference to a variable are no secrets. The team's [`Patterns`] overrule this guess.
 
+mod forms;
 mod kubernetes;
 mod line;
 mod names;
+mod patterns;
 pub mod stored;
 mod text;
 
@@ -14,7 +16,9 @@ use serde_json::{Map, Value};
 
 use crate::decide::values::is_single;
 pub use kubernetes::{Origin, SecretPlaces};
-pub use line::without_secrets;
+pub use line::{without_declared, without_secrets};
+use patterns::Declared;
+pub use patterns::Patterns;
 
 /// What people read instead of a value.
 pub const NOT_SHOWN: &str = "(not shown)";
@@ -23,82 +27,144 @@ const INTO_TEXT: &str = "|yaml";
 /// A text inside this many other texts is read only line by line.
 const NESTED_TEXTS_MAX: usize = 3;
 
+/// What is known about the file of a value. [`Patterns::in_file`] makes it.
+#[derive(Debug, Clone, Copy)]
+pub struct InFile<'f> {
+    patterns: &'f Patterns,
+    path: &'f str,
+    origin: Origin,
+}
+
+impl InFile<'static> {
+    /// For a result that must not change with the patterns.
+    pub fn guessed(origin: Origin) -> Self {
+        Patterns::NONE.in_file("", origin)
+    }
+}
+
+impl InFile<'_> {
+    /// Whether the value of a name in a line of text is secret.
+    fn hides(self, name: &str, text: &str) -> bool {
+        match self.declared_in_line(name) {
+            Some(declared) => declared == Declared::Secret,
+            None => names::is_secret_pair(name, text) && !names::is_harmless(text),
+        }
+    }
+
+    /// Whether the next argument is a secret, as it is after `--password`.
+    fn is_secret_option(self, argument: &str) -> bool {
+        let is_secret = || self.declared_in_line(argument).map_or_else(|| names::is_secret_name(argument), |one| one == Declared::Secret);
+        argument.starts_with("--") && !argument.contains(['=', ' ']) && is_secret()
+    }
+}
+
 /// Whether the value at this place is a secret, or contains one.
-pub fn is_secret(at: &[Step], value: &Value, origin: Origin) -> bool {
-    shown(at, value, origin) != *value
+pub fn is_secret(at: &[Step], value: &Value, file: InFile<'_>) -> bool {
+    shown(at, value, file) != *value
 }
 
 /// The value with [`NOT_SHOWN`] in the place of each secret. An approver still reads the rest, such as the host of an address.
-pub fn shown(at: &[Step], value: &Value, origin: Origin) -> Value {
-    let below = |step: Step| [at, &[step]].concat();
+pub fn shown(at: &[Step], value: &Value, file: InFile<'_>) -> Value {
     match value {
-        Value::Null | Value::Bool(_) => value.clone(),
+        Value::Null => Value::Null,
         Value::Array(items) => {
             let mut follows_option = false;
             let item = |item: &Value| {
                 let is_argument = follows_option && item.as_str().is_some_and(|text| !text.starts_with('-') && !names::is_harmless(text));
-                follows_option = item.as_str().is_some_and(names::is_secret_option);
-                if is_argument { NOT_SHOWN.into() } else { shown(&below(Step::Item(Map::new())), item, origin) }
+                follows_option = item.as_str().is_some_and(|option| file.is_secret_option(option));
+                if is_argument { NOT_SHOWN.into() } else { shown_entry(at, item, file) }
             };
             items.iter().map(item).collect()
         }
         Value::Object(pairs) if !is_single(value) => {
-            let origin = origin.inside(value);
-            let pair = |(key, inner): (&String, &Value)| {
-                let name = names::name_of_value(key, pairs).unwrap_or(key);
-                (key.clone(), shown(&below(Step::Key(name.to_owned())), inner, origin))
-            };
-            Value::Object(pairs.iter().map(pair).collect())
+            let file = InFile { origin: file.origin.inside(value), ..file };
+            Value::Object(pairs.iter().map(|(key, inner)| (key.clone(), shown(&place_of_member(at, key, pairs), inner, file))).collect())
         }
-        _ if kubernetes::is_data(at, value, origin) => NOT_SHOWN.into(),
-        _ if names::is_secret_place(at) && !value.as_str().is_some_and(names::is_harmless) => NOT_SHOWN.into(),
-        Value::String(text) if text.starts_with("ENC[") => NOT_SHOWN.into(),
-        Value::String(text) => {
-            let depth = at.iter().filter(|step| key_of(step) == Some(INTO_TEXT)).count();
-            let format = (depth < NESTED_TEXTS_MAX && may_be_document(text)).then_some(Format::Yaml);
-            shown_text(&below(Step::Key(INTO_TEXT.to_owned())), text, format).into()
-        }
-        Value::Number(_) | Value::Object(_) => value.clone(),
+        _ => shown_single(at, value, file),
     }
 }
 
+/// The place as an edit would name it: `env[name=PIN].value`.
+fn place_of_member(at: &[Step], key: &str, pairs: &Map<String, Value>) -> Vec<Step> {
+    let naming = pairs.iter().filter(|(other, name)| name.is_string() && names::names_item(other) && *other != key);
+    let naming: Map<String, Value> = naming.map(|(other, name)| (other.clone(), name.clone())).collect();
+    let mut place = at.to_vec();
+    match place.last_mut() {
+        Some(Step::Item(selector)) => selector.extend(naming),
+        _ if names::name_of_value(key, &naming).is_some() => place.push(Step::Item(naming)),
+        _ => {}
+    }
+    place.push(Step::Key(key.to_owned()));
+    place
+}
+
+fn shown_single(at: &[Step], value: &Value, file: InFile<'_>) -> Value {
+    let is_plain = match file.declared(at) {
+        Some(Declared::Secret) => return NOT_SHOWN.into(),
+        Some(Declared::Plain) => true,
+        None => false,
+    };
+    if !is_plain && is_guessed(at, value, file.origin) {
+        return NOT_SHOWN.into();
+    }
+    let Value::String(text) = value else { return value.clone() };
+    let depth = at.iter().filter(|step| key_of(step) == Some(INTO_TEXT)).count();
+    let format = (depth < NESTED_TEXTS_MAX && may_be_document(text)).then_some(Format::Yaml);
+    let inside = [at, &[Step::Key(INTO_TEXT.to_owned())]].concat();
+    if is_plain { plain_text(&inside, text, format, file) } else { shown_text(&inside, text, format, file) }.into()
+}
+
+fn is_guessed(at: &[Step], value: &Value, origin: Origin) -> bool {
+    let text = value.as_str().map_or_else(|| edits::in_words(value), str::to_owned);
+    !value.is_boolean() && (kubernetes::is_data(at, value, origin) || names::is_secret_at(at, &text) || text.starts_with("ENC["))
+}
+
+/// A plain text is shown as it is, unless it has a key that a pattern calls secret.
+fn plain_text(at: &[Step], text: &str, format: Option<Format>, file: InFile<'_>) -> String {
+    if file.may_name_secret(text) { shown_text(at, text, format, file) } else { text.to_owned() }
+}
+
 /// The edit without the secrets in its value and its condition. It only serves to describe the change.
-pub fn shown_edit(edit: &Edit, origin: Origin) -> Edit {
+pub fn shown_edit(edit: &Edit, file: InFile<'_>) -> Edit {
     let mut copy = edit.clone();
     match &mut copy.action {
-        Action::Set(value) => *value = shown(&edit.at, value, origin),
-        Action::Add { value, .. } | Action::Remove { value, .. } => *value = shown_entry(&edit.at, value, origin),
+        Action::Set(value) => *value = shown(&edit.at, value, file),
+        Action::Add { value, .. } | Action::Remove { value, .. } => *value = shown_entry(&edit.at, value, file),
         Action::Unset => {}
     }
     if let Some(Some(was)) = &mut copy.was {
-        *was = shown(&edit.at, was, origin);
+        *was = shown(&edit.at, was, file);
     }
     copy
 }
 
 /// As [`shown`], for an entry of the list at this place.
-pub fn shown_entry(at: &[Step], entry: &Value, origin: Origin) -> Value {
-    shown(&[at, &[Step::Item(Map::new())]].concat(), entry, origin)
+pub fn shown_entry(at: &[Step], entry: &Value, file: InFile<'_>) -> Value {
+    shown(&[at, &[Step::Item(Map::new())]].concat(), entry, file)
 }
 
 /// Whether only the file can tell if the edit has a secret.
 pub fn depends_on_file(edit: &Edit) -> bool {
-    shown_edit(edit, Origin::InSecret) != shown_edit(edit, Origin::OutsideSecret)
+    shown_edit(edit, InFile::guessed(Origin::InSecret)) != shown_edit(edit, InFile::guessed(Origin::OutsideSecret))
 }
 
 /// The content of a whole file without its secrets.
-pub fn shown_file(path: &str, content: &str) -> String {
-    shown_text(&[], content, Format::of(path))
+pub fn shown_file(path: &str, content: &str, patterns: &Patterns) -> String {
+    let file = patterns.in_file(path, Origin::OutsideSecret);
+    match file.declared(&[]) {
+        Some(Declared::Secret) => NOT_SHOWN.to_owned(),
+        Some(Declared::Plain) => plain_text(&[], content, Format::of(path), file),
+        None => shown_text(&[], content, Format::of(path), file),
+    }
 }
 
 /// The text keeps its form if its lines show all its secrets. Otherwise the result has its documents as JSON.
-fn shown_text(at: &[Step], text: &str, format: Option<Format>) -> String {
-    let by_lines = text::without_secret_lines(text);
-    let has_secret = |all: &[Value]| all.iter().any(|one| !is_single(one) && is_secret(at, one, Origin::OutsideSecret));
+fn shown_text(at: &[Step], text: &str, format: Option<Format>, file: InFile<'_>) -> String {
+    let file = InFile { origin: Origin::OutsideSecret, ..file };
+    let by_lines = text::without_secret_lines(text, file);
+    let has_secret = |all: &[Value]| all.iter().any(|one| !is_single(one) && is_secret(at, one, file));
     match documents(&by_lines, format).or_else(|| documents(text, format)) {
-        Some(all) if has_secret(&all) => {
-            all.iter().map(|one| format!("{:#}", shown(at, one, Origin::OutsideSecret))).collect::<Vec<_>>().join("\n---\n")
-        }
+        Some(all) if has_secret(&all) => all.iter().map(|one| format!("{:#}", shown(at, one, file))).collect::<Vec<_>>().join("\n---\n"),
         _ => by_lines,
     }
 }

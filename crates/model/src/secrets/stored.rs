@@ -1,9 +1,9 @@
-//! Hides secrets in sentences when they are read. Release 0.2.0 and earlier ones have stored them with their values.
+//! Hides secrets in sentences when they are read. They may be older than a pattern, or than the present guess.
 
 use edits::Step;
 use serde_json::{Map, Value};
 
-use super::{NOT_SHOWN, Origin, is_secret};
+use super::{InFile, NOT_SHOWN, Origin, Patterns, is_secret};
 
 /// The words before, between and after the values that a rejection quotes.
 const REJECTIONS: [(&str, &str, &str); 3] = [
@@ -13,51 +13,58 @@ const REJECTIONS: [(&str, &str, &str); 3] = [
 ];
 
 /// The state of an audit record, or a row that an operator reads.
-pub fn record(stored: Value) -> Value {
-    let line = |line: Value| line.as_str().map(changes).map_or(line, Value::from);
+pub fn record(stored: Value, patterns: &Patterns) -> Value {
+    let line = |line: Value| line.as_str().map(|text| changes(text, patterns)).map_or(line, Value::from);
     let member = |(name, value): (String, Value)| match value {
         Value::Array(lines) if name == "changes" => (name, lines.into_iter().map(line).collect()),
-        other => (name, record(other)),
+        other => (name, record(other, patterns)),
     };
     match stored {
         Value::Object(members) => Value::Object(members.into_iter().map(member).collect()),
-        Value::String(text) => rejection(&text).into(),
+        Value::String(text) => rejection(&text, patterns).into(),
         other => other,
     }
 }
 
 /// A line such as `apps/shop.yaml: image.tag = v2, db.password = x`.
-pub fn changes(line: &str) -> String {
+pub fn changes(line: &str, patterns: &Patterns) -> String {
     let Some((path, edits)) = line.split_once(": ") else { return line.to_owned() };
+    let file = patterns.in_file(path, Origin::Stored);
     let shown = |edit: &str| {
         let Some((start, sign)) = [" = ", "+ ", "− "].into_iter().filter_map(|sign| Some((edit.find(sign)?, sign))).min() else {
-            return if has_secret(&[], edit) { NOT_SHOWN.to_owned() } else { edit.to_owned() };
+            return if has_secret(&[], edit, file) { NOT_SHOWN.to_owned() } else { edit.to_owned() };
         };
         let mut at = steps(&edit[..start]);
         if sign != " = " {
             at.push(Step::Item(Map::new()));
         }
         let (before, value) = edit.split_at(start + sign.len());
-        if has_secret(&at, value) { [before, NOT_SHOWN].concat() } else { edit.to_owned() }
+        if has_secret(&at, value, file) { [before, NOT_SHOWN].concat() } else { edit.to_owned() }
     };
     format!("{path}: {}", split(edits, ',').into_iter().map(shown).collect::<Vec<_>>().join(","))
 }
 
 /// A message such as `apps/shop.yaml: db.password: the value is x, not y as "was" says`.
-pub fn rejection(message: &str) -> String {
+pub fn rejection(message: &str, patterns: &Patterns) -> String {
     for (before, between, after) in REJECTIONS {
         let Some((place, rest)) = message.split_once(before) else { continue };
         let Some((values, end)) = rest.rsplit_once(after) else { continue };
         let at = steps(place);
-        let shown = |value| if has_secret(&at, value) { NOT_SHOWN } else { value };
+        let file = patterns.in_file(place.rsplit(": ").nth(1).unwrap_or(place), Origin::Stored);
+        let shown = |value| if has_secret(&at, value, file) { NOT_SHOWN } else { value };
         let values: Vec<&str> = values.split(between).map(shown).collect();
         return [place, before, values.join(between).as_str(), after, end].concat();
     }
     message.to_owned()
 }
 
-fn has_secret(at: &[Step], words: &str) -> bool {
-    !words.contains(NOT_SHOWN) && is_secret(at, &serde_json::from_str(words).unwrap_or_else(|_| Value::from(words)), Origin::Stored)
+/// Whether [`rejection`] can change this message.
+pub fn quotes_value(message: &str) -> bool {
+    REJECTIONS.iter().any(|(before, ..)| message.contains(before))
+}
+
+fn has_secret(at: &[Step], words: &str, file: InFile<'_>) -> bool {
+    !words.contains(NOT_SHOWN) && is_secret(at, &serde_json::from_str(words).unwrap_or_else(|_| Value::from(words)), file)
 }
 
 /// Reads the place at the end of a text, such as `env[name=DB_PASSWORD].value`.

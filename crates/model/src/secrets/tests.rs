@@ -24,13 +24,13 @@ fn a_name_makes_a_value_secret_only_by_its_end() {
         search.data.image.tag ["images",{"name":"token"},"newTag"] ["env",{"name":"DB_PASSWORD"},"valueFrom","secretKeyRef","name"]"#;
     for (places, expected) in [(secret, true), (plain, false)] {
         for place in places.split_whitespace() {
-            assert_eq!(is_secret(&at(place), &json!("hunter2"), Origin::Unread), expected, "{place}");
+            assert_eq!(is_secret(&at(place), &json!("hunter2"), InFile::guessed(Origin::Unread)), expected, "{place}");
         }
     }
     for harmless in [json!(false), json!(""), json!("${DB_PASSWORD}"), json!("{{ .Values.token }}"), json!("v1.2.3")] {
-        assert!(!is_secret(&at("token"), &harmless, Origin::Unread), "{harmless}");
+        assert!(!is_secret(&at("token"), &harmless, InFile::guessed(Origin::Unread)), "{harmless}");
     }
-    assert!(is_secret(&at("password"), &json!(1234), Origin::OutsideSecret));
+    assert!(is_secret(&at("password"), &json!(1234), InFile::guessed(Origin::OutsideSecret)));
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_value_loses_its_secrets_and_keeps_the_rest() {
         json!({ "a": { "kind": "Secret", "data": { "a": "hunter2" } }, "b": { "kind": "ConfigMap", "data": { "a": "kept" } } }),
         json!({ "secretGenerator": [{ "name": "kept", "literals": ["url=hunter2"] }] }),
     ] {
-        let text = shown(&at("a"), &value, Origin::OutsideSecret).to_string();
+        let text = shown(&at("a"), &value, InFile::guessed(Origin::OutsideSecret)).to_string();
         assert!(!text.contains("hunter2") && text.contains("kept"), "{value}: {text}");
     }
 }
@@ -76,7 +76,7 @@ fn usual_values_of_deploys_are_no_secrets() {
         "--use-token --verbose",
         "automountServiceAccountToken: false # why\nsecret:\n  secretName: db\npassword: \"\"\ntoken: ${{ secrets.A }}\n",
     ] {
-        assert_eq!(shown(&at("a"), &json!(text), Origin::Unread), text);
+        assert_eq!(shown(&at("a"), &json!(text), InFile::guessed(Origin::Unread)), text);
     }
 }
 
@@ -84,8 +84,8 @@ fn usual_values_of_deploys_are_no_secrets() {
 fn a_file_keeps_its_lines() {
     let file =
         "# Shop\r\nkind: Secret\r\ndata:\r\n  url: hunter2\r\n---\nkind: ConfigMap\ndata:\n  a: b\nenv:\n- name: TOKEN\n  value: hunter2\n";
-    assert_eq!(shown_file("a.yaml", file), file.replace("hunter2", NOT_SHOWN));
-    assert_eq!(shown_file(".env", "A=b\nTOKEN='hunter 2'\n"), "A=b\nTOKEN='(not shown)'\n");
+    assert_eq!(shown_file("a.yaml", file, Patterns::NONE), file.replace("hunter2", NOT_SHOWN));
+    assert_eq!(shown_file(".env", "A=b\nTOKEN='hunter 2'\n", Patterns::NONE), "A=b\nTOKEN='(not shown)'\n");
 }
 
 #[test]
@@ -102,7 +102,11 @@ fn a_secret_is_found_at_any_depth_and_in_a_text() {
         ("extra.map.data.url", false),
     ] {
         for text in [file, &with_many_aliases] {
-            assert_eq!(is_secret(&at(place), &json!("x"), Origin::of_file("a.yaml", text, &unset(place))), expected, "{place}");
+            assert_eq!(
+                is_secret(&at(place), &json!("x"), InFile::guessed(Origin::of_file("a.yaml", text, &unset(place), Patterns::NONE))),
+                expected,
+                "{place}"
+            );
         }
     }
 }
@@ -111,8 +115,12 @@ fn a_secret_is_found_at_any_depth_and_in_a_text() {
 fn only_the_file_shows_that_an_argument_is_a_password() {
     let file = "args: [serve, --password, hunter2]\n";
     for (place, expected) in [(r#"["args",{"^":"h"}]"#, true), (r#"["args",{"^":"s"}]"#, false)] {
-        assert!(is_secret(&at(place), &json!("x"), Origin::Unread), "{place}");
-        assert_eq!(is_secret(&at(place), &json!("x"), Origin::of_file("a.yaml", file, &unset(place))), expected, "{place}");
+        assert!(is_secret(&at(place), &json!("x"), InFile::guessed(Origin::Unread)), "{place}");
+        assert_eq!(
+            is_secret(&at(place), &json!("x"), InFile::guessed(Origin::of_file("a.yaml", file, &unset(place), Patterns::NONE))),
+            expected,
+            "{place}"
+        );
     }
 }
 
@@ -135,11 +143,99 @@ fn stored_sentences_lose_their_secrets() {
         ("a.yaml: env + X, + ann, − db.password", "{name: TOKEN, value: a}"),
         ("URL: X", "mysql://a:b@c"),
     ] {
-        assert_eq!(stored::changes(&line.replace('X', secret)), line.replace('X', NOT_SHOWN));
+        assert_eq!(stored::changes(&line.replace('X', secret), Patterns::NONE), line.replace('X', NOT_SHOWN));
     }
     let message = |key: &str, value: &str| format!("a.yaml: {key}: the value is {value}, not {value} as \"was\" says");
-    assert_eq!(stored::rejection(&message("db.password", "a")), message("db.password", NOT_SHOWN));
-    assert_eq!(stored::rejection(&message("tag", "a")), message("tag", "a"));
+    assert_eq!(stored::rejection(&message("db.password", "a"), Patterns::NONE), message("db.password", NOT_SHOWN));
+    assert_eq!(stored::rejection(&message("tag", "a"), Patterns::NONE), message("tag", "a"));
+}
+
+#[test]
+fn the_value_decides_if_the_name_leaves_a_doubt() {
+    let secret = r#"auth.fernetKey=made-up-1 bindpw=a erlangCookie=a passwords=a,b DB_PASSWORD_RO=a APP_KEY=a OPENAI_KEY=hunter2 AUTH_SALT=hunter2
+        TOKEN_GITHUB=hunter2 DB_PASSWORD_EU=hunter2 clientKey=RANDOM tls.key=RANDOM cookie=RANDOM passwordSecret=RANDOM configSecret=RANDOM
+        storageKey=0f8fad5b-d9cb-469f-a165-70867728950e ["env",{"name":"MAPS_KEY"},"value"]=RANDOM clientSecret=my-secret secret=change-me
+        images.password=hunter2 images.registry-password=hunter2 images.auth-token=RANDOM tokenSecretKey=RANDOM password=123.456
+        password=1.2.3-RANDOM credentials.|yaml.tls.secret=shop"#;
+    let plain = "images.reset-password=77aa0cd images.reset-password.|tag=latest auth-token=1.4.256 tags.reset-password=2026.10.1 token=v42
+        token=1.2.3-rc.1 llm.maxToken=4096 ingress.tls.secret=shop extraEnvVarsSecret=shop-env-2 passwordSecretKey=key-password
+        ldapSecret=ldap-creds secretKeys.password=db-password privateKey=/etc/tls/a.key publicKey=RANDOM tag=RANDOM keyId=RANDOM
+        topologyKey=kubernetes.io/hostname key=node-role.kubernetes.io/control-plane TOKEN_LIFETIME=86400s AUTH_MODE=oauth2
+        auth=77aa0cd177aa0cd177aa0cd177aa0cd177aa0cd1 existingSecret=shop-db-7c9f8d6b5g CACHE_KEY=shop-v2";
+    for (pairs, expected) in [(secret, true), (plain, false)] {
+        for (place, value) in pairs.split_whitespace().filter_map(|pair| pair.split_once('=')) {
+            let value = json!(value.replace("RANDOM", "q7ZkP2mXv9Lr4TbW8sYc"));
+            assert_eq!(is_secret(&at(place), &value, InFile::guessed(Origin::Unread)), expected, "{place} {value}");
+        }
+    }
+    assert_eq!(without_secrets("MAPS_KEY=q7ZkP2mXv9Lr4TbW8sYc key=name"), "MAPS_KEY=[secret] key=name");
+}
+
+fn patterns(secret: &str, plain: &str) -> Patterns {
+    let list = |text: &str| text.split_whitespace().map(str::to_owned).collect();
+    Patterns { secret: list(secret), plain: list(plain) }
+}
+
+#[test]
+fn patterns_overrule_the_guess() {
+    let of_item = r#"["env",{"name":"PIN"},"value"]"#;
+    for (secret, plain, place, expected) in [
+        ("pin", "", "door.PIN", true),
+        ("pin", "", "door.spin", false),
+        ("*pin", "", "door.spin", true),
+        ("door", "", "door.a.b", true),
+        ("door.pin", "", "values.|yaml.door.pin", true),
+        ("door.pin", "", r#"["door.pin"]"#, true),
+        ("door.pin", "", "gate.pin", false),
+        ("PIN", "", of_item, true),
+        ("env[name=PIN].value", "", of_item, true),
+        ("env[*].value", "", of_item, true),
+        ("env[name=A].value", "", of_item, false),
+        ("apps/:*", "", "a", true),
+        ("./apps/**/*.yaml:a", "", "a", true),
+        ("values.yaml:*", "", "[]", true),
+        ("apps/*.yaml:a", "", "a", false),
+        ("", "token", "a.token", false),
+        ("", "token", "token.password", true),
+        ("", "A_TOKEN", r#"["env",{"name":"A_TOKEN"},"value"]"#, false),
+        ("", "stringData.host", "stringData.host", false),
+        ("", "other.yaml:*", "token", true),
+        ("pin", "*", "pin", true),
+    ] {
+        let patterns = patterns(secret, plain);
+        assert_eq!(patterns.problems(), [""; 0]);
+        let file = patterns.in_file("apps/shop/values.yaml", Origin::Unread);
+        assert_eq!(is_secret(&at(place), &json!("x"), file), expected, "{patterns:?} {place}");
+    }
+}
+
+#[test]
+fn a_pattern_reaches_into_maps_lists_and_texts() {
+    for plain in ["", "a"] {
+        let patterns = patterns("pin door.*", plain);
+        for value in [
+            json!({ "pin": 4711, "b": "kept" }),
+            json!([{ "name": "PIN", "value": "4711" }, { "name": "B", "value": "kept" }]),
+            json!(["kept", "--pin", "4711", "--pin=4711"]),
+            json!("B=kept\nPIN=4711\n"),
+            json!("b: kept\ndoor:\n  code: 4711\n"),
+            json!("{{- if .a }}\nb: kept\npin:\n  - 4711\n{{- end }}\n"),
+        ] {
+            let text = shown(&at("a"), &value, patterns.in_file("a.yaml", Origin::Unread)).to_string();
+            assert!(!text.contains("4711") && text.contains("kept"), "{value}: {text}");
+        }
+        assert_eq!(without_declared("wrong pin: 4711", "a.yaml", &patterns), "wrong pin: [secret]");
+    }
+    assert_eq!(shown_file("keys/door", "4711\n", &patterns("keys/:*", "")), NOT_SHOWN);
+}
+
+#[test]
+fn a_pattern_that_would_match_nothing_is_refused() {
+    for text in ["", ".", "a.yaml:", ":a", "apps/**", "a.yaml", ".env", "a,b", "a.yaml pin", "pin=1", "../a:b", "**.pin", "^pin", "a[0].b"]
+    {
+        assert_eq!(Patterns { secret: vec![text.to_owned()], plain: Vec::new() }.problems().len(), 1, "{text}");
+    }
+    assert_eq!(patterns("a", "a").problems().len(), 1);
 }
 
 const PARTS: [&str; 18] =
@@ -150,6 +246,6 @@ proptest! {
     fn no_text_around_a_token_reveals_it(before in vec(select(&PARTS[..]), 0..12), after in vec(select(&PARTS[..]), 0..12)) {
         let text = format!("{}\nghp_{}\n{}", before.concat(), "hunter2".repeat(4), after.concat());
         let log: String = text.lines().map(without_secrets).collect();
-        prop_assert!(!shown_file("a.yaml", &text).contains("hunter2") && !log.contains("hunter2"));
+        prop_assert!(!shown_file("a.yaml", &text, Patterns::NONE).contains("hunter2") && !log.contains("hunter2"));
     }
 }

@@ -1,8 +1,7 @@
 //! Hides the secrets of a text by its lines. This also works for a template, which no parser can read.
 
-use super::NOT_SHOWN;
 use super::line::{Source, hidden};
-use super::names::{is_harmless, is_secret_name};
+use super::{InFile, NOT_SHOWN};
 
 /// The next lines that are secret.
 #[derive(Clone, Copy)]
@@ -14,15 +13,15 @@ enum Block {
     PrivateKey,
 }
 
-pub(super) fn without_secret_lines(text: &str) -> String {
-    text.split_inclusive("\n---\n").map(of_document).collect()
+pub(super) fn without_secret_lines(text: &str, file: InFile<'_>) -> String {
+    text.split_inclusive("\n---\n").map(|document| of_document(document, file)).collect()
 }
 
-fn of_document(text: &str) -> String {
+fn of_document(text: &str, file: InFile<'_>) -> String {
     let has_secret = text.lines().filter_map(Pair::of).any(|pair| pair.key == "kind" && unquoted(pair.value) == "Secret");
     let mut shown = String::new();
     let mut blocks = Vec::new();
-    let mut follows_secret_name = false;
+    let mut name_above = None;
     for whole in text.split_inclusive('\n') {
         let line = whole.trim_end();
         if line.is_empty() {
@@ -41,16 +40,14 @@ fn of_document(text: &str) -> String {
                 blocks.push(Block::Data(pair.indent));
                 line.to_owned()
             }
-            (block, Some(pair))
-                if block.is_some() || pair.has_text() && (is_secret_name(pair.key) || pair.key == "value" && follows_secret_name) =>
-            {
+            (block, Some(pair)) if block.is_some() || pair.is_secret(name_above, file) => {
                 blocks.push(Block::Text(pair.indent));
                 if pair.value.is_empty() || pair.begins_block() { line.to_owned() } else { pair.without_value(line) }
             }
-            _ => hidden(line, Source::Value),
+            _ => hidden(line, Source::Value, file),
         };
         shown += &whole[line.len()..];
-        follows_secret_name = pair.is_some_and(|pair| pair.key == "name" && is_secret_name(unquoted(pair.value)));
+        name_above = pair.filter(|pair| pair.key == "name").map(|pair| unquoted(pair.value));
         if line.contains("-----BEGIN") && line.contains("PRIVATE KEY") && !line.contains("-----END") {
             blocks.push(Block::PrivateKey);
         }
@@ -74,9 +71,10 @@ impl<'l> Pair<'l> {
         (is_key && (value.is_empty() || value.starts_with(' '))).then(|| Self { indent: line.len() - rest.len(), key, value: value.trim() })
     }
 
-    /// Whether its value is a text that could be a secret.
-    fn has_text(self) -> bool {
-        !self.value.starts_with(['{', '[', '#']) && !is_harmless(unquoted(self.value))
+    /// `name_above`: the value of `name` in the line before.
+    fn is_secret(self, name_above: Option<&str>, file: InFile<'_>) -> bool {
+        let name = if self.key == "value" { name_above.unwrap_or(self.key) } else { self.key };
+        !self.value.starts_with(['{', '[', '#']) && file.hides(name, unquoted(self.value))
     }
 
     fn begins_block(self) -> bool {

@@ -15,6 +15,7 @@ use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
 use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
 use crate::portable;
+use crate::secrets::Patterns;
 
 /// Settings to be changed. An omitted setting stays as it is. For a new partition `project`, `target_branch` and `allowed_prefixes`
 /// are needed.
@@ -29,6 +30,8 @@ pub struct PartitionWish {
     /// As `entry_template`. A partition has only one of the two.
     pub places: Option<Option<Listing>>,
     pub no_access: Option<Vec<String>>,
+    pub secret_values: Option<Vec<String>>,
+    pub plain_values: Option<Vec<String>>,
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
     pub message_template: Option<String>,
@@ -60,6 +63,8 @@ pub struct Settings {
     pub listing: Option<Listing>,
     /// Folders (with a final slash) and files in which a name gives no access. `offboard` does not search them.
     pub no_access: Vec<String>,
+    /// The same in all partitions of a branch, because they share the history of its files.
+    pub secrets: Patterns,
     pub allowed_prefixes: Vec<String>,
     /// `None`: Muster's own text.
     pub message_template: Option<String>,
@@ -120,6 +125,8 @@ impl PartitionWish {
         }
         let no_access = self.no_access.as_ref().or(current.map(|now| &now.no_access)).cloned().unwrap_or_default();
         problems.extend(wrong_no_access(&no_access));
+        let secrets = self.secrets_over(current.map_or(Patterns::NONE, |now| &now.secrets));
+        problems.extend(secrets.problems());
         let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
         problems.extend(required_checks.as_deref().and_then(wrong_checks));
         let labels = self.labels.as_ref().or(current.map(|now| &now.labels)).cloned().unwrap_or_default();
@@ -150,6 +157,7 @@ impl PartitionWish {
                     path_template,
                     listing,
                     no_access,
+                    secrets,
                     allowed_prefixes,
                     message_template,
                     required_checks,
@@ -164,6 +172,11 @@ impl PartitionWish {
             }
             _ => Err(problems),
         }
+    }
+
+    fn secrets_over(&self, current: &Patterns) -> Patterns {
+        let secret = self.secret_values.as_ref().unwrap_or(&current.secret).clone();
+        Patterns { secret, plain: self.plain_values.as_ref().unwrap_or(&current.plain).clone() }
     }
 
     fn listing(&self, current: Option<&Listing>, problems: &mut Vec<String>) -> Option<Listing> {

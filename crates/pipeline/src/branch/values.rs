@@ -58,7 +58,8 @@ async fn record_files(relay: &Relay, moved: &Moved<'_>, partition: &Partition, p
         let read_rows = rows.iter().map(CurrentRow::id).collect();
         rows.retain(|row| row.left_on.is_none() && branches.of(&row.partition_key) == branches.of(&partition.key));
         let present = Present::in_files(store, &partition.key, paths).await?;
-        let mut files: Files<'_> = paths.iter().map(|path| (*path, KnownFile::new(path, &places, &present, &rows))).collect();
+        let mut files: Files<'_> =
+            paths.iter().map(|path| (*path, KnownFile::new(path, &places, &present, &rows, &partition.settings.secrets))).collect();
         let commits = if moved.is_complete {
             follow(&mut contents, &line, &mut files).await?
         } else {

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use model::decide::order::Mark;
 use model::decide::render::{BaseFiles, Members, Rendered};
 use model::ids::{BatchId, PartitionKey};
+use model::secrets::Patterns;
 use places::Places;
 use shared::read::claim::changes::add_linked_names;
 
@@ -21,6 +22,7 @@ pub struct DraftScope<'s> {
     pub project: &'s ProjectRef,
     pub places: &'s Places,
     pub allowed_prefixes: &'s [String],
+    pub secrets: &'s Patterns,
 }
 
 pub struct Draft {
@@ -37,7 +39,7 @@ impl Relay {
     /// # Errors
     /// If the database or the forge does not answer.
     pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
-        let DraftScope { batch, partition, project, places, allowed_prefixes } = *scope;
+        let DraftScope { batch, partition, project, places, allowed_prefixes, secrets } = *scope;
         add_linked_names(&self.store, members).await?;
         let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
@@ -48,7 +50,7 @@ impl Relay {
             left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
         }
         loop {
-            let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes).await?;
+            let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes, secrets).await?;
             let more = requirements::refused(&self.store, &rendered.learnt).await?;
             if more.is_empty() {
                 rendered.expelled.append(&mut refused);

@@ -1,6 +1,6 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
-use model::decide::render::Members;
+use model::decide::render::{BaseFiles, Members};
 use model::decide::settlement::Start;
 use model::decide::values::secrets::SecretFiles;
 use model::secrets::depends_on_file;
@@ -79,12 +79,12 @@ impl Relay {
         let doubtful: Members =
             changes.iter().filter(|(_, change)| change.edits().iter().any(|file| depends_on_file(&file.edit))).cloned().collect();
         if doubtful.is_empty() {
-            return Ok(SecretFiles::default());
+            return Ok(SecretFiles::of_batch(&doubtful, &BaseFiles::new(), &[], &batch.secrets));
         }
         let project = project_of(batch);
         let places = batch.layout.places();
         let files = base(project.at(&*self.forge, head_sha), &places, &doubtful).await?;
-        Ok(SecretFiles::of_batch(&doubtful, &files, &[]))
+        Ok(SecretFiles::of_batch(&doubtful, &files, &[], &batch.secrets))
     }
 
     /// Whether a push to the target branch forbids the merge. The settlement then reads the same facts, and makes the batch again.

@@ -28,7 +28,7 @@ const SHORT_HASH_DIGITS: usize = 12;
 /// The message lists the values that changes set, and the revokes: a revert of the commit would restore these accesses. `usual` is the
 /// title if the partition has no template, and the values do not fit into a title.
 pub(super) fn text(batch: &Batch, requested: &[Requested], changes: &Members, secrets: &SecretFiles, usual: String) -> Message {
-    let lines = asked_from(changes.iter().map(|(_, change)| change), |_, file| secrets.origin(&file.path, &file.edit));
+    let lines = asked_from(changes.iter().map(|(_, change)| change), |_, file| secrets.origin(&file.path, &file.edit), &batch.secrets);
     let named = if requested.iter().all(|one| one.action == Action::Change) { lines.as_slice() } else { &[] };
     let mut text = match &batch.message_template {
         None => Message::titled(summaries(named, "Change").into_iter().next().unwrap_or(usual)),

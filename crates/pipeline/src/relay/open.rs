@@ -71,7 +71,7 @@ impl Relay {
             let _ = self.store.run(&transaction).await?;
             return Ok(Performed::Done);
         }
-        let secrets = SecretFiles::of_batch(&members, &base, &rendered.files);
+        let secrets = SecretFiles::of_batch(&members, &base, &rendered.files, &batch.secrets);
         let changes = words(&rendered.files, &secrets);
         let requested = requested(&self.store, batch.id).await?;
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
@@ -166,11 +166,13 @@ impl Relay {
                     project,
                     places: &places,
                     allowed_prefixes: &batch.allowed_prefixes,
+                    secrets: &batch.secrets,
                 };
                 let Draft { base, rendered: first, skipping } = Box::pin(self.draft(&scope, &head, &mut members)).await?;
                 let values =
-                    Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first))).await?;
-                let values = Box::pin(self.with_inner_keys(&batch.partition, &places, &first, values)).await?;
+                    Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first, &batch.secrets)))
+                        .await?;
+                let values = Box::pin(self.with_inner_keys(&batch.partition, &places, &first, values, &batch.secrets)).await?;
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction = RecordRender {
                     batch: batch.id,
@@ -201,7 +203,7 @@ impl Relay {
             }
         };
         // The remaining members were rendered when the start was stored, so later changes of the prefixes do not matter.
-        let rendered = render_with_places(&places, &members, &base, &[String::new()]);
+        let rendered = render_with_places(&places, &members, &base, &[String::new()], &batch.secrets);
         Ok(Start::Rendered(start_sha, members, base, rendered))
     }
 }

@@ -9,6 +9,7 @@ use model::decide::values::recording::{ValueChange, in_base};
 use model::decide::values::{Kept, asked_over, found};
 use model::ids::{OperationId, PartitionKey, ProposalId};
 use model::request::{Change, FileEdit, Writes};
+use model::secrets::Patterns;
 use model::state::Action;
 use places::Places;
 use shared::StoreError;
@@ -32,6 +33,7 @@ impl Relay {
         let Some(partition) = partitions::partition(&self.store, key).await? else { return Ok(Vec::new()) };
         let layout = partition.settings.layout();
         let places = layout.places();
+        let patterns = &partition.settings.secrets;
         let edits = proposed
             .iter()
             .flat_map(|mark| mark.places.iter().flatten().map(|edit| FileEdit { path: mark.path.clone(), edit: edit.clone() }));
@@ -44,14 +46,14 @@ impl Relay {
             }
         };
         for mark in &mut proposed {
-            mark.old_values = in_base(&places, &files, &mark.path, &mark.places.iter().flatten().collect::<Vec<_>>());
-            self.add_hidden_values(mark, &files).await?;
+            mark.old_values = in_base(&places, &files, &mark.path, &mark.places.iter().flatten().collect::<Vec<_>>(), patterns);
+            self.add_hidden_values(mark, &files, patterns).await?;
         }
         Ok(proposed)
     }
 
     /// The admission has not read the file. So it has left out each new value that might have been the data of a Secret.
-    async fn add_hidden_values(&self, mark: &mut Mark, files: &BaseFiles) -> Result<(), StoreError> {
+    async fn add_hidden_values(&self, mark: &mut Mark, files: &BaseFiles, patterns: &Patterns) -> Result<(), StoreError> {
         let places = mark.places.as_deref().unwrap_or_default();
         if mark.new_values.iter().all(Kept::is_known) {
             return Ok(());
@@ -63,7 +65,7 @@ impl Relay {
         };
         let proposal = proposal_view::proposal(&self.store, &ProposalId::from(&mark.operation_id)).await?;
         if let Some(change) = proposal.and_then(|proposal| proposal.content.request.change) {
-            mark.new_values = asked_over(change.writes(), &mark.path, places, text);
+            mark.new_values = asked_over(change.writes(), &mark.path, places, text, patterns);
         }
         Ok(())
     }
@@ -75,6 +77,7 @@ impl Relay {
         places: &Places,
         rendered: &Rendered,
         mut changes: Vec<ValueChange>,
+        patterns: &Patterns,
     ) -> Result<Vec<ValueChange>, StoreError> {
         let outer: Vec<ValueChange> = changes.iter().filter(|change| !change.changes_nothing()).cloned().collect();
         let paths = outer.iter().map(|change| change.path.as_str()).collect();
@@ -87,7 +90,7 @@ impl Relay {
                 continue;
             }
             let edits: Vec<_> = inner.iter().filter_map(|known| known.place.as_ref()).collect();
-            for (known, new) in inner.iter().zip(found(places, &file.path, file.content.as_deref(), &edits)) {
+            for (known, new) in inner.iter().zip(found(places, &file.path, file.content.as_deref(), &edits, patterns)) {
                 let place = ChangedPlace(known.place.as_ref());
                 if let Some(cause) = outer.iter().find(|one| one.path == file.path && ChangedPlace(one.place.as_ref()).touches(place))
                     && known.new.is_known()

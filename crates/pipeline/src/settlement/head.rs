@@ -55,7 +55,7 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     let mut members = batch::contents(&relay.store, batch.id).await?;
     Box::pin(crate::rollback::prepare_again(relay, &project, &mut members)).await?;
     let files = base(start, &places, &members).await?;
-    let rendered = render_with_places(&places, &members, &files, &[String::new()]);
+    let rendered = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets);
     let differing = difference::between(start, At { commit: head_sha, ..start }).await?;
     let mut wrong: Vec<&str> = rendered.files.iter().filter(|file| !has_file(&differing, file)).map(|file| file.path.as_str()).collect();
     let old_start = batch.start_sha.as_deref().unwrap_or(&start_sha);

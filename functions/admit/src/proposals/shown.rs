@@ -11,7 +11,7 @@ use model::ids::SubjectId;
 use model::moment::Moment;
 use model::proposal::Content;
 use model::request::{Base, Change, FileChange, FileEdit};
-use model::secrets::{shown_edit, shown_file, stored};
+use model::secrets::{Patterns, shown_edit, shown_file, stored};
 use model::state::{OwnerVerdict, ProposalStatus};
 use serde_json::json;
 use shared::read::admit::proposal_view::{DecisionView, ProposalView};
@@ -23,6 +23,7 @@ pub(super) fn shown(
     sight: &Sight<'_>,
     ProposalView { mut row, mut content, clearance, decisions }: ProposalView,
     values: Vec<ChangedValue>,
+    patterns: &Patterns,
 ) -> ProposalAnswer {
     let caller = sight.identity;
     let is_open = row.status == ProposalStatus::Open;
@@ -98,9 +99,9 @@ pub(super) fn shown(
         duration_s: request.duration_s,
         temporary: request.is_temporary,
         default_role: None,
-        changes: lines(request.change.as_ref(), &asked, &values),
+        changes: lines(request.change.as_ref(), &asked, &values, patterns),
         sequence: request.sequence,
-        change: request.change.as_ref().map(|change| in_form_of_request(change, &values)),
+        change: request.change.as_ref().map(|change| in_form_of_request(change, &values, patterns)),
         values,
         current: current
             .map(|access| CurrentAccess { attributes: access.attributes, expires_at: access.expires_at.map(Moment::to_rfc3339) }),
@@ -119,18 +120,22 @@ fn as_sent(mut content: Content) -> Content {
 }
 
 /// The stored lines were written before the file was read, so they lack the data of a ConfigMap.
-fn lines(change: Option<&Change>, asked: &[String], values: &[ChangedValue]) -> Vec<String> {
-    let mut lines = asked_from(change.filter(|change| change.sets_values()), |change, file| origin_by_values(change, file, values));
-    lines.extend(asked.iter().skip(lines.len()).map(|line| stored::changes(line)));
+fn lines(change: Option<&Change>, asked: &[String], values: &[ChangedValue], patterns: &Patterns) -> Vec<String> {
+    let mut lines =
+        asked_from(change.filter(|change| change.sets_values()), |change, file| origin_by_values(change, file, values, patterns), patterns);
+    lines.extend(asked.iter().skip(lines.len()).map(|line| stored::changes(line, patterns)));
     lines
 }
 
 /// The change without its secrets. The stored form of a change differs from the form in `POST /requests`.
-fn in_form_of_request(change: &Change, values: &[ChangedValue]) -> OwnChange {
-    let edit = |file: &FileEdit| FileEdit { path: file.path.clone(), edit: shown_edit(&file.edit, origin_by_values(change, file, values)) };
+fn in_form_of_request(change: &Change, values: &[ChangedValue], patterns: &Patterns) -> OwnChange {
+    let edit = |file: &FileEdit| {
+        let in_file = patterns.in_file(&file.path, origin_by_values(change, file, values, patterns));
+        FileEdit { path: file.path.clone(), edit: shown_edit(&file.edit, in_file) }
+    };
     let file = |FileChange { path, content, base }: &FileChange| WholeFile {
         path: path.clone(),
-        content: content.as_deref().map(|content| shown_file(path, content)),
+        content: content.as_deref().map(|content| shown_file(path, content, patterns)),
         delete: content.is_none(),
         base: base.as_ref().map(|base| match base {
             Base::Absent => "absent".to_owned(),

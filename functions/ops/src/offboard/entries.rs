@@ -79,7 +79,9 @@ async fn try_removals(relay: &Relay, scope: &Scope, branch: &Branch, report: &mu
     }
     let project = scope.project();
     let prefixes = &scope.partition.settings.allowed_prefixes;
-    let (_, rendered) = first_rendering(project.at(&*relay.forge, &branch.commit), &scope.places, &members, prefixes).await?;
+    let (_, rendered) =
+        first_rendering(project.at(&*relay.forge, &branch.commit), &scope.places, &members, prefixes, &scope.partition.settings.secrets)
+            .await?;
     report.refused.extend(rendered.expelled.iter().map(|one| format!("partition {}: {}", scope.partition.key, one.reason)));
     Ok(())
 }

@@ -3,6 +3,7 @@
 mod applied;
 mod assignment;
 mod dry_run;
+mod echo;
 mod get;
 mod history;
 mod holds;
@@ -105,7 +106,8 @@ impl Options {
             let missing = get::first_missing(client, &to.target, expected).await;
             notes.extend(missing.map(|why| format!("Warning: {why}. Check the file and the key, because Muster may reject the request.")));
         }
-        self.sending.show(&admitted, &to.label.after(asked), &notes, screen);
+        let shown = echo::by_server(client, &body, &admitted.typed, screen).await;
+        self.sending.show(&admitted, &to.label.after(shown.as_deref().unwrap_or(asked)), &notes, screen);
         self.sending.follow(client, &admitted, screen).await
     }
 

@@ -7,6 +7,7 @@ use edits::{Action, Edit, Format, Step};
 use model::decide::words::asked;
 use model::invisible;
 use model::request::{Change, FileEdit, Writes, subject};
+use model::secrets::Patterns;
 use serde_json::{Value, json};
 
 use super::assignment::{Assignment, list_edit, place, text_value};
@@ -57,7 +58,7 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     let change = Change::of(model::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
     change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
     let body = set.options.body(&subject::of_edits(change.edits()), json!({ "edits": change.edits() }));
-    let asked = asked([&change]).join("; ");
+    let asked = asked([&change], Patterns::NONE).join("; ");
     let paths = change.writes().paths();
     let files = Files(&paths);
     if !set.options.dry_run {

@@ -86,6 +86,8 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
         labels: set.labels.clone(),
         reviewers: set.reviewers.clone(),
         generated_paths: set.generated_paths.clone(),
+        secret_values: set.secret_values.clone(),
+        plain_values: set.plain_values.clone(),
         apply_checks: set.apply_checks.clone(),
         required_checks: (set.no_checks || !set.checks.is_empty()).then(|| set.checks.clone()),
         freeze_windows: (set.no_freeze || !set.freeze.is_empty()).then(|| set.freeze.clone()),

@@ -51,6 +51,8 @@ fn described(partition: &PartitionView) -> Vec<(&str, String)> {
         ("labels", listed(&partition.labels)),
         ("reviewers", listed(&partition.reviewers)),
         ("generated files", listed(&partition.generated_paths)),
+        ("secret values", listed(&partition.secret_values)),
+        ("plain values", listed(&partition.plain_values)),
         ("commit message", partition.message_template.as_ref().map_or_else(|| "Muster's own".to_owned(), |text| format!("{text:?}"))),
         ("new requests", if partition.closed_at.is_some() { "refused" } else { "accepted" }.to_owned()),
         ("max_requests", partition.max_requests.to_string()),

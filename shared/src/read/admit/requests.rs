@@ -4,7 +4,6 @@ use api::MergeRequestView;
 use api::lists::Listed;
 use model::columns::{by_code, truth};
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
-use model::secrets::stored;
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Value as Sql;
 use serde::Deserialize;
@@ -14,6 +13,7 @@ use crate::error::StoreError;
 use crate::read::admit::rewritten;
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
+use crate::read::secrets::hide_in_messages;
 use crate::read::spellings;
 use crate::read::view::{Page, from_json, from_optional_json};
 use crate::sql::sql;
@@ -234,7 +234,8 @@ type Columns = (String, Option<String>, Option<String>);
 
 pub async fn request(store: &Store, operation: &OperationId) -> Result<Option<RequestView>, StoreError> {
     let Some(columns) = store.first::<Columns>(READ_REQUEST, (operation,)).await? else { return Ok(None) };
-    rewritten::with_loss(store, view_from(columns)?).await.map(Some)
+    let Some(request) = views_from(store, vec![columns]).await?.pop() else { return Ok(None) };
+    rewritten::with_loss(store, request).await.map(Some)
 }
 
 /// Whether this request is a change, and the caller has sent a change of the same subject and target. The caller may then read it, because
@@ -270,7 +271,7 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
     for (list, key) in lists {
         rows.extend(store.rows::<Columns>(list, key.into_iter().chain(rest.iter().cloned()).collect::<Vec<_>>()).await?);
     }
-    let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    let mut items = views_from(store, rows).await?;
     items.sort_by(|a, b| b.operation_id.cmp(&a.operation_id));
     items.dedup_by(|a, b| a.operation_id == b.operation_id);
     Ok(Listed::cut(items, page.limit, |one| one.operation_id.to_string()))
@@ -279,14 +280,20 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
 /// These requests, newest first.
 pub(in crate::read) async fn with_ids(store: &Store, ids: &[OperationId]) -> Result<Vec<RequestView>, StoreError> {
     let rows = store.rows::<Columns>(LIST_OF_IDS, (serde_json::json!(ids).to_string(),)).await?;
-    rows.into_iter().map(view_from).collect()
+    views_from(store, rows).await
+}
+
+async fn views_from(store: &Store, rows: Vec<Columns>) -> Result<Vec<RequestView>, StoreError> {
+    let mut views = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
+    let messages = views.iter_mut().filter_map(|view| Some((view.partition.as_str(), view.message.as_mut()?))).collect();
+    hide_in_messages(store, messages).await?;
+    Ok(views)
 }
 
 fn view_from((request, merge_request, binding): Columns) -> Result<RequestView, StoreError> {
     let mut request: RequestView = from_json("requests.read", &request)?;
     request.merge_request = from_optional_json("requests.read", merge_request)?;
     request.binding = from_optional_json("requests.read", binding)?;
-    request.message = request.message.as_deref().map(stored::rejection);
     if request.status == OperationStatus::InBatch {
         // The stored code and message belong to an earlier batch.
         request.code = None;

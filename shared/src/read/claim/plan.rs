@@ -10,6 +10,7 @@ use crate::read::claim::changes::changes;
 use crate::read::claim::freeze::frozen;
 use crate::read::claim::waiting::{Claimable, Seen, look};
 use crate::read::partitions::{Partition, partition};
+use crate::read::secrets::AllPatterns;
 use crate::store::Store;
 
 /// The waiting set as the next round would read it, without any lock.
@@ -67,6 +68,7 @@ pub async fn plan(store: &Store, key: &PartitionKey) -> Result<Option<Plan>, Sto
 }
 
 /// The changes of a request in words, one line for each file. Empty after the content was purged.
-pub async fn asked(store: &Store, operation: &OperationId) -> Result<Vec<String>, StoreError> {
-    Ok(words::asked(changes(store, &[operation]).await?.iter().map(|(_, change)| change)))
+pub async fn asked(store: &Store, operation: &OperationId, partition: &str) -> Result<Vec<String>, StoreError> {
+    let patterns = AllPatterns::read(store).await?;
+    Ok(words::asked(changes(store, &[operation]).await?.iter().map(|(_, change)| change), patterns.of(partition)))
 }

@@ -9,6 +9,7 @@ use mysql_async::Value as Parameter;
 use serde_json::Value;
 
 use crate::error::StoreError;
+use crate::read::secrets::AllPatterns;
 use crate::read::spellings;
 use crate::sql::sql;
 use crate::store::Store;
@@ -183,7 +184,8 @@ pub async fn page(store: &Store, filter: &Filter, after: Option<Cursor>, limit: 
     params.extend(optional.into_iter().flat_map(|value| [value.clone(), value]).chain([actor.into()]));
     // The additional row shows that there is a next page.
     params.push((limit + 1).into());
-    cut(store.rows(sql, params).await?, limit, end_of_window)
+    let patterns = AllPatterns::read(store).await?;
+    cut(store.rows(sql, params).await?, limit, end_of_window, &patterns)
 }
 
 /// `None`: the filter has no subject, or a frequent one.
@@ -194,7 +196,7 @@ async fn keys_of_subject(store: &Store, filter: &Filter) -> Result<Option<Vec<St
     Ok((keys.len() < OF_SUBJECT_MAX).then_some(keys))
 }
 
-fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page, StoreError> {
+fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>, patterns: &AllPatterns) -> Result<Page, StoreError> {
     let mut records = Vec::new();
     let mut last = None;
     let mut bytes = 0;
@@ -203,14 +205,10 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>) -> Result<Page
             return Ok(Page { records, next: last });
         }
         bytes += columns.len() + before.iter().chain(&after).map(String::len).sum::<usize>();
-        let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text).map(stored::record));
-        records.push(Record {
-            audit_id: key.clone(),
-            at: at.to_rfc3339(),
-            before: state(before)?,
-            after: state(after)?,
-            ..serde_json::from_str(&columns)?
-        });
+        let record: Record = serde_json::from_str(&columns)?;
+        let hidden = |state: Value| stored::record(state, patterns.of(record.partition.as_deref().unwrap_or_default()));
+        let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text).map(hidden));
+        records.push(Record { audit_id: key.clone(), at: at.to_rfc3339(), before: state(before)?, after: state(after)?, ..record });
         last = Some(Cursor { at, key });
     }
     Ok(Page { records, next: end_of_window.map(Cursor::before) })

@@ -2,12 +2,13 @@
 
 use model::decide::words::asked;
 use model::ids::{BatchId, OperationId, branch_name};
-use model::secrets::stored;
+use model::secrets::{Patterns, stored};
 use serde_json::{Value, json};
 
 use crate::access::{has_open_grant, in_force, shown_status, state_of};
 use crate::error::StoreError;
 use crate::read::claim::plan;
+use crate::read::secrets::AllPatterns;
 use crate::read::settle::batch;
 use crate::sql::sql;
 use crate::store::Store;
@@ -146,16 +147,23 @@ pub async fn batch_row(store: &Store, batch: BatchId) -> Result<Option<Value>, S
 /// One batch: its row, members in order, their changes, effects and audit.
 pub async fn batch(store: &Store, batch: BatchId) -> Result<Option<Value>, StoreError> {
     let Some(mut shown) = batch_row(store, batch).await? else { return Ok(None) };
+    let patterns = patterns_of(store, &shown).await?;
     shown["members"] = Value::Array(store.rows(READ_MEMBERS, (batch, ROWS_MAX)).await?);
-    shown["changes"] = json!(asked(batch::kept_contents(store, batch).await?.iter().map(|(_, change)| change)));
+    shown["changes"] = json!(asked(batch::kept_contents(store, batch).await?.iter().map(|(_, change)| change), &patterns));
     shown["effects"] = effects(store.rows(READ_EFFECTS_OF_BATCH, (batch, EFFECTS_MAX)).await?);
-    shown["audit"] = audit(store.rows(READ_AUDIT_OF_BATCH, (batch, ROWS_MAX)).await?);
+    shown["audit"] = audit(store.rows(READ_AUDIT_OF_BATCH, (batch, ROWS_MAX)).await?, &patterns);
     Ok(Some(shown))
 }
 
 /// One request's row; `None` if there is none.
 pub async fn operation_row(store: &Store, operation: &OperationId) -> Result<Option<Value>, StoreError> {
-    Ok(store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await?.map(|(row, ..)| stored::record(row)))
+    let Some((row, ..)) = store.first::<(Value, String, String)>(READ_OPERATION, (operation,)).await? else { return Ok(None) };
+    let patterns = patterns_of(store, &row).await?;
+    Ok(Some(stored::record(row, &patterns)))
+}
+
+async fn patterns_of(store: &Store, row: &Value) -> Result<Patterns, StoreError> {
+    Ok(AllPatterns::read(store).await?.of(row["partition"].as_str().unwrap_or_default()).clone())
 }
 
 /// One request: its row, its access with its history, its changes, files, waiting row, memberships, effects and audit.
@@ -164,7 +172,8 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
     let Some((mut shown, subject, target)) = row else { return Ok(None) };
     // A change may have the subject and the target of an access, but has nothing to do with it.
     shown["binding"] = Value::Null;
-    shown = stored::record(shown);
+    let patterns = patterns_of(store, &shown).await?;
+    shown = stored::record(shown, &patterns);
     shown["history"] = json!([]);
     if shown["action"] != "change" {
         if let Some(mut binding) = store.first::<Value>(READ_BINDING, (&subject, &target)).await? {
@@ -173,14 +182,14 @@ pub async fn operation(store: &Store, operation: &OperationId) -> Result<Option<
         }
         shown["history"] = Value::Array(store.rows(READ_HISTORY, (&subject, &target, EFFECTS_MAX)).await?);
     }
-    shown["changes"] = json!(plan::asked(store, operation).await?);
+    shown["changes"] = json!(plan::asked(store, operation, shown["partition"].as_str().unwrap_or_default()).await?);
     shown["paths"] = Value::Array(store.rows(READ_PATHS, (operation, EFFECTS_MAX)).await?);
     shown["waiting_row"] = store.first::<Value>(READ_WAITING_ROW, (operation,)).await?.unwrap_or_default();
     shown["memberships"] = Value::Array(store.rows(READ_MEMBERSHIPS, (operation, ROWS_MAX)).await?);
     let [admitted, merged, rejected, failed, withdrawn, superseded] = REQUEST_EVENTS.map(|event| format!("{event}:{operation}:%"));
     let keys = (admitted, merged, rejected, failed, withdrawn, superseded, EFFECTS_MAX);
     shown["effects"] = effects(store.rows(READ_EFFECTS_OF_OPERATION, keys).await?);
-    shown["audit"] = audit(store.rows(READ_AUDIT_OF_OPERATION, (operation, ROWS_MAX)).await?);
+    shown["audit"] = audit(store.rows(READ_AUDIT_OF_OPERATION, (operation, ROWS_MAX)).await?, &patterns);
     Ok(Some(shown))
 }
 
@@ -192,11 +201,11 @@ fn effects(rows: Vec<(Value, Value)>) -> Value {
     rows.into_iter().map(shown).collect()
 }
 
-fn audit(rows: Vec<(Value, Option<Value>, Option<Value>)>) -> Value {
+fn audit(rows: Vec<(Value, Option<Value>, Option<Value>)>, patterns: &Patterns) -> Value {
     let shown = |(mut row, before, after): (Value, Option<Value>, Option<Value>)| {
         row["before"] = before.unwrap_or_default();
         row["after"] = after.unwrap_or_default();
-        stored::record(row)
+        stored::record(row, patterns)
     };
     rows.into_iter().map(shown).collect()
 }

@@ -4,6 +4,7 @@ use model::decide::render::Members;
 use model::decide::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use model::layout::Layout;
+use model::secrets::Patterns;
 use model::state::{BatchStatus, FailCause};
 use mysql_async::prelude::FromRow;
 
@@ -50,6 +51,8 @@ pub struct Batch {
     pub allowed_prefixes: Vec<String>,
     #[mysql(json)]
     pub layout: Layout,
+    #[mysql(json)]
+    pub secrets: Patterns,
     pub members: usize,
     /// Template for the text of its commits; `None`: Muster's own text.
     pub message_template: Option<String>,
@@ -133,7 +136,7 @@ const READ_BATCH: &str = sql!(
            p.project, p.project_id, p.target_branch, p.allowed_prefixes, JSON_ARRAY(p.path_template, p.entry_template) AS layout, \
            p.message_template, COALESCE(p.required_checks, 'null') AS required_checks, p.infra_attempts AS infra_attempts_max, \
            COALESCE(p.labels, '[]') AS labels, COALESCE(p.reviewers, '[]') AS reviewers, \
-           COALESCE(p.generated_paths, '[]') AS generated_paths, \
+           COALESCE(p.generated_paths, '[]') AS generated_paths, COALESCE(p.secret_patterns, '{}') AS secrets, \
            p.job_retries, p.convictions, p.log_lines, claimed.members, claimed.infra_attempts, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \

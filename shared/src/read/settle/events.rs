@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use api::MergeRequestView;
 use model::codes;
 use model::ids::{BatchId, OperationId, PartitionKey};
-use model::secrets::stored;
 use model::state::{BatchStatus, OperationStatus};
 use serde_json::json;
 
 use crate::error::StoreError;
+use crate::read::secrets::hide_in_messages;
 use crate::sql::sql;
 use crate::store::Store;
 pub use proposals::{ProposalNow, proposals};
@@ -46,10 +46,12 @@ pub struct BatchNow {
 
 const READ_REQUESTS_OF_EVENTS: &str = sql!(
     "/* events.read_requests */ \
-    SELECT o.operation_id, o.status, o.requested_by, o.requester, o.approval_ref, COALESCE(o.message, o.code), o.code \
+    SELECT o.operation_id, o.status, o.requested_by, o.requester, o.approval_ref, COALESCE(o.message, o.code), o.code, o.partition_key \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS j \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = j.operation_id"
 );
+
+type RequestRow = (OperationId, OperationStatus, String, Option<String>, Option<String>, Option<String>, Option<String>, String);
 
 const READ_BATCHES_OF_EVENTS: &str = "/* events.read_batches */ \
     SELECT b.id, b.status, b.requested_by, COALESCE(b.message, b.code), b.code, b.mr_iid, b.mr_url, b.wait_note \
@@ -76,9 +78,10 @@ pub async fn requests(store: &Store, ids: &[&OperationId]) -> Result<BTreeMap<Op
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let rows = store.rows(READ_REQUESTS_OF_EVENTS, (json!(ids).to_string(),)).await?;
-    let request = |(id, status, requested_by, requester, approval_ref, reason, code): (_, _, _, _, _, Option<String>, Option<String>)| {
-        let reason = reason.as_deref().map(stored::rejection);
+    let mut rows: Vec<RequestRow> = store.rows(READ_REQUESTS_OF_EVENTS, (json!(ids).to_string(),)).await?;
+    let messages = rows.iter_mut().filter_map(|(.., reason, _, partition)| Some((partition.as_str(), reason.as_mut()?))).collect();
+    hide_in_messages(store, messages).await?;
+    let request = |(id, status, requested_by, requester, approval_ref, reason, code, _): RequestRow| {
         (id, RequestNow { status, requested_by, requester, approval_ref, reason, explanation: codes::sentence(code.as_deref()) })
     };
     Ok(rows.into_iter().map(request).collect())

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::{Branches, Present};
 use crate::error::StoreError;
 use crate::read::marks;
+use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -21,7 +22,7 @@ pub const LISTED_MAX: usize = 20;
 
 /// A request that waits again still names its last batch, whose old values may be outdated.
 const READ_RENDERED: &str = sql!(
-    "/* values.read_rendered */ SELECT changed.operation_id, changed.path, changed.key_name, changed.place, \
+    "/* values.read_rendered */ SELECT changed.operation_id, changed.partition_key, changed.path, changed.key_name, changed.place, \
         COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
@@ -33,6 +34,7 @@ const READ_RENDERED: &str = sql!(
 #[derive(FromRow)]
 struct RenderedRow {
     operation_id: String,
+    partition_key: String,
     path: String,
     key_name: String,
     #[mysql(json)]
@@ -49,9 +51,12 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
     if ids.is_empty() {
         return Ok(found);
     }
-    for mut row in store.rows::<RenderedRow>(READ_RENDERED, (json!(ids).to_string(),)).await? {
-        row.old_value.hide_secret(row.place.as_ref());
-        row.new_value.hide_secret(row.place.as_ref());
+    let rows: Vec<RenderedRow> = store.rows(READ_RENDERED, (json!(ids).to_string(),)).await?;
+    let all = AllPatterns::for_rows(store, &rows).await?;
+    for mut row in rows {
+        let patterns = all.of(&row.partition_key);
+        row.old_value.hide_secret(&row.path, row.place.as_ref(), patterns);
+        row.new_value.hide_secret(&row.path, row.place.as_ref(), patterns);
         let (old, new) = Kept::pair_in_words(&row.old_value, &row.new_value);
         found.entry(row.operation_id).or_default().push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
     }

@@ -111,7 +111,7 @@ pub(super) fn ordered(admitted: &Admitted<'_>, is_proposal: bool, state: &mut St
     let siblings = state.siblings.get(&admitted.member.request.target).map_or(&[][..], Vec::as_slice);
     state.marks.follow_folders(admitted, siblings);
     let has_rules = state.partitions.get(&admitted.partition).is_some_and(|partition| partition.has_rules);
-    let marks = state.marks.draft(admitted, is_proposal, has_rules, state.now);
+    let marks = state.marks.draft(admitted, is_proposal, has_rules, state.now, state.secrets(&admitted.partition));
     state.marks.check(&marks, admitted.member)?;
     if is_proposal {
         state.proposals.check_number(admitted.member)?;

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use model::decide::used_name::fitting;
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::Request;
+use model::request::subject::without_secret_items;
 use model::state::Action;
 use places::{Access, Places};
 
@@ -70,6 +71,9 @@ pub(super) struct Renamed<'m> {
 pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], state: &StoredState) -> Result<Renamed<'m>, StoreError> {
     let mut renamed = Renamed { members: Cow::Borrowed(members), unclear: BTreeMap::new() };
     for (at, Member { request, caller, operation, .. }) in members.iter().enumerate() {
+        if let Some(subject) = subject_without_secrets(request, state)? {
+            renamed.members.to_mut()[at].request = request.spelled(subject, request.target.clone());
+        }
         // A request's own change has its names in its text.
         if caller.is_none() || request.change.is_some() || !state.persons.is_linked(request.subject.as_str()) {
             continue;
@@ -88,6 +92,15 @@ pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], 
         }
     }
     Ok(renamed)
+}
+
+/// `None`: the subject has no secret.
+fn subject_without_secrets(request: &Request, state: &StoredState) -> Result<Option<SubjectId>, StoreError> {
+    if request.action != Action::Change {
+        return Ok(None);
+    }
+    let partition = state.route(request, &stored_target(request, state)?).ok();
+    Ok(partition.and_then(|key| without_secret_items(request, state.secrets(&key))))
 }
 
 /// The name under which the person has the access, or else the names that fit the target's places.

@@ -15,6 +15,7 @@ use model::decide::values;
 use model::ids::{OperationId, ProposalId};
 use model::moment::Moment;
 use model::request::blob_id;
+use model::secrets::Patterns;
 use model::state::{Action, OperationStatus};
 use serde_json::json;
 
@@ -89,7 +90,7 @@ impl Marks {
     }
 
     /// The new marks of a change, one for each file. `has_rules`: a rule has allowed it.
-    pub fn draft(&self, admitted: &Admitted<'_>, is_proposal: bool, has_rules: bool, now: Moment) -> Vec<Mark> {
+    pub fn draft(&self, admitted: &Admitted<'_>, is_proposal: bool, has_rules: bool, now: Moment, patterns: &Patterns) -> Vec<Mark> {
         let Admitted { member, partition, change, paths, .. } = admitted;
         let request = &member.request;
         let named = change.writes().paths();
@@ -106,7 +107,7 @@ impl Marks {
                 partition_key: partition.clone(),
                 position: 0,
                 old_values: Vec::new(),
-                new_values: values::asked(change.writes(), path, places.as_deref().unwrap_or_default()),
+                new_values: values::asked(change.writes(), path, places.as_deref().unwrap_or_default(), patterns),
                 places,
                 terms,
                 content: None,

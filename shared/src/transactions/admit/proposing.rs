@@ -250,7 +250,7 @@ pub(super) fn open(
         (&request.subject, &request.target, request.action, edits::folded(requester(member)), request.subject.folded()).into();
     let terms: Params = (key_of(request), content, &content_hash, rule.needed(), deadline.to_sql()).into();
     let row = Params::Positional([names, access, terms].into_iter().flat_map(values).collect());
-    let mut more = json!(recorded(request));
+    let mut more = json!(recorded(request, state.secrets(&one.partition)));
     more["requester"] = json!(person);
     more["rule"] = json!(rule.name);
     more["hash"] = json!(content_hash);
@@ -293,7 +293,7 @@ fn content_of(one: &Admitted<'_>, rule: &Rule, state: &StoredState) -> Content {
     if let Change::Grant(grant) = &mut change {
         grant.purpose = Some(Purpose::of(request.access()));
     }
-    let mut asked = words::asked([&change]);
+    let mut asked = words::asked([&change], state.secrets(&one.partition));
     asked.extend(older_return(request, state));
     if request.order.hold {
         asked.push("and a hold of these places, which stops other changes until it is released".to_owned());

@@ -176,7 +176,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, mut beside: B
     rows.extend(insert(INSERT_ABSENT_BINDINGS, absent));
     rows.extend(updates);
     rows.extend(beside.bindings);
-    rows.extend(write::records(admitted));
+    rows.extend(write::records(admitted, state));
     rows.extend(beside.records);
     rows.extend(state.proposals.records());
     rows.extend(outbox::insert(&[write::effects(admitted, state), beside.effects].concat()));

@@ -11,6 +11,7 @@ use model::moment::Moment;
 use model::request::{Change, GrantChange, Request};
 use model::rules::Persons;
 use model::rules::stored::RuleSet;
+use model::secrets::Patterns;
 use model::state::{AccessStatus, Action};
 
 use super::marks::Marks;
@@ -55,6 +56,10 @@ pub(super) struct StoredState {
 }
 
 impl StoredState {
+    pub fn secrets(&self, partition: &PartitionKey) -> &Patterns {
+        self.partitions.get(partition).map_or(Patterns::NONE, |found| &found.secrets)
+    }
+
     pub fn before_read(has_seen_rules: &AtomicBool) -> Self {
         Self { has_read_rules: has_seen_rules.load(Ordering::Relaxed), ..Self::default() }
     }
@@ -126,6 +131,7 @@ pub(super) struct Partition {
     pub has_rules: bool,
     pub layout: Layout,
     pub allowed_prefixes: Vec<String>,
+    pub secrets: Patterns,
     /// Limit for callers who are not operators.
     pub priority_max: u64,
     pub waiting_max: u64,

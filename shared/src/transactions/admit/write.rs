@@ -105,7 +105,7 @@ fn operation_row(one @ Admitted { member, cleared, .. }: &Admitted<'_>, created_
     ]))
 }
 
-pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
+pub(super) fn records(admitted: &[Admitted<'_>], state: &StoredState) -> Vec<Statement> {
     let history = |one: &Admitted<'_>| {
         let member = one.member;
         let request = &one.member.request;
@@ -115,7 +115,7 @@ pub(super) fn records(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     let audit = |one: &Admitted<'_>| {
         let member = one.member;
         let request = &one.member.request;
-        let mut after = json!(recorded(request));
+        let mut after = json!(recorded(request, state.secrets(&one.partition)));
         after["status"] = OperationStatus::Waiting.name().into();
         after["action"] = request.action.name().into();
         after["files"] = one.change.writes().paths().len().into();

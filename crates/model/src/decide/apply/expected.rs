@@ -11,7 +11,7 @@ use crate::decide::render::{BaseFiles, Listed, Members, Rendered, texts_of};
 use crate::decide::values::is_single;
 use crate::ids::OperationId;
 use crate::request::{Change, blob_id, canonical, place_of};
-use crate::secrets::{Origin, is_secret, shown_edit};
+use crate::secrets::{InFile, Origin, Patterns, is_secret, shown_edit};
 
 /// The column `apply_state.expected`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,9 +105,10 @@ impl ExpectedFile {
 
     /// Replaces the values that may be secret by their hash. So also those of a rollback, whose edit has `0644` as a text. `text` is the
     /// file after the batch.
-    fn without_secrets(self, text: Option<&str>, change: &Change) -> Vec<Self> {
+    fn without_secrets(self, text: Option<&str>, change: &Change, patterns: &Patterns) -> Vec<Self> {
         let Content::ResultOf(all) = &self.content else { return vec![self] };
-        let is_hashed = |edit: &Edit| may_set_secret(edit, change) || change.is_rollback() && matches!(edit.action, Action::Set(_));
+        let file = patterns.in_file(&self.path, Origin::Unread);
+        let is_hashed = |edit: &Edit| may_set_secret(edit, change, file) || change.is_rollback() && matches!(edit.action, Action::Set(_));
         let (secret, plain): (Vec<Edit>, Vec<Edit>) = all.iter().cloned().partition(is_hashed);
         if secret.is_empty() {
             return vec![self];
@@ -128,14 +129,14 @@ fn removes(edit: &Edit) -> bool {
 }
 
 /// A list or a map can contain a secret.
-fn may_set_secret(edit: &Edit, change: &Change) -> bool {
+fn may_set_secret(edit: &Edit, change: &Change, file: InFile<'_>) -> bool {
     // A team can have a name such as `tokens`. The hash of its whole list would change with each other member.
     if let Action::Add { value, .. } | Action::Remove { value, .. } = &edit.action
         && !change.sets_values()
     {
-        return is_secret(&[], value, Origin::Stored);
+        return is_secret(&[], value, InFile::guessed(Origin::Stored));
     }
-    matches!(&edit.action, Action::Set(value) if !is_single(value)) || shown_edit(edit, Origin::Unread) != *edit
+    matches!(&edit.action, Action::Set(value) if !is_single(value)) || shown_edit(edit, file) != *edit
 }
 
 /// `None`: the file or one of the places cannot be read.
@@ -146,7 +147,13 @@ fn hash_at(path: &str, text: Option<&str>, places: &[Edit]) -> Option<String> {
 }
 
 /// For each member of a rendered batch: its files, and a hash of their paths and contents after the batch.
-pub fn expected_of(places: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered) -> Vec<(OperationId, Expected, String)> {
+pub fn expected_of(
+    places: &Places,
+    members: &Members,
+    base: &BaseFiles,
+    rendered: &Rendered,
+    patterns: &Patterns,
+) -> Vec<(OperationId, Expected, String)> {
     let mut texts = texts_of(places, base);
     let start = Listed::read(places, &texts);
     let mut blobs: BTreeMap<&str, String> = base.iter().map(|(path, file)| (path.as_str(), file.blob_id.clone())).collect();
@@ -164,7 +171,7 @@ pub fn expected_of(places: &Places, members: &Members, base: &BaseFiles, rendere
         let mut files = Vec::new();
         for file in files_of(learnt.get(operation).copied().unwrap_or(change), &start, &end) {
             let text = text_after(&file.path, base, rendered);
-            files.extend(file.without_secrets(text, change));
+            files.extend(file.without_secrets(text, change, patterns));
         }
         let contents: BTreeMap<&str, _> = files.iter().map(|file| (file.path.as_str(), blobs.get(file.path.as_str()))).collect();
         let digest = hex::encode(canonical::hash(&json!(contents)));

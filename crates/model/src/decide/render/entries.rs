@@ -10,9 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::{Action, collide};
 use places::{Files, Outcome, Places, Wish};
 
-use super::{BaseFiles, Expelled, Idle, Kind, Members, Rendered, RenderedFile, at, render};
+use super::{BaseFiles, Expelled, Idle, Kind, Members, Rendered, RenderedFile, at, render_by_patterns};
 use crate::ids::OperationId;
 use crate::request::{Base, Change, FileEdit, GrantChange, RevokeChange};
+use crate::secrets::Patterns;
 pub use checks::REQUIREMENT_REFUSED;
 pub use listed::{Listed, texts_of};
 
@@ -20,7 +21,13 @@ pub use listed::{Listed, texts_of};
 type Outcomes<'m> = BTreeMap<&'m OperationId, (&'m Wish, Outcome)>;
 
 /// Renders the members on the base. A member that cannot be rendered is expelled alone.
-pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, allowed_prefixes: &[String]) -> Rendered {
+pub fn render_with_places(
+    places: &Places,
+    members: &Members,
+    base: &BaseFiles,
+    allowed_prefixes: &[String],
+    patterns: &Patterns,
+) -> Rendered {
     let wishes: BTreeMap<&OperationId, Vec<Wish>> = members.iter().map(|(operation, change)| (operation, change.wishes(places))).collect();
     let needs_check = |change: &Change| match change {
         Change::Value(_) => super::touched(change).any(|(path, _)| places.is_source(path, None)),
@@ -28,7 +35,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
         Change::Revoke(_) => false,
     };
     if wishes.values().all(Vec::is_empty) && !members.iter().any(|(_, change)| needs_check(change)) {
-        return render(members, base, allowed_prefixes);
+        return render_by_patterns(members, base, allowed_prefixes, patterns);
     }
     let texts = texts_of(places, base);
     let start = Listed::read(places, &texts);
@@ -37,7 +44,7 @@ pub fn render_with_places(places: &Places, members: &Members, base: &BaseFiles, 
     loop {
         let gone: BTreeSet<&OperationId> = expelled.iter().map(|one| &one.operation).collect();
         left.retain(|(operation, _)| !gone.contains(operation));
-        let mut rendered = render(&left, base, allowed_prefixes);
+        let mut rendered = render_by_patterns(&left, base, allowed_prefixes, patterns);
         if !rendered.expelled.is_empty() {
             expelled.append(&mut rendered.expelled);
             continue;

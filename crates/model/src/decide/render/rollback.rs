@@ -6,9 +6,10 @@ use super::{BaseFiles, Edited, RenderedFile, at};
 use crate::decide::values::secrets::without_secret;
 use crate::ids::OperationId;
 use crate::request::{Change, EarlierFile};
+use crate::secrets::Patterns;
 
 /// One file after the rollback, or why that is refused. `None`: the file does not exist.
-pub(super) fn restored(change: &Change, path: &str, text: Option<&str>) -> Result<Option<String>, String> {
+pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns: &Patterns) -> Result<Option<String>, String> {
     let mut text = text.map(str::to_owned);
     let own = change.edits().iter().filter(|file| file.path == path);
     let own: Vec<_> = own.map(|file| (change.written_in().iter().find(|one| one.is_for(file)).map(|one| &one.file), &file.edit)).collect();
@@ -20,7 +21,7 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>) -> Resul
         };
         let edits: Vec<Edit> = together.iter().map(|(_, edit)| (*edit).clone()).collect();
         text = edits::restore(path, text.as_deref(), earlier, &edits).map_err(|refusal| {
-            let said = without_secret(refusal, text.as_deref().unwrap_or_default(), &edits).to_string();
+            let said = without_secret(refusal, text.as_deref().unwrap_or_default(), &edits, patterns).to_string();
             said.replace(" as \"was\" says", " as when the rollback was planned; roll back again")
         })?;
     }
@@ -29,7 +30,13 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>) -> Resul
 
 impl Edited {
     /// Adds a rollback to the files that the other members have edited.
-    pub(super) fn roll_back(&mut self, operation: &OperationId, change: &Change, base: &BaseFiles) -> Result<(), String> {
+    pub(super) fn roll_back(
+        &mut self,
+        operation: &OperationId,
+        change: &Change,
+        base: &BaseFiles,
+        patterns: &Patterns,
+    ) -> Result<(), String> {
         for (path, mut edits) in change.all_edits_by_path() {
             let start = match at(base, path).map(|found| &found.text) {
                 None => None,
@@ -38,7 +45,7 @@ impl Edited {
             };
             let position = self.files.iter().position(|file| file.path == path);
             let before = position.map_or(start, |position| self.files[position].content.as_deref());
-            let content = restored(change, path, before)?;
+            let content = restored(change, path, before, patterns)?;
             if content.as_deref() == before {
                 continue;
             }

@@ -13,7 +13,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use crate::request::{Writes, place_of};
-use crate::secrets::{Origin, SecretPlaces, is_secret, shown, shown_entry};
+use crate::secrets::{InFile, Origin, Patterns, SecretPlaces, is_secret, shown, shown_entry};
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
@@ -50,27 +50,27 @@ impl From<Kept> for Option<Vec<Value>> {
 }
 
 impl Kept {
-    fn of(edit: &Edit, found: Option<Value>, origin: Origin) -> Self {
+    fn of(edit: &Edit, found: Option<Value>, file: InFile<'_>) -> Self {
         match found {
             None => Self::Missing,
             Some(value) if !is_single(&value) || value.to_string().len() > VALUE_BYTES_MAX => Self::Unknown,
-            Some(value) if is_secret(&edit.at, &value, origin) => Self::Unknown,
+            Some(value) if is_secret(&edit.at, &value, file) => Self::Unknown,
             Some(value) => Self::Value(value),
         }
     }
 
     /// An item of a list may be a map. The item before it can make it a secret, as `--password` does.
-    fn of_item(edit: &Edit, found: Option<Value>, list: &Value, origin: Origin) -> Self {
+    fn of_item(edit: &Edit, found: Option<Value>, list: &Value, file: InFile<'_>) -> Self {
         let Some(item) = found else { return Self::Missing };
-        let is_hidden = shown_entry(&edit.at, &item, origin) != item
-            || shown(&edit.at, list, origin).as_array().is_some_and(|all| !all.contains(&item));
+        let is_hidden =
+            shown_entry(&edit.at, &item, file) != item || shown(&edit.at, list, file).as_array().is_some_and(|all| !all.contains(&item));
         if is_hidden || item.is_null() || item.to_string().len() > VALUE_BYTES_MAX { Self::Unknown } else { Self::Value(item) }
     }
 
-    /// For a value from the database, because release 0.2.0 has kept some secrets.
-    pub fn hide_secret(&mut self, place: Option<&Edit>) {
+    /// For a value from the database, which may be older than a pattern, or than the present guess.
+    pub fn hide_secret(&mut self, path: &str, place: Option<&Edit>, patterns: &Patterns) {
         let at = place.map(|edit| edit.at.as_slice()).unwrap_or_default();
-        if matches!(self, Self::Value(value) if is_secret(at, value, Origin::Stored)) {
+        if matches!(self, Self::Value(value) if is_secret(at, value, patterns.in_file(path, Origin::Stored))) {
             *self = Self::Unknown;
         }
     }
@@ -125,26 +125,27 @@ pub fn is_single(value: &Value) -> bool {
 }
 
 /// The values that a change asks for in one file, one for each edit. The file has not been read, so it may have a Secret.
-pub fn asked(writes: &Writes, path: &str, places: &[Edit]) -> Vec<Kept> {
-    asked_from(writes, path, places, |_| Origin::Unread)
+pub fn asked(writes: &Writes, path: &str, places: &[Edit], patterns: &Patterns) -> Vec<Kept> {
+    asked_from(writes, path, places, |_| patterns.in_file(path, Origin::Unread))
 }
 
 /// As [`asked`], after the file was read. `text` is `None` if it does not exist. The change itself may make a Secret.
-pub fn asked_over(writes: &Writes, path: &str, places: &[Edit], text: Option<&str>) -> Vec<Kept> {
+pub fn asked_over(writes: &Writes, path: &str, places: &[Edit], text: Option<&str>, patterns: &Patterns) -> Vec<Kept> {
     let own = writes.edits.iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() });
     let applied = edits::apply(path, text, &[own.collect()]);
     if applied.outcomes.iter().any(Result::is_err) {
-        return asked(writes, path, places);
+        return asked(writes, path, places, patterns);
     }
-    let secrets = SecretPlaces::of(path, text.into_iter().chain(applied.text.as_deref()), places.first().and_then(|edit| edit.format));
-    asked_from(writes, path, places, |edit| secrets.origin(edit))
+    let secrets =
+        SecretPlaces::of(path, text.into_iter().chain(applied.text.as_deref()), places.first().and_then(|edit| edit.format), patterns);
+    asked_from(writes, path, places, |edit| patterns.in_file(path, secrets.origin(edit)))
 }
 
-fn asked_from(writes: &Writes, path: &str, places: &[Edit], origin: impl Fn(&Edit) -> Origin) -> Vec<Kept> {
+fn asked_from<'f>(writes: &Writes, path: &str, places: &[Edit], file_of: impl Fn(&Edit) -> InFile<'f>) -> Vec<Kept> {
     let edits: Vec<&Edit> = writes.edits.iter().filter(|file| file.path == path).map(|file| &file.edit).collect();
     let value = |(place, edit): (&Edit, &Edit)| match &edit.action {
         _ if *place != place_of(edit.clone()) => Kept::Unknown,
-        Action::Set(value) => Kept::of(edit, Some(value.clone()), origin(edit)),
+        Action::Set(value) => Kept::of(edit, Some(value.clone()), file_of(edit)),
         Action::Unset => Kept::Missing,
         Action::Add { .. } | Action::Remove { .. } => Kept::Unknown,
     };
@@ -152,9 +153,9 @@ fn asked_from(writes: &Writes, path: &str, places: &[Edit], origin: impl Fn(&Edi
 }
 
 /// The values of these keys in a file. `text` is `None` if the file does not exist.
-pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit]) -> Vec<Kept> {
+pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
     let Some(text) = text else { return vec![Kept::Missing; keys.len()] };
-    let secrets = SecretPlaces::of(path, [text], keys.first().and_then(|edit| edit.format));
+    let secrets = SecretPlaces::of(path, [text], keys.first().and_then(|edit| edit.format), patterns);
     let is_of_list = |edit: &&Edit| matches!(edit.action, Action::Add { .. } | Action::Remove { .. });
     let mut lists = edits::values_at(path, text, &keys.iter().copied().filter(is_of_list).collect::<Vec<_>>()).into_iter();
     let kept = |(edit, value): (&&Edit, Result<Option<Value>, _>)| {
@@ -163,8 +164,10 @@ pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit]) ->
             return Kept::Unknown;
         }
         match (value, list) {
-            (Ok(value), None) => Kept::of(edit, value, secrets.origin(edit)),
-            (Ok(item), Some(Ok(list))) => Kept::of_item(edit, item, &list.unwrap_or_default(), secrets.origin(edit)),
+            (Ok(value), None) => Kept::of(edit, value, patterns.in_file(path, secrets.origin(edit))),
+            (Ok(item), Some(Ok(list))) => {
+                Kept::of_item(edit, item, &list.unwrap_or_default(), patterns.in_file(path, secrets.origin(edit)))
+            }
             _ => Kept::Unknown,
         }
     };

@@ -10,6 +10,7 @@ use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, Rendered};
 use crate::ids::OperationId;
 use crate::request::place_of;
+use crate::secrets::Patterns;
 
 /// A longer key is not named. `forget` can make a key longer, and its column has 1,024 bytes.
 const KEY_BYTES_MAX: usize = 500;
@@ -61,7 +62,7 @@ impl ValueChange {
 }
 
 /// The changes of the members that `rendered` has not expelled. Each file is read once.
-pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered) -> Vec<ValueChange> {
+pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered, patterns: &Patterns) -> Vec<ValueChange> {
     let expelled: BTreeSet<&OperationId> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
     let mut changes = Vec::new();
     let mut edited = BTreeMap::<&str, Vec<(&OperationId, &Edit)>>::new();
@@ -75,8 +76,8 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
     let rollbacks: BTreeSet<&OperationId> = members.iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id).collect();
     for (path, edits) in edited {
         let keys: Vec<&Edit> = edits.iter().map(|(_, edit)| *edit).collect();
-        let mut old = in_base(layout, base, path, &keys);
-        let new = written.get(path).map_or_else(|| old.clone(), |text| found(layout, path, *text, &keys));
+        let mut old = in_base(layout, base, path, &keys, patterns);
+        let new = written.get(path).map_or_else(|| old.clone(), |text| found(layout, path, *text, &keys, patterns));
         if written.contains_key(path) {
             let alike = (0..keys.len())
                 .filter(|at| matches!(old[*at], Kept::Value(_)) && old[*at] == new[*at] && !rollbacks.contains(edits[*at].0));
@@ -107,10 +108,10 @@ fn changing(base: &BaseFiles, path: &str, edits: &[&Edit], positions: Vec<usize>
 }
 
 /// The values of these keys in one of the files that were read.
-pub fn in_base(layout: &Places, base: &BaseFiles, path: &str, keys: &[&Edit]) -> Vec<Kept> {
+pub fn in_base(layout: &Places, base: &BaseFiles, path: &str, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
     match base.get(path).map(|file| &file.text) {
-        None => found(layout, path, None, keys),
-        Some(Some(Ok(text))) => found(layout, path, Some(text), keys),
+        None => found(layout, path, None, keys, patterns),
+        Some(Some(Ok(text))) => found(layout, path, Some(text), keys, patterns),
         Some(None | Some(Err(_))) => vec![Kept::Unknown; keys.len()],
     }
 }

@@ -9,14 +9,20 @@ use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, RenderedFile};
 use crate::decide::values::changed::ChangedValue;
 use crate::request::{Change, FileEdit};
-use crate::secrets::{NOT_SHOWN, Origin, SecretPlaces, depends_on_file, is_secret, shown_edit};
+use crate::secrets::{InFile, NOT_SHOWN, Origin, Patterns, SecretPlaces, depends_on_file, is_secret, shown_edit, without_declared};
+
+/// A shorter value occurs in a log by chance.
+const QUOTED_BYTES_MIN: usize = 4;
 
 /// The Secrets that the edited files have before or after a batch.
 #[derive(Debug, Default)]
-pub struct SecretFiles(BTreeMap<String, SecretPlaces>);
+pub struct SecretFiles {
+    files: BTreeMap<String, SecretPlaces>,
+    patterns: Patterns,
+}
 
 impl SecretFiles {
-    pub fn of_batch(members: &Members, base: &BaseFiles, rendered: &[RenderedFile]) -> Self {
+    pub fn of_batch(members: &Members, base: &BaseFiles, rendered: &[RenderedFile], patterns: &Patterns) -> Self {
         let edits = members.iter().flat_map(|(_, change)| change.all_edits());
         let formats: BTreeMap<&str, _> = edits.map(|file| (file.path.as_str(), file.edit.format)).collect();
         let written: BTreeMap<&str, &str> =
@@ -24,26 +30,30 @@ impl SecretFiles {
         let mut files = BTreeMap::new();
         for (path, format) in formats {
             let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
-            files.insert(path.to_owned(), SecretPlaces::of(path, before.into_iter().chain(written.get(path).copied()), format));
+            files.insert(path.to_owned(), SecretPlaces::of(path, before.into_iter().chain(written.get(path).copied()), format, patterns));
         }
-        Self(files)
+        Self { files, patterns: patterns.clone() }
+    }
+
+    pub fn in_file<'f>(&'f self, path: &'f str, edit: &Edit) -> InFile<'f> {
+        self.patterns.in_file(path, self.origin(path, edit))
     }
 
     pub fn origin(&self, path: &str, edit: &Edit) -> Origin {
-        self.0.get(path).map_or(Origin::Stored, |places| places.origin(edit))
+        self.files.get(path).map_or(Origin::Stored, |places| places.origin(edit))
     }
 }
 
 /// The origin of an edit's value for a reader who does not have the file. Muster has kept the `values` of the change only outside a
 /// Secret. So one of them also shows that its neighbours are outside.
-pub fn origin_by_values(change: &Change, file: &FileEdit, values: &[ChangedValue]) -> Origin {
+pub fn origin_by_values(change: &Change, file: &FileEdit, values: &[ChangedValue], patterns: &Patterns) -> Origin {
     if !change.sets_values() {
         return Origin::Stored;
     }
     let is_kept = |other: &FileEdit| {
         values.iter().any(|value| value.new.is_some() && value.path == other.path && value.key == ChangedPlace(Some(&other.edit)).key())
     };
-    let needs_file = |edit: &Edit| shown_edit(edit, Origin::Unread).action != edit.action;
+    let needs_file = |edit: &Edit| shown_edit(edit, patterns.in_file(&file.path, Origin::Unread)).action != edit.action;
     let is_neighbour = |other: &&FileEdit| other.path == file.path && parent(&other.edit) == parent(&file.edit);
     if depends_on_file(&file.edit) && change.edits().iter().filter(is_neighbour).any(|other| is_kept(other) && needs_file(&other.edit)) {
         return Origin::OutsideSecret;
@@ -60,8 +70,8 @@ fn parent(edit: &Edit) -> &[Step] {
 }
 
 /// The refusal of these edits, without the secrets that it quotes from the file or from the edits.
-pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit]) -> Refusal {
-    let secrets = quotable_secrets(&refusal, text, edits);
+pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit], patterns: &Patterns) -> Refusal {
+    let secrets = quotable_secrets(&refusal, text, edits, patterns);
     if secrets.is_empty() {
         return refusal;
     }
@@ -86,18 +96,18 @@ pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit]) -> Refus
 }
 
 /// The present, expected and new values at the refused place that have a secret.
-fn quotable_secrets(refusal: &Refusal, text: &str, edits: &[Edit]) -> Vec<Value> {
-    let places = SecretPlaces::of(&refusal.file, [text], edits.first().and_then(|edit| edit.format));
+fn quotable_secrets(refusal: &Refusal, text: &str, edits: &[Edit], patterns: &Patterns) -> Vec<Value> {
+    let places = SecretPlaces::of(&refusal.file, [text], edits.first().and_then(|edit| edit.format), patterns);
     let refused = edits.iter().filter(|edit| edits::place(&edit.at).starts_with(&refusal.place));
     let wholes: Vec<Edit> = refused.map(of_whole_text).collect();
     let present = edits::values_at(&refusal.file, text, &wholes.iter().collect::<Vec<_>>());
     let mut secrets = Vec::new();
     for (edit, present) in wholes.iter().zip(present) {
-        let origin = places.origin(edit);
+        let file = patterns.in_file(&refusal.file, places.origin(edit));
         let old = present.ok().flatten().into_iter().chain(edit.was.clone().flatten());
-        secrets.extend(old.filter(|value| is_secret(&edit.at, value, origin)));
+        secrets.extend(old.filter(|value| is_secret(&edit.at, value, file)));
         if let Action::Set(value) | Action::Add { value, .. } | Action::Remove { value, .. } = &edit.action
-            && shown_edit(edit, origin).action != edit.action
+            && shown_edit(edit, file).action != edit.action
         {
             secrets.push(value.clone());
         }
@@ -111,4 +121,24 @@ fn of_whole_text(edit: &Edit) -> Edit {
         [text @ .., Step::Key(part)] if part == "|tag" || part == "|ref" => Edit { at: text.to_vec(), ..edit.clone() },
         _ => edit.clone(),
     }
+}
+
+/// A job's output about one change, without the values that the patterns call secret.
+pub fn output_without_declared(output: &str, change: &Change, patterns: &Patterns) -> String {
+    let mut output = output.to_owned();
+    // An error can quote a value without its name.
+    for FileEdit { path, edit } in change.edits() {
+        if let Action::Set(value) | Action::Add { value, .. } = &edit.action
+            && shown_edit(edit, patterns.in_file(path, Origin::OutsideSecret)).action != edit.action
+        {
+            let text = value.as_str().map_or_else(|| edits::in_words(value), str::to_owned);
+            for line in text.lines().map(str::trim).filter(|line| line.len() >= QUOTED_BYTES_MIN) {
+                output = output.replace(line, NOT_SHOWN);
+            }
+        }
+    }
+    for path in change.writes().paths() {
+        output = output.lines().map(|line| without_declared(line, path, patterns)).collect::<Vec<_>>().join("\n");
+    }
+    output
 }

@@ -6,6 +6,7 @@ use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::recording::in_base;
 use model::ids::BatchId;
+use model::secrets::Patterns;
 use places::Places;
 use shared::read::values::current::CurrentRow;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit};
@@ -17,6 +18,7 @@ use crate::forge::trailer::carries;
 pub(super) struct KnownFile<'f> {
     pub path: &'f str,
     places: &'f Places,
+    patterns: &'f Patterns,
     /// The newest change of each key with a place. Without such a key: that of the whole file.
     keys: Vec<&'f Landed>,
     /// The value of each key after the steps so far.
@@ -29,14 +31,14 @@ pub(super) struct KnownFile<'f> {
 }
 
 impl<'f> KnownFile<'f> {
-    pub fn new(path: &'f str, places: &'f Places, present: &'f [Landed], rows: &'f [CurrentRow]) -> Self {
+    pub fn new(path: &'f str, places: &'f Places, present: &'f [Landed], rows: &'f [CurrentRow], patterns: &'f Patterns) -> Self {
         let mut keys: Vec<&Landed> = present.iter().filter(|key| key.path == path && key.place.is_some()).collect();
         if keys.is_empty() {
             keys.extend(present.iter().find(|key| key.path == path && key.key.is_empty()));
         }
         let values = keys.iter().map(|key| key.new.clone()).collect();
         let rows = rows.iter().filter(|row| row.path == path).collect();
-        Self { path, places, keys, values, rows, after: BatchId(0), may_be_outrun: false }
+        Self { path, places, patterns, keys, values, rows, after: BatchId(0), may_be_outrun: false }
     }
 
     pub fn has_values(&self) -> bool {
@@ -50,7 +52,11 @@ impl<'f> KnownFile<'f> {
     /// One value for each key.
     fn read(&self, commit: &str, contents: &Contents<'_>) -> Vec<Kept> {
         let edits: Vec<_> = self.keys.iter().filter_map(|key| key.place.as_ref()).collect();
-        if edits.is_empty() { vec![Kept::Unknown; self.keys.len()] } else { in_base(self.places, contents.at(commit), self.path, &edits) }
+        if edits.is_empty() {
+            vec![Kept::Unknown; self.keys.len()]
+        } else {
+            in_base(self.places, contents.at(commit), self.path, &edits, self.patterns)
+        }
     }
 
     /// The newest row of the key that counts, and those of later batches.

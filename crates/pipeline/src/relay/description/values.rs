@@ -60,7 +60,7 @@ impl<'b> Values<'b> {
 
     fn edited(&mut self, file: &FileEdit) -> String {
         let path = &file.path;
-        let edit = &shown_edit(&file.edit, self.secrets.origin(path, &file.edit));
+        let edit = &shown_edit(&file.edit, self.secrets.in_file(path, &file.edit));
         let new = match &edit.action {
             Action::Set(value) => code(&in_words(value)),
             Action::Unset => "none".to_owned(),
@@ -83,7 +83,7 @@ impl<'b> Values<'b> {
         }
         self.read_bytes += text.len();
         let value = edits::value_at(&file.path, text, &file.edit).ok()?;
-        let value = value.map(|value| shown(&file.edit.at, &value, self.secrets.origin(&file.path, &file.edit)));
+        let value = value.map(|value| shown(&file.edit.at, &value, self.secrets.in_file(&file.path, &file.edit)));
         Some(value.map_or_else(|| "none".to_owned(), |value| code(&in_words(&value))))
     }
 

@@ -26,6 +26,7 @@ pub(super) struct TargetRow {
     priority_max: Option<u64>,
     waiting_max: Option<u64>,
     allowed_prefixes: Option<String>,
+    secret_patterns: Option<String>,
     is_idle: bool,
     has_rules: bool,
 }
@@ -45,10 +46,12 @@ pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), S
             let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {key}: {why}"));
             let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
             let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+            let secrets = serde_json::from_str(row.secret_patterns.as_deref().unwrap_or("{}")).map_err(|why| corrupt("patterns", &why))?;
             let is_closed = row.partition_is_closed;
             let is_idle = row.is_idle;
             let has_rules = row.has_rules;
-            let partition = Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, priority_max, waiting_max };
+            let partition =
+                Partition { version, is_closed, is_idle, has_rules, layout, allowed_prefixes, secrets, priority_max, waiting_max };
             state.partitions.insert(key, partition);
         }
         state.targets.insert(row.target_key, target);

@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 use model::ids::{BatchId, PartitionKey};
 use model::layout::Listing;
 use model::paths::overlap;
+use model::secrets::Patterns;
 use model::settings::{PartitionWish, Settings, generated_with_accesses};
 use mysql_async::Value as Column;
 use serde_json::{Value, json};
@@ -71,15 +72,15 @@ const INSERT_ABSENT_PARTITION: &str = sql!(
     "/* set_partition.insert_absent_partition */ \
     INSERT INTO merge_partition (branch_position, split_from, project, target_branch, project_id, path_template, entry_template, no_access, \
         allowed_prefixes, message_template, required_checks, labels, reviewers, generated_paths, apply_checks, freeze_windows, freeze_time_zone, \
-        {Limits::COLUMNS}, closed_at, partition_key) \
-    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, {Limits::MARKS}, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)"
+        secret_patterns, {Limits::COLUMNS}, closed_at, partition_key) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, {Limits::MARKS}, IF(?, CURRENT_TIMESTAMP(6), NULL), ?)"
 );
 
 const UPDATE_READ_PARTITION: &str = sql!(
     "/* set_partition.update_read_partition */ \
     UPDATE merge_partition SET branch_position = ?, split_from = ?, project = ?, target_branch = ?, project_id = ?, path_template = ?, entry_template = ?, \
         no_access = ?, allowed_prefixes = ?, message_template = ?, required_checks = ?, labels = ?, reviewers = ?, generated_paths = ?, \
-        apply_checks = ?, freeze_windows = ?, freeze_time_zone = ?, \
+        apply_checks = ?, freeze_windows = ?, freeze_time_zone = ?, secret_patterns = ?, \
         {Limits::ASSIGNMENTS}, \
         closed_at = IF(?, COALESCE(closed_at, CURRENT_TIMESTAMP(6)), NULL), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE partition_key = ? AND version = ?"
@@ -115,7 +116,7 @@ impl Guarded for SetPartition {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
-        let settings = match self.wish.over(current.as_ref().map(|now| &now.settings)) {
+        let mut settings = match self.wish.over(current.as_ref().map(|now| &now.settings)) {
             Ok(settings) => settings,
             Err(problems) => return refuse(CommandOutcome::Refused(PartitionRefusal::Invalid(problems))),
         };
@@ -137,6 +138,13 @@ impl Guarded for SetPartition {
         let staying = current.as_ref().filter(|now| !moves(&now.settings, &settings));
         let joining = Position::after(&siblings, current.as_ref().and_then(|now| now.position.split_from.clone()));
         let position = staying.map_or(joining, |now| now.position.clone());
+        if let (None, Some(sibling)) = (staying, siblings.first()) {
+            settings.secrets = settings.secrets.joined(&sibling.settings.secrets);
+        }
+        let has_new_patterns = staying.is_none_or(|now| now.settings.secrets != settings.secrets);
+        if has_new_patterns && !share_patterns(tx, &settings.secrets, &siblings).await? {
+            return rerun(CommandOutcome::Preempted);
+        }
         if !write(tx, &self.partition, &settings, &position, current.as_ref().map(|now| now.version)).await? {
             return rerun(CommandOutcome::Preempted);
         }
@@ -229,6 +237,17 @@ impl SetPartition {
     }
 }
 
+/// Gives the locked siblings the same patterns. `false`: as in [`write()`].
+async fn share_patterns(tx: &mut Tx<'_>, patterns: &Patterns, siblings: &[Partition]) -> Result<bool, StoreError> {
+    for sibling in siblings.iter().filter(|one| one.settings.secrets != *patterns) {
+        let settings = Settings { secrets: patterns.clone(), ..sibling.settings.clone() };
+        if !write(tx, &sibling.key, &settings, &sibling.position, Some(sibling.version)).await? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
 /// Creates the partition, or changes it in the version read. `false`: another command has created it or taken its position meanwhile.
 async fn write(
     tx: &mut Tx<'_>,
@@ -255,6 +274,7 @@ async fn write(
         json!(settings.apply_checks).to_string().into(),
         settings.freeze.windows.as_deref().into(),
         settings.freeze.time_zone.as_deref().into(),
+        (settings.secrets != *Patterns::NONE).then(|| json!(settings.secrets).to_string()).into(),
     ];
     columns.extend(settings.limits.values().into_iter().map(Column::from));
     columns.push(settings.closed.into());

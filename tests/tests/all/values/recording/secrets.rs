@@ -76,6 +76,50 @@ async fn secrets_that_the_last_release_has_stored_are_hidden() {
 }
 
 #[tokio::test]
+async fn the_patterns_of_a_branch_decide_what_is_shown_and_stored() {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, "pin: early0\ncode: hunter0\ncodes: [a]\ntoken: blue\n")]).await;
+    let early = landed(&journey, by_person(&[("pin", "early1")])).await;
+    let split = order(&journey, "split_partition", json!({ "partition": "other", "from": "default", "folders": ["apps/other/"] })).await;
+    assert_eq!(split["outcome"], "done", "{split}");
+    let patterns = json!({ "partition": "other", "secret_values": ["pin", "apps/:code*"], "plain_values": "token" });
+    assert_eq!(order(&journey, "set_partition", patterns).await["outcome"], "done");
+
+    let refused = sent(&journey, edit("was", json!({ "at": ["code"], "set": "hunter1", "was": "hunter2" }))).await;
+    assert_ends(&journey, &refused, "REJECTED edit_refused").await;
+    let item = journey.world.admitted(edit(&format!("{SHOP}:codes[hunter3]"), json!({ "at": ["codes"], "add": "hunter3" }))).await;
+    let merged = landed(&journey, by_person(&[("code", "hunter4"), ("token", "green")])).await;
+    assert_eq!(journey.file_on_main(SHOP).expect("the file").matches("hunter").count(), 2);
+    let mut stored = vec![end_of(&journey, &refused).await, journey.forge.git(&["log", "--format=%B", "main"]).expect("git")];
+    stored.extend(journey.forge.merge_requests().into_iter().map(|opened| opened.description));
+    for sql in [
+        "SELECT CONCAT_WS('', new_values) FROM place_mark",
+        "SELECT CONCAT_WS('', key_name, place, old_value, new_value) FROM value_change",
+        "SELECT CONCAT_WS('', after_state) FROM audit_record",
+    ] {
+        let rows: Vec<String> = journey.world.rows(sql, ()).await;
+        stored.extend(rows);
+    }
+    assert!(!stored.concat().contains("hunter"), "{stored:#?}");
+
+    let mut answers = vec![json!(history(&journey).await), order(&journey, "log", json!({})).await];
+    for operation in [early, item, merged] {
+        answers.push(order(&journey, "show", json!({ "operation_id": operation })).await);
+    }
+    for key in ["pin", "token"] {
+        answers.push(order(&journey, "get", json!({ "target_key": "production", "path": SHOP, "at": [key] })).await);
+    }
+    journey.world.set_rules(OWNERS).await;
+    let proposal = journey.world.proposed(&rules::person("ann"), by_person(&[("code", "hunter5")])).await;
+    answers.push(get_as(&journey.world, "bob", &format!("/proposals/{proposal}"), "").await);
+    let shown = json!(answers).to_string();
+    assert!(!shown.contains("hunter") && !shown.contains("early1"), "{shown}");
+    for part in ["token blue green", "token = green", r#""value":"green""#, "pin = (not shown)", r#""set":"(not shown)""#] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+}
+
+#[tokio::test]
 async fn nothing_is_written_below_a_filter_that_encrypts() {
     let files = [
         (".gitattributes", "*.yaml filter=git-crypt\n"),

@@ -12,6 +12,7 @@ use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, 
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Base, Change, GrantChange, Purpose, RevokeChange, Undoing};
+use crate::secrets::Patterns;
 
 /// Code of a revoke if the file that should contain the entry does not exist. The entry may be in a file that Muster does not read.
 const ENTRY_FILE_MISSING: &str = "entry_file_missing";
@@ -63,7 +64,11 @@ fn alters_access(places: &Places, change: &Change, base: &BaseFiles) -> Option<M
         if !places.is_source(path, None) {
             return None;
         }
-        let after = if change.is_rollback() { restored(change, path, before).ok()? } else { edits::apply(path, before, &[edits]).text };
+        let after = if change.is_rollback() {
+            restored(change, path, before, Patterns::NONE).ok()?
+        } else {
+            edits::apply(path, before, &[edits]).text
+        };
         (accesses(path, before) != accesses(path, after.as_deref())).then(|| path.to_owned())
     };
     let whole = change.files().iter().find(|file| places.touches_access(&file.path, None)).map(|file| file.path.clone());

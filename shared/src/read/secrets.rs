@@ -1,0 +1,44 @@
+//! The patterns that say what is secret. A stored value can be older than its pattern, so each reader applies the present ones.
+
+use std::collections::BTreeMap;
+
+use model::secrets::{Patterns, stored};
+
+use crate::error::StoreError;
+use crate::store::Store;
+
+const READ_PATTERNS: &str =
+    "/* secrets.read_patterns */ SELECT partition_key, secret_patterns FROM merge_partition WHERE secret_patterns IS NOT NULL";
+
+/// By the key of the partition.
+#[derive(Debug, Default)]
+pub struct AllPatterns(BTreeMap<String, Patterns>);
+
+impl AllPatterns {
+    pub async fn read(store: &Store) -> Result<Self, StoreError> {
+        let mut all = BTreeMap::new();
+        for (partition, patterns) in store.rows::<(String, String)>(READ_PATTERNS, ()).await? {
+            all.insert(partition, serde_json::from_str(&patterns)?);
+        }
+        Ok(Self(all))
+    }
+
+    /// Reads nothing if there are no rows.
+    pub async fn for_rows<Row: Sync>(store: &Store, rows: &[Row]) -> Result<Self, StoreError> {
+        if rows.is_empty() { Ok(Self::default()) } else { Self::read(store).await }
+    }
+
+    pub fn of(&self, partition: &str) -> &Patterns {
+        self.0.get(partition).unwrap_or(Patterns::NONE)
+    }
+}
+
+/// Takes the secrets out of the messages of requests. Each comes with its partition.
+pub(crate) async fn hide_in_messages(store: &Store, mut messages: Vec<(&str, &mut String)>) -> Result<(), StoreError> {
+    messages.retain(|(_, message)| stored::quotes_value(message));
+    let patterns = AllPatterns::for_rows(store, &messages).await?;
+    for (partition, message) in messages {
+        *message = stored::rejection(message, patterns.of(partition));
+    }
+    Ok(())
+}
