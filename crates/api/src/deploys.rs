@@ -26,6 +26,8 @@ pub struct PresentValue {
     pub by: Option<String>,
     /// The oldest first.
     pub waiting: Vec<WaitingValue>,
+    /// The changes of it that are FAILED, the oldest first.
+    pub failed: Vec<WaitingValue>,
     pub holds: Vec<HoldOfValue>,
     /// The caller may ask to roll it back and to hold it.
     pub may_hold: bool,
@@ -59,18 +61,39 @@ pub struct HoldOfValue {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ValuePage {
     pub rows: Vec<ValueRow>,
+    /// Those of the rows, in the order of promotion.
+    #[serde(default)]
+    pub environments: Vec<Environment>,
     pub next_cursor: Option<String>,
 }
 
-/// One key in files that differ only by one folder.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Environment {
+    /// A release passes a lower rank first. `None`: the name does not show it.
+    pub rank: Option<usize>,
+    /// Such as `production` for `prod-eu`.
+    pub stage: Option<String>,
+    pub name: String,
+}
+
+impl Environment {
+    pub fn named(name: &str) -> Self {
+        let (rank, stage) = model::decide::values::environments::stage(name).unzip();
+        Self { rank, stage: stage.map(str::to_owned), name: name.to_owned() }
+    }
+}
+
+/// One key of one service, in all its environments.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ValueRow {
-    /// With `*` for that folder.
+    #[serde(default)]
+    pub service: String,
+    /// The path or the key has `*` for the environment.
     pub path: String,
     pub key: String,
-    /// Empty for a file that stands alone.
+    /// The environments, in the order of promotion. Empty if Muster finds none.
     pub folders: Vec<String>,
-    /// One for each folder, or one for a file that stands alone.
+    /// One for each environment, or a single one.
     pub values: Vec<Option<PresentValue>>,
 }
 

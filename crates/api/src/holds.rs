@@ -19,6 +19,8 @@ pub struct Hold {
     pub holder: String,
     pub reason: Option<String>,
     pub created_at: String,
+    pub target_key: String,
+    pub may_release: bool,
 }
 
 /// The state before and after the action `reset_sequence`.

@@ -14,7 +14,13 @@ use crate::query::Query;
 use crate::sight::{About, Act, Sight};
 use crate::{AdmitState, answer, problems};
 
-fn listed(holds: &[Mark]) -> Result<Response<String>, Problem> {
+/// Whether the caller can end this hold in all its files, if it gives a reason.
+pub(crate) fn may_release(sight: &Sight<'_>, hold: &Mark, all: &[Mark]) -> bool {
+    let mut own = all.iter().filter(|mark| mark.operation_id == hold.operation_id);
+    own.all(|mark| sight.may(Act::EndHold, &About { has_reason: true, ..About::hold(mark) }))
+}
+
+fn listed(sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem> {
     let shown = |hold: &Mark| Hold {
         operation_id: hold.operation_id.to_string(),
         partition: hold.partition_key.to_string(),
@@ -23,15 +29,17 @@ fn listed(holds: &[Mark]) -> Result<Response<String>, Problem> {
         holder: hold.asked_by.clone(),
         reason: hold.reason.clone(),
         created_at: hold.created_at.to_rfc3339(),
+        target_key: hold.target_key.to_string(),
+        may_release: may_release(sight, hold, holds),
     };
-    answer::json(StatusCode::OK, &Holds::<Hold> { holds: holds.iter().map(shown).collect() })
+    let readable = holds.iter().filter(|hold| sight.may(Act::ReadHold, &About::hold(hold)));
+    answer::json(StatusCode::OK, &Holds::<Hold> { holds: readable.map(shown).collect() })
 }
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<String>, Problem> {
     let sight = Sight::of(state, caller).await?;
-    let mut holds = marks::holds(&state.store).await.map_err(problems::store)?;
-    holds.retain(|hold| sight.may(Act::ReadHold, &About::hold(hold)));
-    listed(&holds)
+    let holds = marks::holds(&state.store).await.map_err(problems::store)?;
+    listed(&sight, &holds)
 }
 
 pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<String>, Problem> {
@@ -58,5 +66,5 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     }
     let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
     caller.run(state, &transaction).await?;
-    listed(&holds)
+    listed(&sight, &holds)
 }

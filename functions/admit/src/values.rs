@@ -9,11 +9,11 @@ use std::ops::Range;
 
 use adapters::Request;
 use api::apply::Apply;
-use api::deploys::{HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
+use api::deploys::{Environment, HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
 use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::environments::{Family, families};
+use model::decide::values::environments::{self, Row};
 use model::ids::OperationId;
 use shared::StoreError;
 use shared::read::marks;
@@ -24,19 +24,26 @@ use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::{About, Act, Sight};
-use crate::{AdmitState, problems};
+use crate::{AdmitState, holds, problems};
 
-/// The family, the key and the branch of a row.
-type RowName<'k> = (&'k Family<'k>, &'k str, &'k str);
+/// The key of each environment of a row.
+type Cells<'k> = BTreeMap<Option<&'k str>, &'k KnownKey>;
+
+/// Texts in lower case that a row must contain.
+struct Search {
+    /// In a file or a key.
+    name: Option<String>,
+    value: Option<String>,
+}
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["search", "cursor", "limit"]);
-    let search = query.optional("search", |text| Ok(text.trim().to_lowercase()));
+    let mut query = Query::of(request, &["search", "value", "cursor", "limit"]);
+    let [name, value] = ["search", "value"].map(|parameter| query.optional(parameter, |text| Ok(text.trim().to_lowercase())));
     let skipped = cursor(&mut query);
     let limit = query.limit() as usize;
     query.end()?;
     let sight = Sight::of(state, caller).await?;
-    answer::ok(&page(&state.store, &sight, search.as_deref(), skipped, limit).await.map_err(problems::store)?)
+    answer::ok(&page(&state.store, &sight, &Search { name, value }, skipped, limit).await.map_err(problems::store)?)
 }
 
 /// The number of entries on the pages before.
@@ -57,9 +64,9 @@ fn readable<'k>(known: &'k [KnownKey], sight: &Sight<'_>, branches: &'k Branches
 }
 
 /// Files that stand side by side can be far apart in the index. So this reads the names of keys in large sections, until the page is full.
-async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
+async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
     let end = skipped + limit;
-    let mut rows = Vec::new();
+    let mut rows = Vec::<ValueRow>::new();
     let mut counted = 0_usize;
     let mut after = String::new();
     loop {
@@ -69,9 +76,11 @@ async fn page(store: &Store, sight: &Sight<'_>, search: Option<&str>, skipped: u
         counted += count;
         match last {
             Some(last) if counted <= end => after = last,
-            _ => return Ok(ValuePage { rows, next_cursor: next_cursor(end, counted) }),
+            _ => break,
         }
     }
+    let environments: BTreeSet<_> = rows.iter().flat_map(|row| &row.folders).map(|name| Environment::named(name)).collect();
+    Ok(ValuePage { rows, environments: Vec::from_iter(environments), next_cursor: next_cursor(end, counted) })
 }
 
 /// The wanted rows of these keys, and the number of all their rows.
@@ -79,47 +88,53 @@ async fn section(
     store: &Store,
     sight: &Sight<'_>,
     known: &[KnownKey],
-    search: Option<&str>,
+    search: &Search,
     wanted: Range<usize>,
 ) -> Result<(Vec<ValueRow>, usize), StoreError> {
     let branches = Branches::read(store).await?;
     let keys = readable(known, sight, &branches);
-    let paths: BTreeSet<&str> = keys.iter().map(|key| key.path.as_str()).collect();
-    let families = families(&Vec::from_iter(paths));
-    let mut rows = BTreeMap::<RowName<'_>, Vec<&KnownKey>>::new();
-    for &key in &keys {
-        rows.entry((&families[key.path.as_str()].0, &key.key_name, branches.of(&key.partition_key))).or_default().push(key);
+    let names: Vec<_> = keys.iter().map(|key| (key.path.as_str(), key.key_name.as_str())).collect();
+    let mut rows = BTreeMap::<(Row, &str), Cells<'_>>::new();
+    for (&key, (row, environment)) in keys.iter().zip(environments::rows(&names)) {
+        rows.entry((row, branches.of(&key.partition_key))).or_default().insert(environment, key);
     }
-    if let Some(part) = search {
-        rows.retain(|_, keys| keys.iter().any(|key| format!("{} {}", key.path, key.key_name).to_lowercase().contains(part)));
+    if let Some(part) = &search.name {
+        rows.retain(|_, cells| cells.values().any(|key| format!("{} {}", key.path, key.key_name).to_lowercase().contains(part)));
+    }
+    if let Some(part) = &search.value {
+        let all = Present::read(store, &branches, &keys).await?;
+        rows.retain(|(_, branch), cells| {
+            let mut values = cells.values().filter_map(|key| all.get(branch, &key.path, &key.key_name)?.new.in_words());
+            values.any(|value| value.to_lowercase().contains(part))
+        });
     }
     let count = rows.len();
     let mut rows = Vec::from_iter(rows);
-    rows.sort_by_key(|((family, ..), _)| family.folders.is_empty());
+    rows.sort_by_key(|(_, cells)| cells.contains_key(&None));
     let rows: Vec<_> = rows.into_iter().take(wanted.end).skip(wanted.start).collect();
-    let shown: Vec<&KnownKey> = rows.iter().flat_map(|(_, keys)| keys).copied().collect();
+    let shown: Vec<&KnownKey> = rows.iter().flat_map(|(_, cells)| cells.values()).copied().collect();
     let present = Present::read(store, &branches, &shown).await?;
     let newest = shown.iter().filter_map(|key| present.get(branches.of(&key.partition_key), &key.path, &key.key_name));
     let open = Open::read(store, &newest.collect::<Vec<_>>()).await?;
-    let row = |((family, key, branch), keys): &(RowName<'_>, Vec<&KnownKey>)| {
-        let value_in = |folder: &&str| {
-            let path = &keys.iter().find(|key| families[key.path.as_str()].1 == *folder)?.path;
-            Some(open.shown(sight, &branches, present.get(branch, path, key)?))
-        };
-        let folders = if family.folders.is_empty() { &[""] } else { &family.folders[..] };
+    let row = |((row, branch), cells): &((Row, &str), Cells<'_>)| {
+        let mut cells = Vec::from_iter(cells);
+        cells.sort_by_key(|(environment, _)| environment.and_then(environments::stage));
+        let value = |key: &KnownKey| Some(open.shown(sight, &branches, present.get(branch, &key.path, &key.key_name)?));
         ValueRow {
-            path: family.pattern.clone(),
-            key: (*key).to_owned(),
-            folders: family.folders.iter().map(ToString::to_string).collect(),
-            values: folders.iter().map(value_in).collect(),
+            service: row.service(),
+            path: row.path.clone(),
+            key: row.key.clone(),
+            folders: cells.iter().filter_map(|(environment, _)| environment.map(str::to_owned)).collect(),
+            values: cells.iter().map(|(_, key)| value(key)).collect(),
         }
     };
     Ok((rows.iter().map(row).filter(|row| row.values.iter().any(Option::is_some)).collect(), count))
 }
 
-/// What has not ended for some merged changes: the changes that wait for their files, all holds, and the checks that apply them.
+/// What has not ended for some merged changes: the waiting and failed changes of their files, all holds, and the checks that apply them.
 struct Open {
     waiting: Vec<Mark>,
+    failed: Vec<Mark>,
     holds: Vec<Mark>,
     applies: BTreeMap<OperationId, Apply>,
 }
@@ -127,11 +142,12 @@ struct Open {
 impl Open {
     async fn read(store: &Store, changes: &[&Landed]) -> Result<Self, StoreError> {
         let mut waiting = marks::of_paths(store, &changes.iter().map(|change| change.path.as_str()).collect()).await?;
-        waiting.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
         waiting.sort_by_key(|mark| mark.created_at);
+        let failed = waiting.iter().filter(|mark| mark.stage() == Stage::Failed && !mark.is_withdrawn).cloned().collect();
+        waiting.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
         let requests: BTreeSet<&OperationId> = changes.iter().filter_map(|change| change.operation_id.as_ref()).collect();
         let applies = apply::of_requests(store, &Vec::from_iter(requests)).await?;
-        Ok(Self { waiting, holds: marks::holds(store).await?, applies })
+        Ok(Self { waiting, failed, holds: marks::holds(store).await?, applies })
     }
 
     fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
@@ -157,6 +173,7 @@ impl Open {
             since: landed.merged_at.to_rfc3339(),
             by: if landed.new.is_known() && landed.old == landed.new { None } else { landed.by() },
             waiting: self.waiting.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
+            failed: self.failed.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
             may_hold: sight.may(Act::AskForHold, &About::file(&landed.partition_key, &landed.target_key, &landed.path)),
             apply: self.apply(landed),
@@ -169,7 +186,7 @@ impl Open {
 
     fn hold(&self, sight: &Sight<'_>, hold: &Mark, landed: &Landed) -> HoldOfValue {
         let own = self.holds.iter().filter(|mark| mark.operation_id == hold.operation_id);
-        let may_release = own.clone().all(|mark| sight.may(Act::EndHold, &About { has_reason: true, ..About::hold(mark) }));
+        let may_release = holds::may_release(sight, hold, &self.holds);
         let own = own.filter(|mark| sight.reads_values(&mark.partition_key, &mark.target_key, &mark.path));
         let places = own.flat_map(|mark| mark.each_place().map(|place| (&mark.path, place)));
         let others = places.filter(|(path, place)| **path != landed.path || place.key_with_item() != landed.key);
