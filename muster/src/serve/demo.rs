@@ -110,7 +110,9 @@ impl Demo {
         let commands = if let Some(story) = &self.story {
             story.play(&self.forge, &server.url).await.context("the demo cannot send its samples")?;
             fast_time::make_reviews_due(&migrations::options(&self.database_url, &[])?).await?;
-            tell("  Open this address in a browser, and switch between an operator, a requester and an approver.");
+            tell(
+                "  Open this address in a browser. Send a burst of deploys there, or switch between an operator, a requester and an approver.",
+            );
             tell("  Only this machine can call Muster. A command acts as the operator, unless MUSTER_TOKEN names another person.");
             story.commands.join("\n  ")
         } else {

@@ -135,7 +135,7 @@ impl Drop for RunningCi {
 }
 
 /// # Errors
-/// If a JSON or YAML file is invalid, or has the forbidden role.
+/// If a JSON or YAML file is invalid, has the forbidden role, or has an image tag that ends with `-broken`.
 pub fn check(path: &str, content: &[u8]) -> Result<()> {
     let documents: Vec<Value> = match Path::new(path).extension().and_then(|extension| extension.to_str()) {
         Some("json") => vec![serde_json::from_slice(content).context("invalid JSON")?],
@@ -145,6 +145,9 @@ pub fn check(path: &str, content: &[u8]) -> Result<()> {
         _ => Vec::new(),
     };
     anyhow::ensure!(!documents.iter().any(has_forbidden_role), "the role {FORBIDDEN_ROLE} is forbidden");
+    for tag in documents.iter().filter_map(|document| document["image"]["tag"].as_str()) {
+        anyhow::ensure!(!tag.ends_with("-broken"), "the image {tag} does not start");
+    }
     Ok(())
 }
 

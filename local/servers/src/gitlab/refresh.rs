@@ -195,7 +195,10 @@ impl App {
             PipelinePlan::FailIfContent { substring, after } => {
                 Some((verdict(self.repo.adds_content(&seen.target_head, &seen.head, &substring).await?), after))
             }
-            PipelinePlan::CheckFiles { after } => Some((verdict(!log.insert(self.problems_of(seen).await?).is_empty()), after)),
+            PipelinePlan::CheckFiles { after } => {
+                let (problems, longer) = self.check_files(seen).await?;
+                Some((verdict(!log.insert(problems).is_empty()), after + longer))
+            }
         };
         let message = self.repo.text(&["log", "-1", "--format=%B", &seen.head]).await?.to_lowercase();
         let skipped = is_planned_skip || message.contains("[skip ci]") || message.contains("[ci skip]");
@@ -220,17 +223,23 @@ impl App {
         Ok(())
     }
 
-    /// One line for each changed file that has a problem.
-    async fn problems_of(&self, seen: &MergeRequest) -> Result<String> {
+    /// One line for each changed file that has a problem, and the additional time of the checks.
+    async fn check_files(&self, seen: &MergeRequest) -> Result<(String, Duration)> {
+        /// With this first line in a file, a visitor of the demo has time to see its batch.
+        const SLOW: &[u8] = b"# Its tests take five seconds.";
+        let mut longer = Duration::ZERO;
         let mut problems = Vec::new();
         for path in self.repo.changed_paths(&seen.target_head, &seen.head).await? {
             // A deleted file has no content.
             let content = self.repo.attempt(&["cat-file", "blob", &format!("{}:{path}", seen.head)], b"", &[]).await?;
+            if content.stdout.starts_with(SLOW) {
+                longer = Duration::from_secs(5);
+            }
             if content.status.success() {
                 problems.extend(crate::gitea::check(&path, &content.stdout).err().map(|problem| format!("{path}: {problem:#}")));
             }
         }
-        Ok(problems.join("\n"))
+        Ok((problems.join("\n"), longer))
     }
 
     /// Drops a merge request from its merge train: the train's pipeline fails, and auto-merge is cancelled.

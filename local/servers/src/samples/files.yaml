@@ -136,3 +136,54 @@ apps/shop.yaml: |
     repository: registry.example.com/shop
     tag: v40  # set by the deploy job
   replicas: 2
+
+# The burst of the page (`functions/admit/page/demo.js`) changes these services.
+apps/staging/accounts.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v23
+
+apps/production/accounts.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v23
+
+apps/staging/catalog.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v57
+
+apps/production/catalog.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v57
+
+apps/staging/checkout.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v31
+
+apps/production/checkout.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v31
+
+apps/staging/gateway.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v8
+
+apps/production/gateway.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v8
+
+apps/staging/shipping.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v14
+
+apps/production/shipping.yaml: |
+  # Its tests take five seconds.
+  image:
+    tag: v14
