@@ -175,6 +175,10 @@ paths:
             A part of the subject or the target. Letter case does not count. One call searches 5,000 requests, so a page may be short or
             empty although `next_cursor` is set.
           schema: { type: string, maxLength: 128 }
+        - name: text
+          in: query
+          description: As `search`, but also a part of the requester, a file, a key or a new value. Not with `break_glass`.
+          schema: { type: string, maxLength: 128 }
         - name: subject
           in: query
           schema: { $ref: "#/components/schemas/RelationshipId" }
@@ -566,6 +570,7 @@ paths:
       description: With rules, a caller sees the files whose changes it may ask for or approve. Readers and operators see all.
       parameters:
         - { name: search, in: query, description: A part of the file or the key., schema: { type: string } }
+        - { name: value, in: query, description: A part of the present value., schema: { type: string } }
         - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
       responses:
@@ -998,6 +1003,8 @@ paths:
     get:
       operationId: getStatus
       summary: Waiting requests, active batches and late effects
+      parameters:
+        - { name: view, in: query, description: "With `queue`, the answer has `lanes`.", schema: { type: string } }
       responses:
         "200":
           description: The state of every partition and of the outbox.
@@ -1255,6 +1262,7 @@ paths:
                 title: History
                 required: [days, complete]
                 properties:
+                  median_merge_s: { type: [number, "null"], description: Of all these days. }
                   complete:
                     description: False if there are more requests than Muster counts. The first days may then lack some.
                     type: boolean
@@ -1275,6 +1283,7 @@ paths:
                         rejected: { type: integer }
                         failed: { type: integer }
                         withdrawn: { type: integer, description: Also superseded changes. }
+                        pipelines: { type: integer, description: Ended batches with a merge request. A second run of a pipeline is not counted. }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403": { $ref: "#/components/responses/NotAllowed" }
@@ -1973,6 +1982,14 @@ components:
         url: { $ref: "#/components/schemas/TextOrNull" }
         commit: { $ref: "#/components/schemas/TextOrNull" }
         since: { $ref: "#/components/schemas/Time" }
+    WaitingValue:
+      type: object
+      required: [id, is_proposal, value, by]
+      properties:
+        id: { type: string }
+        is_proposal: { type: boolean }
+        value: { $ref: "#/components/schemas/TextOrNull" }
+        by: { type: string }
     PresentValue:
       type: object
       required: [path, key, target_key, value, operation_id, since, by, waiting, holds, may_hold]
@@ -1986,17 +2003,8 @@ components:
         commit: { type: string, description: That commit. }
         since: { type: string, format: date-time }
         by: { type: [string, "null"], description: "Null if the request has found the value on the branch, or the commit's author is unknown." }
-        waiting:
-          type: array
-          items:
-            type: object
-            title: WaitingValue
-            required: [id, is_proposal, value, by]
-            properties:
-              id: { type: string }
-              is_proposal: { type: boolean }
-              value: { $ref: "#/components/schemas/TextOrNull" }
-              by: { type: string }
+        waiting: { type: array, items: { $ref: "#/components/schemas/WaitingValue" } }
+        failed: { type: array, description: The changes that are FAILED., items: { $ref: "#/components/schemas/WaitingValue" } }
         holds:
           type: array
           items:
@@ -2014,17 +2022,29 @@ components:
       type: object
       required: [rows, next_cursor]
       properties:
+        environments:
+          description: Those of the rows, in the order of promotion.
+          type: array
+          items:
+            type: object
+            title: Environment
+            required: [name, rank, stage]
+            properties:
+              name: { type: string }
+              rank: { type: [integer, "null"], description: A release passes a lower rank first. Null if the name does not show it. }
+              stage: { type: [string, "null"], description: "Such as `production` for `prod-eu`." }
         rows:
-          description: One key in files that differ only by one folder. `path` has `*` for it.
+          description: One key of one service, in all its environments. `path` or `key` has `*` for the environment.
           type: array
           items:
             type: object
             title: ValueRow
             required: [path, key, folders, values]
             properties:
+              service: { type: string, description: A short name for people. }
               path: { type: string }
               key: { type: string }
-              folders: { type: array, items: { type: string }, description: Empty for a file that stands alone. }
+              folders: { type: array, items: { type: string }, description: The environment of each value. Empty if Muster finds none. }
               values: { type: array, items: { oneOf: [{ $ref: "#/components/schemas/PresentValue" }, { type: "null" }] } }
         next_cursor: { $ref: "#/components/schemas/TextOrNull" }
     HistoryPage:
@@ -2082,6 +2102,8 @@ components:
               partition: { $ref: "#/components/schemas/PartitionKey" }
               path: { type: string }
               keys: { type: array, items: { type: string }, description: Empty if the whole file is held. }
+              target_key: { type: string }
+              may_release: { type: boolean }
               holder: { type: string }
               reason: { $ref: "#/components/schemas/TextOrNull" }
               created_at: { $ref: "#/components/schemas/Time" }
@@ -2402,10 +2424,49 @@ components:
         action: { $ref: "#/components/schemas/Action" }
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
         target_key: { $ref: "#/components/schemas/RelationshipId" }
+    RequestGroup:
+      type: object
+      required: [count, requests]
+      properties:
+        count: { type: integer, description: Also counts the requests that the caller may not see. }
+        requests: { type: array, description: Up to 12 that the caller may see., items: { $ref: "#/components/schemas/Request" } }
+    Lane:
+      type: object
+      required: [partition, waiting, running, search, merged]
+      properties:
+        partition: { $ref: "#/components/schemas/PartitionKey" }
+        waiting: { $ref: "#/components/schemas/RequestGroup" }
+        running:
+          description: The active batch. `note` and `checks` are empty unless the caller may see one of its members.
+          type: [object, "null"]
+          required: [members, usual_s, note, checks]
+          properties:
+            members: { $ref: "#/components/schemas/RequestGroup" }
+            usual_s: { type: [integer, "null"], description: The median duration of the last merged batches. }
+            note: { type: [string, "null"], description: The reviewers or checks that it waits for. }
+            checks: { type: array, items: { type: string }, description: The partition's `required_checks`. }
+        search:
+          description: The members of a failed batch, while smaller batches find the cause.
+          type: [object, "null"]
+          required: [batch_id, suspects, cleared]
+          properties:
+            batch_id: { $ref: "#/components/schemas/BatchId" }
+            suspects: { $ref: "#/components/schemas/RequestGroup" }
+            cleared: { $ref: "#/components/schemas/RequestGroup" }
+        merged:
+          description: Up to two merged batches, the newest first.
+          type: array
+          items:
+            type: object
+            required: [batch, members]
+            properties:
+              batch: { $ref: "#/components/schemas/Batch" }
+              members: { $ref: "#/components/schemas/RequestGroup" }
     Status:
       type: object
       required: [partitions, outbox, forges]
       properties:
+        lanes: { type: array, description: "Only with `view=queue`: one for each open partition.", items: { $ref: "#/components/schemas/Lane" } }
         partitions:
           type: array
           items:

@@ -4958,6 +4958,27 @@
   replacement: "None"
   killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
 
+- id: R-sight-lane
+  what: "nor in a lane of the queue"
+  file: functions/admit/src/queue.rs
+  text: "self.sight.sees(&one.about(self.partition.key.as_str()))"
+  replacement: "true"
+  killers: [queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
+
+- id: R-sight-lane-note
+  what: "a stranger does not read who must review a batch"
+  file: functions/admit/src/queue.rs
+  text: "members.requests.is_empty()"
+  replacement: "false"
+  killers: [queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
+
+- id: R-sight-searched-value
+  what: "a search finds no request by a value that the caller may not read"
+  file: functions/admit/src/request_list.rs
+  text: "sight.may(Act::ReadSentValue, &one.about().in_file(&value.path))"
+  replacement: "true"
+  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
+
 - id: R-sight-proposal
   what: "a caller reads no proposal of others"
   file: functions/admit/src/proposals.rs

@@ -17,6 +17,7 @@ pub mod ops;
 pub mod pace;
 pub mod problems;
 pub mod proposals;
+pub mod queue;
 pub mod repositories;
 pub mod requests;
 pub mod reviews;

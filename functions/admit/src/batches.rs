@@ -12,7 +12,7 @@ use crate::answer::{self, Answered};
 use crate::caller::Caller;
 use crate::query::Query;
 use crate::sight::Sight;
-use crate::{AdmitState, problems, redact};
+use crate::{AdmitState, problems, queue, redact};
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["status", "partition", "cursor", "limit"]);
@@ -39,9 +39,16 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch) })
 }
 
-pub(crate) async fn status(state: &AdmitState, caller: &Caller) -> Answered {
+pub(crate) async fn status(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    // Release 0.3.0 ignores the query of this route, so no query is an error.
+    let has_lanes = Query::of(request, &["view"]).one_of("view", &["queue"]).is_some();
     let status = shared::read::operate::status::status(&state.store).await.map_err(problems::store)?;
-    answer::ok(&redact::pauses(&Sight::of(state, caller).await?, status))
+    let sight = Sight::of(state, caller).await?;
+    let status = redact::pauses(&sight, status);
+    if !has_lanes {
+        return answer::ok(&status);
+    }
+    answer::ok(&Box::pin(queue::with_lanes(&state.store, &sight, status)).await.map_err(problems::store)?)
 }
 
 /// Accepts only the form that Muster writes.

@@ -29,6 +29,7 @@ mod problems;
 mod proposals;
 mod public;
 mod query;
+mod queue;
 mod redact;
 mod repositories;
 mod request_list;

@@ -31,7 +31,7 @@ pub(crate) fn problem(name: &str) -> Answered {
 /// For load balancers and supervisors: whether the API can answer.
 pub(crate) async fn health(state: &AdmitState) -> Answered {
     let caller = Caller::new(bearer::named("health")?.into(), &state.claim_names)?;
-    let status = match batches::status(state, &caller).await.inspect_err(problems::note) {
+    let status = match batches::status(state, &caller, &adapters::Request::default()).await.inspect_err(problems::note) {
         Ok(_) => StatusCode::OK,
         Err(problem) => problem.to_response().status(),
     };

@@ -4,16 +4,19 @@ use adapters::Request;
 use adapters::problem::Problem;
 use api::lists::Listed;
 use model::ids::{IdPart, OperationId, SubjectId, TargetKey};
-use model::state::OperationStatus;
-use shared::read::admit::request_search::{self, Scanned};
+use model::state::{Action, OperationStatus};
+use shared::read::admit::request_search::{Scan, Scanned};
 use shared::read::admit::requests::{self as read, RequestFilter, RequestView};
+use shared::read::values;
 use shared::read::view::Page;
 use shared::{Store, StoreError};
 
 use crate::query::Query;
-use crate::sight::{About, Role, Sight};
+use crate::sight::{About, Act, Role, Sight};
 
-const KNOWN: [&str; 10] = ["id", "view", "search", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"];
+const KNOWN: [&str; 11] = ["id", "view", "search", "text", "subject", "target", "status", "adopted", "break_glass", "cursor", "limit"];
+/// A search reads the values of this many requests at once.
+const VALUES_AT_ONCE: usize = 500;
 
 pub(crate) struct ListQuery {
     /// With it, the query has no other condition.
@@ -23,6 +26,8 @@ pub(crate) struct ListQuery {
     only_own: bool,
     /// A part of the subject or the target, folded.
     search: Option<String>,
+    /// As `search`, or a part of the requester, a file, a key or a new value.
+    text: Option<String>,
     page: Page<OperationId>,
 }
 
@@ -40,11 +45,14 @@ impl ListQuery {
         };
         let only_own = query.one_of("view", &["mine", "all"]) == Some("mine");
         let search = query.optional("search", |text| Ok(edits::folded(text.trim())));
+        let text = query.optional("text", |text| {
+            if filter.only_break_glass { Err("with break_glass, send search".to_owned()) } else { Ok(edits::folded(text.trim())) }
+        });
         let after = query.optional("cursor", |text| OperationId::parse(text).map_err(|why| why.to_string()));
         let page = Page { after, limit: query.limit() };
         let id_part = query.id_part();
         query.end()?;
-        Ok(Self { id_part, filter, only_own, search, page })
+        Ok(Self { id_part, filter, only_own, search, text, page })
     }
 
     pub fn limit(&self) -> u32 {
@@ -56,8 +64,13 @@ impl ListQuery {
         if self.filter.only_break_glass {
             return self.find_break_glass(store, sight).await;
         }
-        if self.search.is_some() {
-            return request_search::scan(store, &self.page, |one| self.wants_scanned(sight, one)).await;
+        if self.search.is_some() || self.text.is_some() {
+            let mut scan = Scan::after(store, self.page.after.as_ref()).await?;
+            scan.rows.retain(|one| self.wants_scanned(sight, one));
+            if let Some(text) = &self.text {
+                scan.rows = with_text(store, sight, &scan.rows, text, self.page.limit as usize).await?;
+            }
+            return scan.page(store, self.page.limit).await;
         }
         read::requests(store, &self.filter, &self.page).await
     }
@@ -93,4 +106,29 @@ impl ListQuery {
             && self.filter.target.as_ref().is_none_or(|wanted| wanted.folded() == target)
             && self.search.as_deref().is_none_or(|part| subject.contains(part) || target.contains(part))
     }
+}
+
+/// The requests that contain the text, until there are more than `limit`. A value that the caller may not read finds nothing.
+async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &str, limit: usize) -> Result<Vec<Scanned>, StoreError> {
+    let has_text = |name: &str| edits::folded(name).contains(text);
+    let mut found = Vec::new();
+    for part in rows.chunks(VALUES_AT_ONCE) {
+        let changes = part.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
+        let values = values::of_requests(store, &changes).await?;
+        for one in part {
+            let mut names = vec![one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
+            for value in values.get(one.operation_id.as_str()).into_iter().flatten() {
+                if sight.may(Act::ReadSentValue, &one.about().in_file(&value.path)) {
+                    names.extend([value.path.as_str(), value.key.as_str(), value.new.as_deref().unwrap_or_default()]);
+                }
+            }
+            if names.into_iter().any(has_text) {
+                found.push(one.clone());
+            }
+        }
+        if found.len() > limit {
+            break;
+        }
+    }
+    Ok(found)
 }

@@ -22,6 +22,7 @@ use shared::read::secrets::AllPatterns;
 use shared::read::values;
 use shared::read::values::apply;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
+use shared::{Store, StoreError};
 
 use crate::answer::{self, Answered};
 use crate::caller::Caller;
@@ -40,14 +41,20 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 }
 
 async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
-    let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
-    add_values(state, sight, &mut requests).await?;
+    let requests = listed(&state.store, sight, items).await.map_err(problems::store)?;
     answer::ok(&RequestPage { requests, next_cursor })
 }
 
-async fn add_values(state: &AdmitState, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), Problem> {
+/// Requests that the caller may see, as a list has them.
+pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestView>) -> Result<Vec<RequestAnswer>, StoreError> {
+    let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
+    add_values(store, sight, &mut requests).await?;
+    Ok(requests)
+}
+
+async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut found = values::of_requests(&state.store, &changes).await.map_err(problems::store)?;
+    let mut found = values::of_requests(store, &changes).await?;
     for request in requests {
         request.values = found.remove(&request.operation_id).unwrap_or_default();
         redact::values_of_request(sight, request);
@@ -77,7 +84,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     }
     let details = details(state, &sight, &request).await?;
     let mut shown = redact::request(&sight, request, details);
-    add_values(state, &sight, std::slice::from_mut(&mut shown)).await?;
+    add_values(&state.store, &sight, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
     answer::ok(&shown)
 }
 

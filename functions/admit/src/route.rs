@@ -60,7 +60,7 @@ routes! { |state, caller, id, request|
     "POST" "/reviews/decisions" => reviews::decide(state, caller, request),
     "GET" "/batches" => batches::list(state, caller, request),
     "GET" "/batches/{id}" => batches::show(state, caller, id),
-    "GET" "/status" => batches::status(state, caller),
+    "GET" "/status" => batches::status(state, caller, request),
     "GET" "/history" => history::show(state, request),
 }
 

@@ -144,6 +144,7 @@ async fn every_route_responds_as_the_api_description_says() {
         contract.call(&server, Method::DELETE, "/holds/{operation_id}", &hold, None, status).await;
     }
     contract.call(&server, get.clone(), "/status", "/status", None, 200).await;
+    contract.call(&server, get.clone(), "/status", "/status?view=queue", None, 200).await;
     contract.call(&server, get.clone(), "/health", "/health", None, 200).await;
     contract.call(&server, get.clone(), "/download/{name}", "/download/muster-plan9-mips", None, 404).await;
     contract.call(&server, get.clone(), "/metrics", "/metrics", None, 200).await;

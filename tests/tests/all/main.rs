@@ -58,6 +58,7 @@ mod order_table;
 mod persons;
 mod places;
 mod plans;
+mod queue;
 mod rearming;
 mod record;
 mod relay_reads;

@@ -278,7 +278,10 @@ pub async fn requests(store: &Store, filter: &RequestFilter, page: &Page<Operati
 }
 
 /// These requests, newest first.
-pub(in crate::read) async fn with_ids(store: &Store, ids: &[OperationId]) -> Result<Vec<RequestView>, StoreError> {
+pub async fn with_ids(store: &Store, ids: &[OperationId]) -> Result<Vec<RequestView>, StoreError> {
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
     let rows = store.rows::<Columns>(LIST_OF_IDS, (serde_json::json!(ids).to_string(),)).await?;
     views_from(store, rows).await
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use model::ids::PartitionKey;
 use model::moment::Moment;
-use model::state::OperationStatus;
+use model::state::{BatchStatus, OperationStatus};
 use mysql_async::Value;
 use mysql_async::prelude::FromRow;
 use serde::Serialize;
@@ -26,6 +26,8 @@ pub struct History {
     pub days: Vec<Day>,
     /// `false`: there are more requests than are counted, so the first days may lack some.
     pub complete: bool,
+    /// Of all these days.
+    pub median_merge_s: Option<f64>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
@@ -42,6 +44,8 @@ pub struct Day {
     pub failed: u64,
     /// Also the changes that a newer one has superseded.
     pub withdrawn: u64,
+    /// Batches with a merge request that ended on this day. A second run of a pipeline is not counted.
+    pub pipelines: u64,
 }
 
 /// The class of a request's duration. The classes differ by a fifth, so the median does not need a row for each request.
@@ -93,6 +97,12 @@ const COUNT_REQUESTS: &str = sql!(
 /// The parts of [`COUNT_REQUESTS`] that take the first day and a limit.
 const ENDED_PARTS: usize = 4;
 
+/// For each day: the wanted batches with a merge request, and all that were read.
+const COUNT_PIPELINES: &str = "/* history.count_pipelines */ \
+    SELECT DATE(settled_at) AS ended, COUNT(CASE WHEN ? IS NULL OR partition_key = ? THEN mr_iid END), COUNT(*) \
+    FROM (SELECT settled_at, partition_key, mr_iid FROM merge_batch FORCE INDEX (idx_status_updated) \
+        WHERE status = ? AND updated_at >= ? ORDER BY status DESC, updated_at DESC LIMIT ?) batch GROUP BY ended";
+
 const READ_TODAY: &str = "/* history.read_today */ SELECT DATE(CURRENT_TIMESTAMP(6))";
 
 /// Requests with the same days, status and class of duration.
@@ -117,15 +127,23 @@ pub async fn history(store: &Store, partition: Option<&PartitionKey>, days: u32)
     let first = days[0].to_sql();
     let mut params: Vec<Value> = vec![partition.into(), partition.into(), REQUESTS_MAX.into()];
     params.extend(std::iter::repeat_n([Value::from(&first), REQUESTS_MAX.into()], ENDED_PARTS).flatten());
-    params.extend([first.into(), partition.into(), partition.into()]);
+    params.extend([Value::from(&first), partition.into(), partition.into()]);
     let mut alike: Vec<Alike> = store.rows(COUNT_REQUESTS, params).await?;
     let mut read: BTreeMap<Option<u8>, u64> = BTreeMap::new();
     for one in alike.iter().filter(|one| one.part.is_some()) {
         *read.entry(one.part).or_default() += one.requests;
     }
     alike.retain(|one| one.is_wanted);
-    let days = days.into_iter().map(|day| count(day, &alike)).collect();
-    Ok(History { days, complete: read.values().all(|requests| *requests < u64::from(REQUESTS_MAX)) })
+    let mut complete = read.values().all(|requests| *requests < u64::from(REQUESTS_MAX));
+    let mut batches = Vec::new();
+    for status in [BatchStatus::Succeeded, BatchStatus::Failed] {
+        let rows = store.rows::<(Moment, u64, u64)>(COUNT_PIPELINES, (partition, partition, status, &first, REQUESTS_MAX)).await?;
+        complete &= rows.iter().map(|(_, _, read)| read).sum::<u64>() < u64::from(REQUESTS_MAX);
+        batches.extend(rows);
+    }
+    let pipelines = |day: Moment| batches.iter().filter(|(ended, ..)| *ended == day).map(|(_, wanted, _)| wanted).sum::<u64>();
+    let counted = days.iter().map(|&day| Day { pipelines: pipelines(day), ..count(day, &alike) }).collect();
+    Ok(History { days: counted, complete, median_merge_s: median_merge_s(&days, &alike) })
 }
 
 fn days_until(today: Moment, days: u32) -> Vec<Moment> {
@@ -141,7 +159,8 @@ fn count(day: Moment, alike: &[Alike]) -> Day {
     let still_failed = alike.iter().filter(|one| one.status == OperationStatus::Failed && one.asked == day);
     Day {
         open: alike.iter().filter(is_open).map(|one| one.requests).sum(),
-        median_merge_s: median_merge_s(day, alike),
+        median_merge_s: median_merge_s(&[day], alike),
+        pipelines: 0,
         merged: ended_so(OperationStatus::Merged),
         rejected: ended_so(OperationStatus::Rejected),
         failed: ended_so(OperationStatus::Closed) + still_failed.map(|one| one.requests).sum::<u64>(),
@@ -151,8 +170,8 @@ fn count(day: Moment, alike: &[Alike]) -> Day {
 }
 
 /// The mean of the class that contains the median.
-fn median_merge_s(day: Moment, alike: &[Alike]) -> Option<f64> {
-    let is_it = |one: &&Alike| one.status == OperationStatus::Merged && one.ended == Some(day);
+fn median_merge_s(days: &[Moment], alike: &[Alike]) -> Option<f64> {
+    let is_it = |one: &&Alike| one.status == OperationStatus::Merged && one.ended.is_some_and(|ended| days.contains(&ended));
     let mut merged: Vec<&Alike> = alike.iter().filter(is_it).collect();
     merged.sort_by(|a, b| a.took_s.total_cmp(&b.took_s));
     let middle = merged.iter().map(|one| one.requests).sum::<u64>().div_ceil(2);
@@ -189,9 +208,9 @@ mod tests {
     fn the_median_is_the_time_of_the_middle_request() {
         let day = "2027-01-01";
         let merged = |requests, took_s| alike(day, Some(day), OperationStatus::Merged, requests, took_s);
-        assert_eq!(median_merge_s(midnight(day), &[merged(1, 400.0), merged(5, 3.0), merged(4, 60.0)]), Some(3.0));
-        assert_eq!(median_merge_s(midnight(day), &[merged(1, 400.0), merged(4, 60.0), merged(2, 3.0)]), Some(60.0));
-        assert_eq!(median_merge_s(midnight(day), &[]), None);
+        assert_eq!(median_merge_s(&[midnight(day)], &[merged(1, 400.0), merged(5, 3.0), merged(4, 60.0)]), Some(3.0));
+        assert_eq!(median_merge_s(&[midnight(day)], &[merged(1, 400.0), merged(4, 60.0), merged(2, 3.0)]), Some(60.0));
+        assert_eq!(median_merge_s(&[midnight(day)], &[]), None);
     }
 
     #[test]

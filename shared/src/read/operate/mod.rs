@@ -7,6 +7,7 @@ pub mod history;
 pub mod hot_rows;
 pub mod landed;
 pub mod ops_show;
+pub mod queue;
 pub mod status;
 pub mod waits;
 pub mod why;

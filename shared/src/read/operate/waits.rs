@@ -96,12 +96,10 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
     }
     let situation = situation(store, &request.partition, Some(&request.operation_id)).await?;
     // A review has no estimate.
-    let mut durations = match Wait::of_request(&situation, request.revokes()) {
-        Wait::People => Vec::new(),
-        _ => store.rows::<(u64,)>(LIST_DURATIONS, (&request.partition,)).await?,
+    let usual_s = match Wait::of_request(&situation, request.revokes()) {
+        Wait::People => None,
+        _ => usual_duration_s(store, &request.partition).await?,
     };
-    durations.sort_unstable();
-    let usual_s = durations.get(durations.len() / 2).map(|(seconds,)| *seconds);
     let mut waits = tell_requester(&situation, request.revokes(), usual_s);
     // The batch of a request may already have merged, so a member gets no warning.
     if matches!(request.status, OperationStatus::Waiting) && !situation.is_member {
@@ -119,6 +117,13 @@ pub async fn waits_for(store: &Store, request: &RequestView) -> Result<Option<Wa
         waits.about_s = None;
     }
     Ok(Some(waits))
+}
+
+/// The median duration of the partition's last merged batches.
+pub async fn usual_duration_s(store: &Store, partition: &str) -> Result<Option<u64>, StoreError> {
+    let mut durations = store.rows::<u64>(LIST_DURATIONS, (partition,)).await?;
+    durations.sort_unstable();
+    Ok(durations.get(durations.len() / 2).copied())
 }
 
 async fn has_held_key(store: &Store, request: &RequestView) -> Result<bool, StoreError> {

@@ -66,6 +66,8 @@ async fn reads(company: &Company, tried: &mut Tried) {
     let file = format!("?path={SHOP}&key=tag&target=production");
     for (route, rest, text, expected) in [
         ("/status", "", "default", ALL),
+        ("/status", "?view=queue", grant, OF_ACCESS),
+        ("/status", "?view=queue", "v41", "approver holder reader operator"),
         ("/history", "", "days", ALL),
         ("/repositories", "", "partitions", ALL),
         ("/me", "", "name", ALL),
@@ -79,6 +81,9 @@ async fn reads(company: &Company, tried: &mut Tried) {
         ("/reviews", "?view=all", "\"subject\"", OF_REVIEWS),
         ("/reviews/decisions", "", "\"kim\"", OF_REVIEWS),
         ("/holds", "", hold, OF_FILE),
+        ("/holds", "", "\"may_release\":true", "approver holder operator"),
+        ("/values", "?value=V41", "v41", OF_FILE),
+        ("/values", "?value=v40", "v41", ""),
         ("/values", "", "v41", OF_FILE),
         ("/values", "", "\"may_release\":true", "approver holder operator"),
         ("/values/history", file.as_str(), "v40", OF_FILE),
@@ -87,6 +92,7 @@ async fn reads(company: &Company, tried: &mut Tried) {
         ("/requests/{id}", hold, hold, "docs approver holder reader operator"),
         ("/requests/{id}", hold, "v4", "approver holder reader operator"),
         ("/requests", "?target=production", "v4", "approver holder reader operator"),
+        ("/requests", "?text=V41", hold, "approver holder reader operator"),
         ("/proposals", "", proposal.as_str(), "docs proposer approver reader operator"),
         ("/proposals", "", "nine", "proposer approver reader operator"),
         ("/proposals/{id}", proposal.as_str(), "\"old\":\"one\"", "proposer approver reader operator"),
