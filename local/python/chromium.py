@@ -7,12 +7,14 @@ MUSTER_BROWSER can name a Chromium or Chrome that is not on PATH. MUSTER_SCREENS
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
+from typing import Any
 
-from playwright.sync_api import Browser, Page, expect, sync_playwright
+from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
 NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
 # The browser may call only the servers under test.
@@ -118,6 +120,32 @@ def new_page(browser: Browser, url: str) -> tuple[Page, list[str]]:
     page.on("pageerror", lambda error: errors.append(str(error)) if page.url.startswith(url) else None)
     page.on("console", lambda message: errors.append(message.text) if message.type == "error" and page.url.startswith(url) else None)
     return page, errors
+
+
+def api(page: Page, path: str) -> dict[str, Any]:
+    """Reads from the API of the page, without a token."""
+    return dict(page.request.get(page.url.split("#")[0] + path).json())
+
+
+def answer(page: Page, pattern: str, body: object) -> None:
+    """From now on, the test answers these calls of the page."""
+    page.route(re.compile(pattern), lambda route: route.fulfill(json=body))
+
+
+def read_again(page: Page) -> None:
+    """Lets the page replace its view now. By itself, it does so after some seconds."""
+    page.locator("main > section").evaluate("view => { view.dataset.old = ''; document.dispatchEvent(new Event('visibilitychange')); }")
+    expect(page.locator("[data-old]")).to_have_count(0)
+
+
+def read_until(page: Page, wanted: Locator) -> None:
+    pause_ms = 300
+    for _ in range(LIMIT_MS // pause_ms):
+        if wanted.count() > 0:
+            break
+        page.wait_for_timeout(pause_ms)
+        read_again(page)
+    expect(wanted).to_be_visible()
 
 
 def look(page: Page, name: str) -> None:

@@ -89,9 +89,9 @@ class Story:
         expect(page.locator("main li")).to_contain_text(["waits for approval", "denied", "merged", "merged"])
         expect(page.locator("main")).not_to_contain_text("wiki")
         look(page, "my requests with an open one")
-        page = self.open("olga", "")
+        page = self.open("olga", "decisions")
         expect(page.get_by_role("region", name="Waiting for approval")).to_contain_text("which shortens the access")
-        look(page, "overview with open proposals")
+        look(page, "inbox with open proposals")
 
     def a_problem_is_said_once_in_the_words_of_the_form(self) -> None:
         page = self.open("ann", "ask/prod-db")
@@ -145,7 +145,7 @@ class Story:
         expect(page.locator("main")).to_contain_text("cannot approve your own request")
         page = self.open("bob", "")
         expect(page.get_by_role("region", name="Break-glass to review")).to_contain_text("Payments fail.")
-        look(page, "overview with break-glass")
+        look(page, "inbox with break-glass")
         page.get_by_role("link", name="Decide").click()
         expect(page.locator("main")).to_contain_text("An approval shortens the access")
         look(page, "decision that shortens")

@@ -7,15 +7,17 @@ SAMPLES    `muster serve --demo --samples`
 EMPTY      It has no partition.
 """
 
-import functools
 import re
 import sys
 
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 
 import chromium
-from chromium import look
+import page_deploys
+import page_queue
+from chromium import answer, api, look, read_again, read_until
 
+SEARCH = "Id, value, file or person"
 HOSTILE = "<img src=x onerror=document.title='hacked'>"
 
 
@@ -25,7 +27,9 @@ def main(arguments: list[str]) -> int:
         sys.exit(__doc__)
     busy, samples, empty = arguments
     with chromium.started() as browser:
-        steps = [*((busy, step) for step in STEPS), *((samples, step) for step in SAMPLE_STEPS), (empty, learns_what_to_do_first)]
+        steps = [*((samples, step) for step in SAMPLE_STEPS), *((busy, step) for step in STEPS), (empty, learns_what_to_do_first)]
+        # The pipelines of the burst have run during the other steps.
+        steps.append((samples, page_queue.sees_that_only_the_bad_change_of_the_burst_fails))
         for url, step in steps:
             page, errors = chromium.new_page(browser, url)
             page.goto(url)
@@ -40,10 +44,11 @@ def main(arguments: list[str]) -> int:
 def reads(page: Page) -> None:
     """Opens the partition's batch, then a request of the batch and its history."""
     card = page.get_by_role("article")
-    expect(card.get_by_role("heading")).to_contain_text("default")
-    expect(card).to_contain_text("10000 waiting, the oldest for ")
+    expect(card.get_by_role("heading", level=2)).to_contain_text("default")
+    expect(card.get_by_role("group", name="Waiting")).to_contain_text(re.compile("10000, the oldest for .*and 9993 more"))
+    expect(card.get_by_role("group", name="Running")).to_contain_text("ann@example.com gets billing-db")
     expect(card.get_by_role("link", name="merge request !1")).to_have_attribute("href", re.compile("/-/merge_requests/1$"))
-    look(page, "overview of an operator")
+    look(page, "long queue")
     card.get_by_role("link", name="Batch 1", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Batch 1 running")
     expect(page.locator("ol.timeline")).to_contain_text("Started with 1 request")
@@ -59,19 +64,18 @@ def reads(page: Page) -> None:
 
 
 def searches(page: Page) -> None:
-    page.get_by_role("navigation").get_by_role("link", name="Find requests").click()
+    page.get_by_role("navigation").get_by_role("link", name="Activity").click()
     # Her request is older than the 10,000 others, so the search needs several calls.
-    page.get_by_label("Person, target or file").fill("Ann@")
+    page.get_by_label(SEARCH).fill("Ann@")
     page.get_by_role("button", name="Search").click()
     rows = page.locator("main li")
     expect(rows).to_have_text([re.compile("^Access to billing-db for ann@example.com")])
-    page.get_by_label("Person, target or file").fill("nobody")
+    page.get_by_label(SEARCH).fill("nobody")
     page.get_by_role("button", name="Search").click()
     expect(page.locator("main")).to_contain_text("No requests found")
     page.get_by_role("link", name="Muster", exact=True).click()
     page.get_by_role("link", name="default", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Partition default")
-    expect(page.get_by_role("region", name="Requests today").or_(page.get_by_role("region", name="The last days"))).to_be_visible()
     page.get_by_role("link", name="Requests that wait").click()
     expect(page.get_by_label("State")).to_have_value("WAITING")
     first = rows.first
@@ -98,8 +102,8 @@ def uses_the_keyboard(page: Page) -> None:
     page.keyboard.press("Enter")
     expect(page.locator("main")).to_be_focused()
     expect(heading).to_have_text("Batch 1 running")
-    page.get_by_role("navigation").get_by_role("link", name="Find requests").press("Enter")
-    page.get_by_label("Person, target or file").focus()
+    page.get_by_role("navigation").get_by_role("link", name="Activity").press("Enter")
+    page.get_by_label(SEARCH).focus()
     page.keyboard.type("ann@example.com")
     page.keyboard.press("Enter")
     expect(page.locator("main li")).to_contain_text(["Access to billing-db for ann@example.com"])
@@ -108,9 +112,9 @@ def uses_the_keyboard(page: Page) -> None:
 def follows_a_link_that_is_pressed_during_a_read(page: Page) -> None:
     page.get_by_role("link", name="default", exact=True).hover()
     page.mouse.down()
-    with page.expect_response(re.compile(r"/batches\?limit=100$")) as answer:
+    with page.expect_response(re.compile(r"/status\?")) as status:
         page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
-    answer.value.finished()
+    status.value.finished()
     # Each call lets the page do what it has to do with the answer.
     for _ in range(20):
         page.evaluate("new Promise((done) => setTimeout(done))")
@@ -129,7 +133,7 @@ def pauses_and_resumes(page: Page) -> None:
     dialog.get_by_label("Reason").fill(HOSTILE)
     page.keyboard.press("Enter")
     card = page.get_by_role("article").first
-    expect(card).to_contain_text(f"Paused by developer@localhost: {HOSTILE}")
+    expect(card).to_contain_text(f"An operator must resume the rounds. Paused by developer@localhost: {HOSTILE}")
     expect(page.locator("main img")).to_have_count(0)
     look(page, "paused partition")
     page.get_by_role("button", name="Resume rounds…").click()
@@ -140,6 +144,7 @@ def pauses_and_resumes(page: Page) -> None:
 
 
 def asks_without_rules_and_withdraws(page: Page) -> None:
+    page.get_by_role("navigation").get_by_role("link", name="Access", exact=True).click()
     page.get_by_role("navigation").get_by_role("link", name="Ask for access").click()
     page.get_by_role("link", name="billing-db", exact=True).click()
     page.get_by_label("Person").fill(" zoe@example.com ")
@@ -157,19 +162,26 @@ def asks_without_rules_and_withdraws(page: Page) -> None:
 def switches_between_persons(page: Page) -> None:
     """The operator sees the hold. The requester reads the error of the CI, and cannot decide her proposal. The approver can."""
     expect(page.get_by_role("button", name="operator", pressed=True)).to_be_visible()
-    expect(page.get_by_role("region", name="Holds")).to_contain_text("image.tag in apps/search.yaml")
-    look(page, "overview of the samples")
+    expect(page.get_by_role("button", name="Release hold: apps/search.yaml image.tag")).to_be_visible()
     page.get_by_role("button", name="requester").click()
     expect(page.locator("#account")).to_have_text("ann@example.com")
-    page.get_by_role("link", name="apps/reports.yaml").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Deploys")
+    page.get_by_role("navigation").get_by_role("link", name="Queue").click()
+    lane = page.get_by_role("article", name="default")
+    expect(lane).to_contain_text(re.compile("7 requests.*ann@example.com gets dashboards.*and 4 more"))
+    expect(lane).not_to_contain_text("greta")
+    expect(page.get_by_role("button", name=re.compile("Release|Pause"))).to_have_count(0)
+    failed = page.get_by_role("list", name="Failed requests").get_by_role("link", name="apps/reports.yaml")
+    read_until(page, failed)
+    failed.click()
     expect(page.locator("main")).to_contain_text("apps/reports.yaml: the role superuser is forbidden")
     expect(page.locator("main")).to_contain_text("To give it up, press Withdraw.")
     expect(page.locator("dt")).to_contain_text(["File", "Key", "Value"])
     expect(page.locator("dd")).to_contain_text(["apps/reports.yaml", "database.role", "superuser"])
     expect(page.locator("main")).not_to_contain_text(re.compile("subject|target|place|DELETE", re.IGNORECASE))
     look(page, "failed request")
-    page.go_back()
-    page.get_by_role("listitem").filter(has_text="waits for approval").get_by_role("link").click()
+    page.get_by_role("navigation").get_by_role("link", name="Inbox").click()
+    page.get_by_role("link", name="Access to warehouse").click()
     expect(page.locator("main")).to_contain_text("You cannot decide on your own request.")
     page.get_by_role("button", name="approver").click()
     page.set_viewport_size(chromium.TELEPHONE)
@@ -179,46 +191,17 @@ def switches_between_persons(page: Page) -> None:
     assert page.evaluate("scrollY") == 0
     approve.click()
     expect(page.locator("ol.timeline")).to_contain_text("bob@example.com approved")
-
-
-def rolls_back_releases_and_holds(page: Page) -> None:
-    """Staging and production stand side by side. The operator rolls production back, and the requester can only read that."""
-    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
-    cart = page.get_by_role("table", name="Values: staging, production").get_by_role("row").filter(has_text="apps/*/cart.yaml")
-    expect(cart.get_by_role("link")).to_have_text(["v13", "v12"])
-    look(page, "deploys")
-    cart.get_by_role("link", name="v12").click()
-    now = page.get_by_role("region", name="Now")
-    history = page.get_by_role("region", name="History")
-    dialog = page.get_by_role("dialog")
-    expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
-    now.get_by_role("button", name="Roll back").click()
-    expect(dialog).to_contain_text("v12 → v11")
-    expect(dialog).to_contain_text("If this change needs an approval, nothing is held before it is approved.")
-    dialog.get_by_label("Reason").fill("the cart is empty")
-    look(page, "rollback")
-    dialog.get_by_role("button", name="Roll back").click()
-    expect(now).to_contain_text("held by olga@example.com: the cart is empty")
-    expect(history.get_by_role("link").first).to_have_text("v12 → v11")
-    look(page, "history of a value")
-    now.get_by_role("button", name="Release").click()
-    dialog.get_by_role("button", name="Release").click()
-    now.get_by_role("button", name="Hold").click()
-    expect(dialog).to_contain_text("stays v11")
-    dialog.get_by_label("Reason").fill("the audit")
-    dialog.get_by_role("button", name="Hold").click()
-    expect(now).to_contain_text("held by olga@example.com: the audit")
-    page.get_by_role("button", name="requester").click()
-    expect(page.locator("#account")).to_have_text("ann@example.com")
-    expect(now).to_contain_text("v11")
-    expect(page.locator("main").get_by_role("button")).to_have_count(0)
+    page.get_by_role("link", name="Muster", exact=True).click()
+    expect(page.get_by_role("navigation").locator("[aria-current=true]")).to_have_text(["Inbox 2"])
+    expect(page.get_by_role("region", name="Accesses to review")).to_contain_text("2 accesses")
+    look(page, "inbox")
 
 
 def finds_a_person(page: Page) -> None:
     """Ann's access to the wiki is adopted. It is among her accesses, and is no request."""
     navigation = page.get_by_role("navigation")
     main = page.locator("main")
-    navigation.get_by_role("link", name="Who has access").click()
+    navigation.get_by_role("link", name="Access", exact=True).click()
     expect(main.get_by_role("listitem")).to_have_text(
         [
             re.compile(r"^billing-db\d persons · owner: bob@example.com$"),
@@ -238,28 +221,43 @@ def finds_a_person(page: Page) -> None:
     expect(page.get_by_role("region", name="Requests")).to_contain_text("dashboards")
     expect(page.get_by_role("region", name="Requests")).not_to_contain_text("wiki")
     look(page, "person")
-    navigation.get_by_role("link", name="Find requests").click()
-    page.get_by_label("Person, target or file").fill("wik")
+    navigation.get_by_role("link", name="Activity").click()
+    page.get_by_label(SEARCH).fill("wik")
     page.keyboard.press("Enter")
     expect(main.get_by_role("listitem")).to_have_text([re.compile("^Access to wiki for greta@example.com")])
     navigation.get_by_role("link", name="My requests").click()
     expect(main).to_contain_text("Change of image.tag in apps/search.yaml")
 
 
-def opens_the_menu_on_a_telephone(page: Page) -> None:
-    page.set_viewport_size(chromium.TELEPHONE)
-    expect(page.get_by_role("navigation")).to_be_hidden()
-    page.get_by_role("button", name="Menu").click()
-    look(page, "menu")
-    page.set_viewport_size(chromium.TELEPHONE)
-    page.get_by_role("navigation").get_by_role("link", name="My accesses").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("My accesses")
-    expect(page.get_by_role("navigation")).to_be_hidden()
+def finds_an_id_a_value_and_a_file(page: Page) -> None:
+    [request] = api(page, "requests?text=v13")["requests"]
+    page.get_by_role("banner").get_by_label("Search").fill(request["operation_id"][-8:])
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("region", name="With this id")).to_contain_text("v12 → v13")
+    for text, service, change in (("staging/mail", "mail", "v3 → v4"), ("V13", "cart", "v12 → v13")):
+        page.get_by_label(SEARCH).fill(text)
+        page.keyboard.press("Enter")
+        expect(page.get_by_role("region", name="Values now").locator("tbody tr")).to_have_text([re.compile(f"^{service}")])
+        expect(page.get_by_role("region", name="Requests").get_by_role("listitem")).to_have_text([re.compile(change)])
+    look(page, "found value")
+
+
+def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:
+    """The places of the samples take any role, and nobody edits their files. So the test adds both to real answers."""
+    [offer] = api(page, "offers?target=wiki")["offers"]
+    by_hand = {"commit": "1234abcd" * 5, "author": "finn", "confirmed": False}
+    answer(page, r"/offers\?target=wiki$", {"offers": [{**offer, "roles": ["maintainers", "members"]}]})
+    answer(page, r"/accesses\?target=wiki", {"accesses": [{**api(page, "accesses?target=wiki")["accesses"][0], "by_hand": by_hand}]})
+    page.evaluate("location.hash = '#/ask/wiki'")
+    expect(page.get_by_label("Role").locator("option")).to_contain_text(["maintainers", "members"])
+    page.evaluate("location.hash = '#/targets/wiki'")
+    expect(page.locator("tbody tr")).to_have_text([re.compile("by hand.*commit 1234abcd by finn")])
+    look(page, "entry by hand")
 
 
 def reads_problems_in_the_words_of_the_page(page: Page) -> None:
     """The test answers for the server, so that the page gets each form of a problem and of a wait."""
-    request = page.request.get(f"{page.url}requests?search=reports").json()["requests"][0]
+    request = api(page, "requests?search=reports")["requests"][0]
     path = f"requests/{request['operation_id']}"
     waits = {"reason": "paused", "about_s": None, "paused_by": "olga@example.com", "pause_reason": "release freeze", "position": 3}
     missing = 'apps/reports.yaml: the file does not exist; send "create" to make it'
@@ -273,10 +271,9 @@ def reads_problems_in_the_words_of_the_page(page: Page) -> None:
         ({**withdrawn, "code": "target_red", "explanation": "the branch is broken"}, re.compile(r"^The branch is broken\.$")),
         ({**withdrawn, "code": "pipeline_failed", "explanation": "a job of the pipeline failed"}, None),
     ):
-        answer = {**request, "code": None, "explanation": None, "message": None, **members}
-        page.route(f"**/{path}", functools.partial(answer_with, answer))
+        answer(page, f"/{path}$", {**request, "code": None, "explanation": None, "message": None, **members})
         page.goto(f"{page.url.split('#')[0]}#/{path.replace('requests', 'request')}")
-        page.reload()
+        read_again(page)
         if words:
             expect(page.locator("main .notice")).to_contain_text(words)
         else:
@@ -284,15 +281,10 @@ def reads_problems_in_the_words_of_the_page(page: Page) -> None:
             expect(page.locator("main .notice")).to_have_count(0)
 
 
-def answer_with(body: object, route: Route) -> None:
-    route.fulfill(json=body)
-
-
 def learns_what_to_do_first(page: Page) -> None:
-    expect(page.get_by_role("region", name="Partitions")).to_contain_text("muster partition set")
-    expect(page.get_by_role("region", name="Newest requests")).to_contain_text("They need a partition.")
+    expect(page.locator("main")).to_contain_text("Muster knows no repository. Run muster setup")
     expect(page.get_by_role("complementary", name="Demo")).to_have_count(0)
-    look(page, "overview without a partition")
+    look(page, "queue without a partition")
 
 
 STEPS = (
@@ -305,10 +297,14 @@ STEPS = (
 )
 SAMPLE_STEPS = (
     finds_a_person,
-    opens_the_menu_on_a_telephone,
+    page_deploys.rolls_back_releases_and_holds,
+    page_queue.sees_a_batch_and_sends_a_burst,
+    page_queue.reads_who_must_act,
+    page_deploys.finds_the_trouble_among_300_services,
+    finds_an_id_a_value_and_a_file,
+    chooses_a_role_and_sees_an_entry_by_hand,
     reads_problems_in_the_words_of_the_page,
     switches_between_persons,
-    rolls_back_releases_and_holds,
 )
 
 if __name__ == "__main__":

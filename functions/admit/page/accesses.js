@@ -2,12 +2,13 @@
 
 import { nextPage } from "muster/address.js";
 import { postRequest, read, readSeldom } from "muster/api.js";
-import { ago, element, link, row, rows, screenOf, time } from "muster/elements.js";
+import { ago, element, link, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { button, confirmThen, field, textInput } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
 import { askAddress, askButton, mayAsk } from "muster/offers.js";
+import { inboxRow } from "muster/proposals.js";
 import { repositoryOf } from "muster/titles.js";
-import { ACCESS_STATES, attributesInWords, label } from "muster/words.js";
+import { ACCESS_STATES, attributesInWords, label, state } from "muster/words.js";
 
 /** @import { Access } from "muster/answers.js" */
 
@@ -23,9 +24,14 @@ export function accessEnd(access) {
     left > 0 ? "ends " : "ended ", ago(access.expires_at), ", on ", time(access.expires_at));
 }
 
-/** @param {Access} access @returns {HTMLElement | false} */
+/** Marks an entry that a person has written in Git. @param {Access} access */
+export function byHand({ by_hand }) {
+  return by_hand && (by_hand.confirmed ? state("by hand, adopted", "none") : state("by hand", "wait"));
+}
+
+/** @param {Access} access */
 export function accessState(access) {
-  return access.status !== "ACTIVE" && label(ACCESS_STATES, access.status);
+  return [access.status !== "ACTIVE" && label(ACCESS_STATES, access.status), byHand(access)];
 }
 
 /** Gives up the caller's own access, or removes that of another person. @param {Access} access */
@@ -56,17 +62,14 @@ async function accessRow(access) {
     offer?.may_revoke && revokeButton(access));
 }
 
-/**
- * @param {number} limit
- * @param {string | null} cursor
- */
-export async function ownAccesses(limit, cursor) {
-  const { accesses, next_cursor } = await read("accesses", { subject: me.person ?? me.name, limit: String(limit), cursor });
-  return { list: rows(await Promise.all(accesses.map(accessRow)), "Muster knows no access of yours."), next_cursor };
-}
-
 /** @param {URLSearchParams} query */
 export async function myAccessesView(query) {
-  const { list, next_cursor } = await ownAccesses(ACCESSES_A_PAGE, query.get("cursor"));
-  return screenOf("My accesses", askButton(), list, nextPage("More accesses", next_cursor && { cursor: next_cursor }));
+  const [{ accesses, next_cursor }, { proposals }] = await Promise.all([
+    read("accesses", { subject: me.person ?? me.name, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
+    read("proposals", { view: "mine", status: "OPEN" }),
+  ]);
+  const open = proposals.filter((one) => one.action === "grant");
+  return screenOf("My accesses", askButton(), rows(await Promise.all(accesses.map(accessRow)), "Muster knows no access of yours."),
+    nextPage("More accesses", next_cursor && { cursor: next_cursor }),
+    open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))));
 }

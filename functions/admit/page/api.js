@@ -21,10 +21,12 @@ export class Refusal extends Error {
   /**
    * @param {number} status 0 where no answer came
    * @param {string} message
+   * @param {Problem | null} [problem]
    */
-  constructor(status, message) {
+  constructor(status, message, problem) {
     super(message);
     this.status = status;
+    this.problem = problem;
   }
 }
 
@@ -66,7 +68,7 @@ export async function call(path, options = {}) {
   if (answer.ok) return answer;
   /** @type {Problem | null} */
   const body = await answer.json().catch(() => null);
-  throw new Refusal(answer.status, problemInWords(answer.status, body));
+  throw new Refusal(answer.status, problemInWords(answer.status, body), body);
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { accessEnd, accessState } from "muster/accesses.js";
 import { go } from "muster/address.js";
-import { postRequest, read } from "muster/api.js";
+import { postRequest, read, readSeldom } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, field, textInput, writingForm } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
@@ -20,6 +20,11 @@ function allowsRole(rule, role) {
   const form = (/** @type {string} */ pattern) =>
     new RegExp(`^${pattern.replace(/[.+?^${}()|[\]\\]/g, "\\$&").replaceAll("*", ".*")}$`, "u");
   return rule.roles.length === 0 ? role === "" : rule.roles.some((pattern) => form(pattern).test(role));
+}
+
+/** The roles of a rule, with the existing ones in place of its patterns. @param {Rule} rule @param {string[]} existing */
+function namedRoles(rule, existing) {
+  return [...new Set([...rule.roles.filter((one) => !one.includes("*")), ...existing.filter((one) => allowsRole(rule, one))])];
 }
 
 /** @param {Rule} rule @returns {string} */
@@ -44,7 +49,7 @@ function needOfApproval(usual) {
 }
 
 /** @param {Offer} offer */
-export function offerRow(offer) {
+function offerRow(offer) {
   const usual = rulesOf(offer).filter((rule) => !rule.break_glass);
   const rules = usual.length > 0 ? usual : rulesOf(offer);
   const roles = new Set(rules.flatMap((rule) => rolesInWords(rule).split(", ")));
@@ -121,17 +126,26 @@ function lastsLongerThan(access, seconds) {
   return seconds + 1 < secondsLeft(access);
 }
 
+/** A rule has a pattern for the role, and the places name no roles. @param {Offer} offer */
+function takesAnyText(offer) {
+  return !offer.roles && rulesOf(offer).some((rule) => rule.roles.some((one) => one.includes("*")));
+}
+
 /**
  * @param {Offer} offer
  * @param {Access | undefined} current the caller's own access to this target, if there is one
+ * @param {string[]} inUse roles that persons have in this target
  */
-function askForm(offer, current) {
+function askForm(offer, current, inUse) {
   const rules = rulesOf(offer);
   const checkbox = (/** @type {string} */ name) => /** @type {HTMLInputElement} */ (element("input", { type: "checkbox", name }));
   const list = (/** @type {string} */ name) => /** @type {HTMLSelectElement} */ (element("select", { name }));
   const ownRole = typeof current?.attributes?.role === "string" ? current.attributes.role : "";
   const subject = textInput("subject", rules.some((rule) => rule.for_self) ? me.person : "", { required: "", maxlength: "128" });
-  const role = rules.some((rule) => rule.roles.some((one) => one.includes("*"))) ? textInput("role", ownRole) : list("role");
+  const existing = [...(offer.roles ?? inUse), ownRole].filter(Boolean);
+  const role = takesAnyText(offer) ? textInput("role", ownRole, { list: "roles" }) : list("role");
+  const known = [...new Set(rules.flatMap((rule) => namedRoles(rule, existing)))];
+  const suggestions = element("datalist", { id: "roles" }, known.map((value) => element("option", { value })));
   const length = list("length");
   const day = textInput("day", "", { type: "date" });
   const reason = commentInput("reason");
@@ -141,7 +155,8 @@ function askForm(offer, current) {
   emergency.checked = isAlwaysEmergency;
   emergency.disabled = isAlwaysEmergency;
   returns.checked = true;
-  const roleField = field("Role", role, role instanceof HTMLInputElement && `(${[...new Set(rules.map(rolesInWords))].join(", ")})`);
+  const hint = known.length > 0 ? `such as ${known.slice(0, 5).join(", ")}` : [...new Set(rules.map(rolesInWords))].join(", ");
+  const roleField = field("Role", role, role instanceof HTMLInputElement && `(${hint})`);
   const dayField = field("Last day", day);
   const returnsField = element("label", { class: "check" }, returns,
     `Afterwards, return to my present access${ownRole && ` as ${ownRole}`}`);
@@ -173,8 +188,8 @@ function askForm(offer, current) {
   /** @param {Rule[]} forPerson */
   function offerRoles(forPerson) {
     if (!(role instanceof HTMLSelectElement) || forPerson.length === 0) return;
-    const roles = [...new Set(forPerson.flatMap((rule) => (rule.roles.length > 0 ? rule.roles : [""])))];
-    offerOptions(role, roles.map((one) => [one, one || "No role"]), ownRole);
+    const roles = [...new Set(forPerson.flatMap((rule) => namedRoles(rule, ["", ...existing])))];
+    offerOptions(role, roles.map((one) => [one, one || (offer.roles ? "The default role" : "No role")]), ownRole);
     roleField.hidden = roles.every((one) => one === "");
   }
 
@@ -221,7 +236,7 @@ function askForm(offer, current) {
   const form = writingForm([
     (!me.person || me.other_names !== undefined || rules.some((rule) => rule.for_others)) && field("Person", subject),
     rules.some((rule) => rule.break_glass) && element("label", { class: "check" }, emergency, "This is an emergency (break-glass)"),
-    roleField, field("How long", length), dayField, returnsField, reasonField, outlook, warning,
+    roleField, suggestions, field("How long", length), dayField, returnsField, reasonField, outlook, warning,
   ], [element("button", { class: "primary" }, "Send request")], async () => {
     const chosen = role.value.trim();
     const own = ownAccess();
@@ -255,10 +270,13 @@ export async function askView(target) {
     return screenOf(title, null, empty(why, others));
   }
   const current = own?.accesses[0];
+  const visible = takesAnyText(offer) ? (await readSeldom("accesses", { target, limit: "100" })).accesses : [];
+  const inUse = visible.map((access) => access.attributes?.role).filter((role) => typeof role === "string");
+  const roles = (/** @type {Rule} */ rule) => (offer.roles && namedRoles(rule, offer.roles).join(", ")) || rolesInWords(rule);
   const allowed = rulesOf(offer).map((rule) =>
-    row(rolesInWords(rule), [rule.longest_s ? `up to ${period(rule.longest_s)}` : "for any time", approvalInWords(rule, "")]));
+    row(roles(rule), [rule.longest_s ? `up to ${period(rule.longest_s)}` : "for any time", approvalInWords(rule, "")]));
   return screenOf(title, null, element("div", { class: "columns uneven" },
-    panel("Your request", null, element("div", { class: "card" }, askForm(offer, current))),
+    panel("Your request", null, element("div", { class: "card" }, askForm(offer, current, inUse))),
     element("div", {},
       current && panel("Your access now", null,
         rows([row(attributesInWords(current.attributes) || "no role", [accessEnd(current)], accessState(current))])),

@@ -1,14 +1,17 @@
-// Pictures of the last days: small SVG charts, each with its numbers in words for those who cannot see it.
+// The last week as three numbers, as one small plot, and as a table.
 
-import { duration, element, panel } from "muster/elements.js";
+import { duration, element, table } from "muster/elements.js";
 
 /** @import { History } from "muster/answers.js" */
 
-/** @typedef {{name: string, colour: string, values: (number | null)[]}} Series */
+/** @typedef {History["days"][number]} Day */
 
-const WIDTH = 340;
-const HEIGHT = 130;
-const FLOOR = HEIGHT - 18;
+const WIDTH = 420;
+const HEIGHT = 104;
+const LEFT = 44;
+const FLOOR = 72;
+const BAR_WIDTH = 20;
+const BAR_HEIGHT = 58;
 const SVG = "http://www.w3.org/2000/svg";
 
 /**
@@ -23,74 +26,55 @@ function shape(name, attributes, text) {
   return made;
 }
 
-/**
- * Bars, one for each day; several series stand on one another.
- * @param {string} title
- * @param {string[]} days
- * @param {Series[]} series
- * @param {(value: number) => string} inWords
- * @returns {HTMLElement}
- */
-function barChart(title, days, series, inWords) {
-  const totals = days.map((_, at) => series.reduce((sum, one) => sum + (one.values[at] ?? 0), 0));
-  const top = Math.max(...totals, 0);
-  const picture = shape("svg", { class: "chart", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, role: "img" });
-  const said = (/** @type {number | null} */ value) => (value === null ? "none" : inWords(value));
-  const spoken = days.map((day, at) => `${day}: ${series.map((one) => `${one.name} ${said(one.values[at])}`).join(", ")}`);
-  picture.append(shape("title", {}, `${title}. ${spoken.join("; ")}`));
-  const step = WIDTH / Math.max(days.length, 1);
+/** A withdrawn or replaced request has needed no pipeline of its own, so it does not count. @param {Day} day */
+function requestsOf(day) {
+  return day.merged + day.failed + day.rejected;
+}
+
+/** @param {Day} day */
+function pipelinesOf(day) {
+  return day.pipelines ?? 0;
+}
+
+/** @param {Day[]} days */
+function plot(days) {
+  const name = "Requests, pipelines and the median time to merge of each day. The table has the numbers.";
+  const picture = shape("svg", { class: "chart", viewBox: `0 0 ${WIDTH} ${HEIGHT}`, role: "img", "aria-label": name });
+  const top = Math.max(...days.map(requestsOf), ...days.map(pipelinesOf));
+  /** @type {(x: number, y: number, text: string) => void} */
+  const write = (x, y, text) => picture.append(shape("text", { x, y, "text-anchor": "middle" }, text));
+  /** @type {(x: number, count: number, series: string) => void} */
+  const bar = (x, count, series) => {
+    if (count === 0) return;
+    const height = Math.max(2, (count / top) * BAR_HEIGHT);
+    picture.append(shape("rect", { x, y: FLOOR - height, width: BAR_WIDTH, height, rx: 2, class: series }));
+    write(x + BAR_WIDTH / 2, FLOOR - height - 3, count.toLocaleString("en", { notation: "compact" }));
+  };
   days.forEach((day, at) => {
-    let y = FLOOR;
-    for (const one of series) {
-      const height = top > 0 ? ((one.values[at] ?? 0) / top) * (FLOOR - 16) : 0;
-      y -= height;
-      const bar = shape("rect", { x: at * step + 2, y, width: Math.max(step - 4, 1), height, class: one.colour, fill: "currentcolor" });
-      bar.append(shape("title", {}, `${day}: ${one.name} ${inWords(one.values[at] ?? 0)}`));
-      picture.append(bar);
-    }
+    const middle = LEFT + ((at + 0.5) * (WIDTH - LEFT)) / days.length;
+    bar(middle - BAR_WIDTH - 1, requestsOf(day), "requests");
+    bar(middle + 1, pipelinesOf(day), "pipelines");
+    write(middle, FLOOR + 14, new Date(day.day).toLocaleDateString("en", { weekday: "short", timeZone: "UTC" }));
+    write(middle, FLOOR + 28, duration(day.median_merge_s).split(" ", 2).join(" ") || "–");
   });
-  picture.append(shape("line", { x1: 0, x2: WIDTH, y1: FLOOR, y2: FLOOR, stroke: "currentcolor", "stroke-opacity": 0.4 }));
-  picture.append(shape("text", { x: 2, y: 11 }, `most: ${inWords(top)}`));
-  picture.append(shape("text", { x: 0, y: HEIGHT - 4 }, days[0] ?? ""));
-  picture.append(shape("text", { x: WIDTH, y: HEIGHT - 4, "text-anchor": "end" }, days.at(-1) ?? ""));
-  const legend = series.length > 1 && element("ul", { class: "legend" },
-    series.map((one) => element("li", {}, element("span", { class: one.colour, "aria-hidden": "true" }, "■ "), one.name)));
-  return element("figure", { class: "card" }, element("figcaption", {}, title), picture, legend);
+  picture.append(shape("line", { x1: LEFT, x2: WIDTH, y1: FLOOR, y2: FLOOR }), shape("text", { x: 0, y: FLOOR + 28 }, "median"));
+  return picture;
 }
 
-/** The numbers of one day. @param {History["days"][number]} day */
-function figures(day) {
-  const all = [
-    ["open", day.open], ["merged", day.merged], ["rejected or failed", day.rejected + day.failed],
-    ["median time to merge", duration(day.median_merge_s) || "none"],
-  ];
-  return element("ul", { class: "figures" }, all.map(([name, value]) =>
-    element("li", { class: "card" }, element("strong", {}, value), " ", element("span", { class: "quiet" }, name))));
-}
-
-/**
- * Charts of the last days. A chart of one day would have one bar, so that day is shown as numbers.
- * @param {History} history
- * @returns {HTMLElement}
- */
-export function historyCharts(history) {
-  const today = history.days.at(-1);
-  const hasEarlierDays = history.days.slice(0, -1).some((day) => day.open + day.merged + day.rejected + day.failed + day.withdrawn > 0);
-  if (today && !hasEarlierDays) return panel("Requests today", null, figures(today));
-  const names = history.days.map((day) => day.day);
-  const count = (/** @type {number} */ value) => String(value);
-  /** @param {"open" | "median_merge_s" | "merged" | "rejected" | "failed" | "withdrawn"} member */
-  const daily = (member) => history.days.map((day) => day[member]);
-  return element("section", { "aria-label": "The last days" },
-    element("h2", {}, "The last days"),
-    !history.complete && element("p", { class: "quiet" }, "There are too many requests to count, so the first days lack some."),
-    element("div", { class: "cards" },
-      barChart("Open requests at the end of the day", names, [{ name: "open", colour: "run", values: daily("open") }], count),
-      barChart("Median time from request to merge", names, [{ name: "median", colour: "run", values: daily("median_merge_s") }], duration),
-      barChart("Outcomes", names, [
-        { name: "merged", colour: "good", values: daily("merged") },
-        { name: "rejected", colour: "wait", values: daily("rejected") },
-        { name: "failed", colour: "bad", values: daily("failed") },
-        { name: "withdrawn", colour: "none", values: daily("withdrawn") },
-      ], count)));
+/** @param {History} history @returns {HTMLElement | null} nothing for a week without requests */
+export function lastWeek({ days, complete, median_merge_s }) {
+  const sum = (/** @type {(day: Day) => number} */ count) => days.reduce((all, day) => all + count(day), 0);
+  if (sum(requestsOf) === 0) return null;
+  /** @type {(value: string, name: string, series: string) => HTMLElement} */
+  const figure = (value, name, series) => element("p", {}, element("strong", {}, value), " ", element("span", { class: series }, name));
+  const lines = days.map((day) => [day.day, requestsOf(day), day.pipelines, duration(day.median_merge_s) || "none"]);
+  return element("section", { class: "card week", "aria-label": "The last 7 days" },
+    element("div", {}, element("h2", {}, "The last 7 days"), element("div", { class: "figures" },
+      figure(sum(requestsOf).toLocaleString("en"), "requests", "requests"),
+      days[0].pipelines !== undefined && figure(sum(pipelinesOf).toLocaleString("en"), "pipelines", "pipelines"),
+      typeof median_merge_s === "number" && figure(duration(median_merge_s), "median time to merge", "")),
+    !complete && element("p", { class: "quiet" }, "There are too many to count, so the first days lack some.")),
+    plot(days),
+    element("details", { id: "week" }, element("summary", { id: "week-as-table" }, "As a table"),
+      table(["Day (UTC)", "Requests", "Pipelines", "Median time"], lines, "The last 7 days")));
 }

@@ -1,129 +1,179 @@
-// The view Deploys: the present values, and the history of a file.
+// The view Deploys: services as rows, environments as columns, and what needs attention.
 
 import { nextPage, withQuery } from "muster/address.js";
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { arrow, code } from "muster/changes.js";
-import { ago, element, empty, link, linked, panel, row, rows, screenOf, table } from "muster/elements.js";
+import { code, firstArrow } from "muster/changes.js";
+import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
-import { holdButton, releaseButton, returnButton, rollbackButton } from "muster/rollback.js";
-import { isNoTarget, withRepository } from "muster/titles.js";
+import { releaseButton, rollbackButton } from "muster/rollback.js";
+import { repositoryOf, withRepository } from "muster/titles.js";
+import { failedLine, historyAddress, historyView, holdLine, shownValue, valueStates } from "muster/values.js";
+import { state } from "muster/words.js";
 
-/** @import { HistoryEntry, PresentValue, ValueRow, WaitingValue } from "muster/answers.js" */
+/** @import { Environment, PresentValue, Request, ValueRow } from "muster/answers.js" */
 
-/** @param {{path: string, key?: string, target_key?: string | null}} value without a key: its whole file */
-export function historyAddress({ path, key, target_key }) {
-  return withQuery("#/deploys", { path, key, target: target_key === "default" ? null : target_key });
+/** One key of a service. A value without an environment has the name "". @typedef {ValueRow & {cells: Map<string, PresentValue>}} Row */
+/** @typedef {{found: Row[], environments: Environment[]}} Values */
+
+/** The view sorts and counts this many pages of 100 rows together. */
+const READS_MAX = 10;
+const AGAIN_FOR_100_ROWS_MS = 5_000;
+/** More environments do not fit side by side. */
+const COLUMNS_MAX = 6;
+const ATTENTION_MAX = 5;
+
+/**
+ * The server reads a large repository in sections, so the parts of one row can be on different pages.
+ * @param {Record<string, string | null>[]} queries of `GET /values`
+ * @param {number} readsMax for each query
+ */
+export async function readValues(queries, readsMax) {
+  /** @type {Map<string, Row>} */
+  const found = new Map();
+  /** @type {Map<string, Environment>} */
+  const named = new Map();
+  let more = null;
+  for (const query of queries) {
+    let { cursor } = query;
+    for (let reads = 0; reads === 0 || (cursor && reads < readsMax); reads++) {
+      const page = await read("values", { limit: "100", ...query, cursor });
+      for (const row of page.rows) {
+        const id = JSON.stringify([row.path, row.key, repositoryOf(row.values.find(Boolean))]);
+        const cells = found.get(id)?.cells ?? new Map();
+        row.values.forEach((value, at) => value && cells.set(row.folders[at] ?? "", value));
+        found.set(id, { ...row, cells });
+      }
+      // Release 0.3.0 names only the folders of each row.
+      const folders = page.rows.flatMap((row) => row.folders.map((name, rank) => ({ name, rank, stage: name })));
+      for (const one of page.environments ?? folders) named.set(one.name, one);
+      cursor = page.next_cursor;
+    }
+    more ??= cursor;
+  }
+  const environments = [...named.values()].sort((a, b) => (a.rank ?? -1) - (b.rank ?? -1) || a.name.localeCompare(b.name));
+  return { found: [...found.values()], environments, more };
 }
 
-/** @param {string} text @param {string} colour */
-function state(text, colour) {
-  return element("span", { class: `state ${colour}` }, text);
-}
-
-/** @param {string} id */
-function shortCommit(id) {
-  return element("code", { title: id }, id.slice(0, 8));
-}
-
-/** @param {WaitingValue} one */
-function waitingLine(one) {
-  const address = `#/${one.is_proposal ? "proposals" : "request"}/${one.id}`;
-  return element("div", { class: "quiet" }, state(one.is_proposal ? "needs approval" : "waits", "wait"), " ",
-    element("a", { href: address }, one.value === null ? "a change" : code(one.value)), ` by ${one.by}`);
-}
-
-/** Its age, its author, who holds it, and what waits. @param {PresentValue} value */
-function valueDetails(value) {
-  const hold = value.holds.at(-1);
-  return [
-    element("div", { class: "quiet" }, value.by ? [ago(value.since), ` by ${value.by}`] : ["found on the branch ", ago(value.since)],
-      value.commit && [" in commit ", shortCommit(value.commit)], !isNoTarget(value.target_key) && ` (${value.target_key})`),
-    value.apply && element("div", { class: "quiet" }, applyInWords(value.apply).label),
-    hold && element("div", { class: "quiet" }, state("held", "bad"), ` by ${hold.holder}`, hold.reason && [": ", linked(hold.reason)]),
-    ...value.waiting.map(waitingLine),
-  ];
+/** @param {Row} row */
+function nameOf(row) {
+  return withRepository(row.service ?? row.path, row.values.find(Boolean));
 }
 
 /** @param {PresentValue} value */
-function shownValue(value) {
-  return value.value === null ? "not shown" : code(value.value);
+function failsToApply({ apply }) {
+  return apply?.status === "FAILED" || apply?.status === "NOT_CONFIRMED";
 }
 
-/** @param {PresentValue | null} value */
-function cell(value) {
-  if (!value) return element("span", { class: "quiet" }, "not set by Muster");
+/** 2: something has failed. 1: the value is held. @param {PresentValue} value */
+function troubleOf(value) {
+  return failsToApply(value) || value.failed?.length ? 2 : Math.min(value.holds.length, 1);
+}
+
+/** @param {Row} row */
+function worstOf(row) {
+  return Math.max(...[...row.cells.values()].map(troubleOf));
+}
+
+/** The environments of production whose value no staging has. @param {Row} row @param {Environment[]} environments */
+function differing({ cells }, environments) {
+  const known = (/** @type {string} */ stage) => environments.filter((one) => one.stage === stage && cells.get(one.name)?.value);
+  const staged = known("staging").map(({ name }) => cells.get(name)?.value);
+  return known("production").map(({ name }) => name).filter((name) => staged.length > 0 && !staged.includes(cells.get(name)?.value));
+}
+
+/** @param {PresentValue | undefined} value @param {boolean} differs */
+function cell(value, differs) {
+  if (!value) return null;
   const name = `${value.value ?? "not shown"}: history of ${withRepository(value.path, value)} ${value.key}`;
-  return [element("a", { href: historyAddress(value), class: "present", "aria-label": name }, shownValue(value)), ...valueDetails(value)];
+  return element("div", { class: `cell ${["", "is-wait", "is-bad"][troubleOf(value)]}` },
+    element("a", { href: historyAddress(value), class: "present", "aria-label": name }, shownValue(value)),
+    value.by && element("span", { class: "quiet" }, ago(value.since)), differs && state("differs from staging", "run"),
+    valueStates(value), value.holds.length > 0 && element("div", { class: "buttons" }, state("held", "wait"), releaseButton(value)));
 }
 
-/** @param {ValueRow[]} found rows with the same folders */
-function valueTable(found) {
-  const heads = found[0].folders.length > 0 ? found[0].folders : ["Value"];
-  const lines = found.map((one) =>
-    [[withRepository(one.path, one.values.find(Boolean)), element("div", { class: "quiet" }, code(one.key))], ...one.values.map(cell)]);
-  const made = table(["File and key", ...heads], lines, `Values: ${heads.join(", ")}`);
+/** @param {Row[]} found @param {string[]} columns @param {Environment[]} environments */
+function valueTable(found, columns, environments) {
+  const lines = found.map((row) => {
+    const differs = differing(row, environments);
+    const title = [element("span", { title: row.path }, nameOf(row)), " ", element("span", { class: "quiet" }, code(row.key))];
+    return [title, ...columns.map((name) => cell(row.cells.get(name), differs.includes(name)))];
+  });
+  const heads = columns.map((name) => name || "Value");
+  const made = table(["Service", ...heads], lines, `Values: ${heads.join(", ")}`);
   made.classList.add("values");
   return made;
 }
 
-/** @param {URLSearchParams} query */
-async function valuesView(query) {
-  const search = query.get("search");
-  const { rows: found, next_cursor } = await read("values", { search, cursor: query.get("cursor") });
-  /** @type {Map<string, ValueRow[]>} */
-  const tables = new Map();
-  for (const one of found) tables.set(one.folders.join("/"), [...(tables.get(one.folders.join("/")) ?? []), one]);
-  const none = search
-    ? empty("No file and no key has this text in its name.")
-    : empty("Muster has set no value in the files that you may change. A deploy job sets one:",
-      element("code", {}, "muster set apps/shop.yaml image.tag=v42 --sequence 42 --wait"));
-  const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "A part of its name" });
-  return screenOf("Deploys", null, searchForm("#/deploys", "Search", field("File or key", text)),
-    found.length > 0 ? [...tables.values()].map(valueTable) : none,
-    nextPage("More values", next_cursor && { cursor: next_cursor }));
-}
-
-/** @param {PresentValue} value */
-function presentRow(value) {
-  const mayAct = value.may_hold && value.value !== null;
-  return element("li", {},
-    element("div", {}, value.key && [element("a", { href: historyAddress(value) }, code(value.key)), " "],
-      element("span", { class: "present" }, shownValue(value)), valueDetails(value)),
-    element("div", { class: "buttons" }, mayAct && rollbackButton(value),
-      value.holds.length > 0 ? value.holds.every((hold) => hold.may_release) && releaseButton(value) : mayAct && holdButton(value)));
-}
-
-/** @param {HistoryEntry} entry @param {PresentValue[]} present */
-function historyRow(entry, present) {
-  const value = present.find(({ key }) => key === entry.key);
-  const title = [present.length > 1 && `${entry.key} `, arrow(entry)];
-  const mayReturn = value?.may_hold && value.value !== null && entry.new !== null && entry.new !== value.value;
-  const back = mayReturn && returnButton(value, String(entry.new), entry.operation_id ?? entry.at);
-  if (!entry.operation_id) {
-    const commit = entry.merge_sha && ["commit ", shortCommit(entry.merge_sha)];
-    return row(title, [`by ${entry.by ?? "another commit"}`, commit, ["found ", ago(entry.at)]], back);
+/** The rows with environments, and then the plain list. Trouble comes first in each. @param {Values} values */
+export function valueTables({ found, environments }) {
+  const byName = new Intl.Collator("en", { numeric: true }).compare;
+  const sorted = [...found].sort((a, b) => worstOf(b) - worstOf(a) || byName(nameOf(a), nameOf(b)));
+  const names = environments.map(({ name }) => name).filter((name) => found.some((row) => row.cells.has(name)));
+  const parts = [];
+  for (let from = 0; from < names.length; from += COLUMNS_MAX) {
+    const columns = names.slice(from, from + COLUMNS_MAX);
+    parts.push(valueTable(sorted.filter((row) => columns.some((name) => row.cells.has(name))), columns, environments));
   }
-  return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
-    ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
-    entry.merge_sha && shortCommit(entry.merge_sha), linked(entry.reason),
-  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state("with a hold", "none"), back);
+  const plain = sorted.filter((row) => row.cells.has(""));
+  if (plain.length > 0) parts.push(parts[0] && element("h2", {}, "Without an environment"), valueTable(plain, [""], []));
+  return parts;
+}
+
+/** @param {{row: Row, environment: string, value: PresentValue}} trouble */
+function attentionLine({ row, environment, value }) {
+  const failed = value.failed?.at(-1);
+  const applied = value.apply && failsToApply(value) && applyInWords(value.apply);
+  return element("li", {}, element("strong", {}, link(historyAddress(value), `${nameOf(row)}${environment && ` in ${environment}`}`)),
+    applied && [applied.label, shownValue(value), applied.sentence],
+    failed && [failedLine(failed), element("span", { class: "quiet" }, "was not merged, so ", shownValue(value), " stays")],
+    holdLine(value), applied && value.may_hold && rollbackButton(value), releaseButton(value));
+}
+
+/** @param {Row[]} found @param {Request[]} failed a key has no cell before its first value, so these may name more keys */
+function attention(found, failed) {
+  const cells = found.flatMap((row) => [...row.cells].map(([environment, value]) => ({ row, environment, value })));
+  const troubles = cells.filter(({ value }) => troubleOf(value) > 0).sort((a, b) => troubleOf(b.value) - troubleOf(a.value));
+  const inCells = new Set(troubles.flatMap(({ value }) => value.failed ?? []).map(({ id }) => id));
+  const others = failed.filter((one) => one.action === "change" && !one.withdraw_requested && !inCells.has(one.operation_id));
+  const lines = [...troubles.slice(0, ATTENTION_MAX).map(attentionLine), ...others.slice(0, ATTENTION_MAX).map((one) => element("li", {},
+    element("strong", {}, link(`#/request/${one.operation_id}`, one.values?.[0]?.path ?? one.subject_id)), state("failed", "bad"),
+    element("span", { class: "quiet" }, one.values?.[0]?.key, " ", firstArrow(one.values), " was not merged")))];
+  const all = troubles.length > ATTENTION_MAX && link("#/deploys?only=trouble", `All ${troubles.length}`);
+  return lines.length > 0 && panel("Needs attention", all, element("ul", { class: "box problems" }, lines));
 }
 
 /** @param {URLSearchParams} query */
-async function historyView(query) {
-  const path = query.get("path");
-  const key = query.get("key");
-  const target = query.get("target");
-  const { present, changes, next_cursor } = await read("values/history", { path, key, target, cursor: query.get("cursor") });
-  return screenOf(withRepository(String(path), present[0]),
-    key && link(historyAddress({ path: String(path), target_key: target }), "All keys of the file"),
-    panel("Now", null, rows(present.map(presentRow))),
-    panel("History", null, rows(changes.map((entry) => historyRow(entry, present)), "There are no older changes.")),
-    nextPage("Older changes", next_cursor && { cursor: next_cursor }));
+async function servicesView(query) {
+  const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
+  const [{ found, environments, more }, failed] = await Promise.all([
+    readValues([{ search, cursor }], READS_MAX), search || only ? null : read("requests", { status: "FAILED", limit: "20" }),
+  ]);
+  const choices = [
+    { name: null, text: "All", rows: found },
+    { name: "trouble", text: "Failed or held", rows: found.filter((row) => worstOf(row) > 0) },
+    { name: "waiting", text: "A change waits", rows: found.filter((row) => [...row.cells.values()].some((one) => one.waiting.length > 0)) },
+    { name: "different", text: "Production differs", rows: found.filter((row) => differing(row, environments).length > 0) },
+  ];
+  const chosen = choices.find(({ name }) => name === only) ?? choices[0];
+  const filters = choices.filter((one) => one === chosen || one.rows.length > 0).map((one) =>
+    link(withQuery("#/deploys", { search, cursor, only: one.name }), `${one.text} ${one.rows.length}`,
+      { "aria-current": String(one === chosen) }));
+  const none = search || only
+    ? empty("No service fits.")
+    : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
+  const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
+  const view = screenOf("Deploys", null, element("p", { class: "lead" }, "The version of each service, as Git has it."),
+    failed && attention(found, failed.requests),
+    (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),
+      searchForm("#/deploys", "Filter", field("Service, file or key", text))),
+    more && element("p", { class: "notice" }, `This page and its numbers cover only ${found.length} keys. The filter reads all.`),
+    chosen.rows.length > 0 ? valueTables({ found: chosen.rows, environments }) : none, nextPage("More values", more && { cursor: more }));
+  view.dataset.againMs = String(AGAIN_FOR_100_ROWS_MS * Math.max(1, found.length / 100));
+  return view;
 }
 
 /** @param {URLSearchParams} query */
 export function deploysView(query) {
-  return query.get("path") ? historyView(query) : valuesView(query);
+  return query.get("path") ? historyView(query) : servicesView(query);
 }

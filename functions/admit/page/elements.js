@@ -165,7 +165,12 @@ export function factList(facts) {
 
 /** @param {...(Part | Part[])} parts what a list says if it has no entries */
 export function empty(...parts) {
-  return element("p", { class: "box empty" }, ...parts);
+  return element("p", { class: "empty" }, ...parts);
+}
+
+/** A command for a terminal. A line breaks only before an option. @param {string} text */
+export function command(text) {
+  return element("code", {}, text.split(/ (?=--)/).flatMap((part, at) => [at > 0 && " ", element("span", { class: "unbroken" }, part)]));
 }
 
 /**

@@ -108,14 +108,19 @@ export function problem(error) {
  * @param {() => Promise<string>} act returns what has happened, as a sentence
  */
 export function confirmThen(title, parts, verb, act) {
-  const dialog = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-label": title }, element("h2", {}, title)));
   const buttons = [element("button", { class: "primary" }, verb), button("Cancel", {}, () => dialog.close())];
-  dialog.append(writingForm(parts, buttons, async () => {
+  const dialog = showDialog(title, writingForm(parts, buttons, async () => {
     const done = await act();
     dialog.close();
     go(location.hash, done);
   }));
+}
+
+/** @param {string} title @param {HTMLElement} content @returns {HTMLDialogElement} */
+export function showDialog(title, content) {
+  const dialog = /** @type {HTMLDialogElement} */ (element("dialog", { "aria-label": title }, element("h2", {}, title), content));
   dialog.addEventListener("close", () => dialog.remove());
   document.body.append(dialog);
   dialog.showModal();
+  return dialog;
 }

@@ -1,8 +1,8 @@
-// The caller, and the header that shows the caller's name and views.
+// The caller, and the header that shows the caller's name and the tabs.
 
 import { shownView } from "muster/address.js";
-import { signedInToken, TOKEN } from "muster/api.js";
-import { element, linked } from "muster/elements.js";
+import { signedInToken } from "muster/api.js";
+import { element, link, linked } from "muster/elements.js";
 import { button } from "muster/forms.js";
 import { SETTINGS } from "muster/sign_in.js";
 import { signOut } from "muster/tabs.js";
@@ -20,8 +20,22 @@ export const SIGNED_OUT = {
 };
 export let me = SIGNED_OUT;
 
-const MENU = /** @type {HTMLElement} */ (document.getElementById("menu"));
-MENU.addEventListener("click", () => setMenuOpen(MENU.getAttribute("aria-expanded") === "false"));
+/** The decisions and access reviews that wait for the caller. */
+let inboxCount = "";
+
+/** The kinds of addresses that belong to each tab. @type {Record<string, string[]>} */
+const KINDS = {
+  Queue: ["queue", "partition", "batch"],
+  Deploys: ["deploys"],
+  Access: ["accesses", "ask", "targets", "persons"],
+  Inbox: ["inbox", "decisions", "proposals", "reviews"],
+  Activity: ["find", "requests", "request"],
+};
+
+/** @param {number} count @param {boolean} hasMore */
+export function setInboxCount(count, hasMore) {
+  inboxCount = count > 0 ? `${count}${hasMore ? "+" : ""}` : "";
+}
 
 /** @param {typeof SIGNED_OUT} caller */
 export function setMe(caller) {
@@ -42,21 +56,17 @@ export function seesAll() {
   return me.is_operator || me.is_reader;
 }
 
-/** @returns {[string, string, number?][]} address, name and count of each view that is of use to the caller */
-function ownViews() {
-  /** @type {[boolean, string, string, number?][]} */
-  const views = [
-    [true, "", "Overview"],
-    [true, "deploys", "Deploys"],
-    [me.is_owner, "decisions", "Decisions", me.waiting_for_me],
-    [Boolean(me.has_reviews), "reviews", "Reviews"],
-    [true, "ask", "Ask for access"],
-    [me.person !== null, "accesses", "My accesses"],
-    [me.person !== null, "requests", "My requests"],
-    [me.is_owner || seesAll(), "targets", "Who has access"],
-    [me.is_owner || seesAll() || me.person === null, "find", "Find requests"],
-  ];
-  return views.filter(([isShown]) => isShown).map(([, ...view]) => view);
+/** The views of a tab that are of use to the caller. The tab opens the first one. @param {string} tab */
+function viewsOf(tab) {
+  /** @type {Record<string, [boolean, string, string][]>} */
+  const views = {
+    Access: [
+      [me.is_owner || seesAll(), "targets", "Who has access"], [me.person !== null, "accesses", "My accesses"],
+      [true, "ask", "Ask for access"],
+    ],
+    Activity: [[true, "find", "All requests"], [me.person !== null, "requests", "My requests"]],
+  };
+  return (views[tab] ?? [[true, KINDS[tab][0], tab]]).filter(([isShown]) => isShown).map(([, kind, name]) => ({ kind, name }));
 }
 
 /**
@@ -70,35 +80,15 @@ export function fill(selector, ...parts) {
   if (shown && shown.innerHTML !== made.innerHTML) shown.replaceChildren(...made.childNodes);
 }
 
-/** In a demo with samples, the reader chooses a person. The person's name is the token, and the first person needs none. */
-export function showPersons() {
-  const persons = SETTINGS.persons ?? [];
-  if (persons.length === 0) return;
-  const chosen = persons.find(({ sub }) => sub === signedInToken());
-  if (!chosen) sessionStorage.removeItem(TOKEN);
-  const buttons = persons.map((person) => button(person.part, { "aria-pressed": String(person === (chosen ?? persons[0])) }, () => {
-    sessionStorage.setItem(TOKEN, person.sub);
-    location.reload();
-  }));
-  document.querySelector("header")?.before(element("aside", { class: "persons buttons", "aria-label": "Demo" }, "View as", buttons));
-}
-
-/** A narrow screen shows the views and the account only while the menu is open. @param {boolean} isOpen */
-export function setMenuOpen(isOpen) {
-  MENU.setAttribute("aria-expanded", String(isOpen));
-}
-
-/** @param {number | undefined} count */
-function badge(count) {
-  return count ? [" ", element("span", { class: "count" }, count)] : null;
-}
-
 export function showHeader() {
   const { kind } = shownView();
-  MENU.hidden = me === SIGNED_OUT;
-  fill("#menu", "Menu", badge(me.waiting_for_me));
-  fill("nav", me !== SIGNED_OUT && ownViews().map(([address, name, count]) =>
-    element("a", { href: `#/${address}`, ...(address === kind ? { "aria-current": "page" } : {}) }, name, badge(count))));
+  const tabs = me === SIGNED_OUT ? [] : Object.keys(KINDS);
+  const current = tabs.find((tab) => KINDS[tab].includes(kind));
+  const views = current ? viewsOf(current) : [];
+  fill("#tabs", tabs.map((tab) => element("a", { href: `#/${viewsOf(tab)[0].kind}`, "aria-current": String(tab === current) },
+    tab, tab === "Inbox" && inboxCount && [" ", element("span", { class: "count" }, inboxCount)])));
+  fill("#views", views.length > 1 && views.map((one) => link(`#/${one.kind}`, one.name, { "aria-current": String(one.kind === kind) })));
+  document.getElementById("search")?.toggleAttribute("hidden", me === SIGNED_OUT || kind === "find");
   fill("#account", me !== SIGNED_OUT && [
     element("span", {}, me.person ?? me.name, me.is_operator && element("span", { class: "quiet" }, " (operator)")),
     signedInToken() !== null && !SETTINGS.persons?.length && button("Sign out", {}, signOut),

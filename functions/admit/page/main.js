@@ -1,26 +1,28 @@
 // Which view is shown, and when it is read again.
 
 import { myAccessesView } from "muster/accesses.js";
-import { shownView, takeMessage } from "muster/address.js";
+import { go, shownView, takeMessage, withQuery } from "muster/address.js";
 import { kept, read, Refusal, renewTokensWith, signedInToken } from "muster/api.js";
 import { askView, offersView } from "muster/ask.js";
+import { showPersons } from "muster/demo.js";
 import { deploysView } from "muster/deploys.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
-import { fill, me, setMenuOpen, setMe, showHeader, showPersons, SIGNED_OUT } from "muster/header.js";
+import { fill, me, seesAll, setInboxCount, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
+import { inboxView } from "muster/inbox.js";
 import { myRequestsView } from "muster/my_requests.js";
-import { overview } from "muster/overview.js";
-import { partitionView } from "muster/partitions.js";
 import { personView } from "muster/persons.js";
-import { decisionsView, openProposalsView, proposalView } from "muster/proposals.js";
+import { openProposalsView, proposalView } from "muster/proposals.js";
+import { partitionView, queueView } from "muster/queue.js";
 import { batchView, requestView } from "muster/requests.js";
-import { reviewsView, reviewView } from "muster/reviews.js";
+import { ownReviews, reviewsView, reviewView } from "muster/reviews.js";
 import { findView } from "muster/search.js";
 import { comeBackFromSignIn, renew, SETTINGS, signInView } from "muster/sign_in.js";
 import { shareSignIn, signOut } from "muster/tabs.js";
 import { holdersView, targetsView } from "muster/targets.js";
 import { readRepositories } from "muster/titles.js";
 
+/** A view can name another time in `data-again-ms`. */
 const AGAIN_MS = 5_000;
 const SOON_MS = 200;
 const main = /** @type {HTMLElement} */ (document.getElementById("main"));
@@ -34,13 +36,28 @@ let isPressed = false;
 /** The address of the view that is shown; `null` while the user waits for another one. @type {string | null} */
 let shownAddress = null;
 
+/** Where the caller has work. @param {number} inboxCount */
+async function firstView(inboxCount) {
+  if (me.is_operator || me.invokes_functions || !me.person) return "queue";
+  if (inboxCount > 0) return "inbox";
+  if (seesAll()) return "queue";
+  const { requests } = await read("requests", { limit: "1" });
+  return requests[0]?.action === "change" ? "deploys" : "accesses";
+}
+
 /** @returns {Promise<HTMLElement>} */
 async function view() {
   setMe(await read("me"));
-  await readRepositories();
+  // A view must not fail because of a number in the header.
+  const [due] = await Promise.all([ownReviews().catch(() => null), readRepositories()]);
+  const inboxCount = me.waiting_for_me + (due?.reviews.length ?? 0);
+  setInboxCount(inboxCount, Boolean(due?.next_cursor));
+  const first = shownView().kind === "" && await firstView(inboxCount);
+  // The user may have chosen a view in between.
+  if (first && shownView().kind === "") history.replaceState(null, "", `#/${first}`);
   const { kind, id: encoded, query } = shownView();
   const id = decodeURIComponent(encoded);
-  if (kind === "decisions") return decisionsView(query);
+  if (kind === "inbox" || kind === "decisions") return inboxView(query);
   if (kind === "proposals") return id ? proposalView(id) : openProposalsView(query);
   if (kind === "deploys") return deploysView(query);
   if (kind === "reviews") return id ? reviewView(id, query) : reviewsView(query);
@@ -53,23 +70,28 @@ async function view() {
   if (kind === "batch") return batchView(id);
   if (kind === "request") return requestView(id);
   if (kind === "find") return findView(query);
-  return overview();
+  return queueView();
 }
 
 /** Finds what has the focus again after the next read. @param {Element | null} focused @returns {string | null} a selector */
 function selectorOf(focused) {
-  if (!focused || !main.contains(focused)) return null;
+  if (!focused || !focused.closest("main, nav")) return null;
   const name = ["id", "aria-label", "href"].find((one) => focused.hasAttribute(one));
   return name ? `[${name}="${CSS.escape(focused.getAttribute(name) ?? "")}"]` : null;
 }
 
 /** Replaces what is shown. The reader keeps the focus. @param {HTMLElement} made */
 function show(made) {
-  const focused = selectorOf(document.activeElement);
+  const old = document.activeElement;
+  const selector = selectorOf(old);
+  const alike = () => /** @type {HTMLElement[]} */ (selector ? [...document.querySelectorAll(selector)] : []);
+  const position = alike().findIndex((one) => one === old);
+  for (const { id } of main.querySelectorAll("details[open]")) made.querySelector(`#${id}`)?.setAttribute("open", "");
   main.replaceChildren(made);
+  main.removeAttribute("aria-busy");
   showHeader();
   document.title = `${made.querySelector("h1")?.textContent ?? ""} · Muster`;
-  if (focused) /** @type {HTMLElement | null} */ (main.querySelector(focused))?.focus({ preventScroll: true });
+  if (selector) (alike()[position] ?? alike()[0] ?? main).focus({ preventScroll: true });
 }
 
 /** The view must not change under a user who fills in a form or selects text. */
@@ -88,7 +110,7 @@ function showFailure(error) {
   if (keepsView) return;
   // The header has this button only for a known caller.
   const needsSignOut = me === SIGNED_OUT && signedInToken() !== null;
-  const wayOut = needsSignOut ? element("p", {}, button("Sign out", {}, signOut)) : link("#/", "Go to the overview");
+  const wayOut = needsSignOut ? element("p", {}, button("Sign out", {}, signOut)) : link("#/", "Go to the first page");
   show(screenOf("This page cannot be shown", null, problem(error), wayOut));
 }
 
@@ -116,7 +138,7 @@ async function refresh() {
     }
     showFailure(error);
   }
-  if (!document.hidden) timer = setTimeout(refresh, AGAIN_MS);
+  if (!document.hidden) timer = setTimeout(refresh, Number(main.firstElementChild?.getAttribute("data-again-ms") ?? AGAIN_MS));
 }
 
 /** @param {{message: string}} why */
@@ -144,11 +166,17 @@ addEventListener("hashchange", () => {
   const message = takeMessage();
   fill("#done", message && element("p", { class: "notice good" }, message));
   document.querySelector("dialog")?.close();
-  setMenuOpen(false);
   main.focus({ preventScroll: true });
+  main.setAttribute("aria-busy", "true");
   scrollTo(0, 0);
   shownAddress = null;
   refresh();
+});
+document.getElementById("search")?.addEventListener("keydown", (event) => {
+  const input = /** @type {HTMLInputElement} */ (event.target);
+  if (event.key !== "Enter" || event.isComposing) return;
+  go(withQuery("#/find", { search: input.value.trim() }));
+  input.value = "";
 });
 main.addEventListener("input", (event) => /** @type {Element} */ (event.target).closest("form")?.setAttribute("data-edited", ""));
 document.addEventListener("visibilitychange", () => !document.hidden && refresh());

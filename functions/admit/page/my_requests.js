@@ -43,7 +43,7 @@ function isProposal(one) {
  * @param {number} limit
  * @param {URLSearchParams} query has one cursor for each list
  */
-export async function ownRequests(limit, query) {
+async function ownRequests(limit, query) {
   const page = { adopted: "false", limit: String(limit), cursor: query.get("request") };
   const [open, asked, admitted] = await Promise.all([
     query.size === 0 ? read("proposals", { view: "mine", status: "OPEN", limit: "100" }) : null,

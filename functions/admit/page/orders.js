@@ -11,7 +11,7 @@ import { me } from "muster/header.js";
 export function pauseOrResume(partition) {
   if (!(me.is_operator || me.invokes_functions) || partition.closed_at) return null;
   const verb = partition.paused ? "Resume" : "Pause";
-  return button(`${verb} rounds…`, { id: "order" }, () => {
+  return button(`${verb} rounds…`, { id: `order-${partition.partition}` }, () => {
     const reason = textInput("reason", "", { required: "", maxlength: "255" });
     const effect = !partition.paused && element("p", {}, "Requests wait until the rounds are resumed. The active batch continues.");
     confirmThen(`${verb} the rounds of ${partition.partition}`, [effect, field("Reason", reason, "(for the audit)")], verb, async () => {

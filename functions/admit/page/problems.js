@@ -2,11 +2,13 @@
 
 import { sentence } from "muster/words.js";
 
-/** @import { BindingHeld, InvalidRequest, Problem as AnyProblem } from "muster/answers.js" */
+/** @import { BindingHeld, ChangedValue, InvalidRequest, Problem as AnyProblem } from "muster/answers.js" */
 
+/** @typedef {{meaning: string, key: string | null, to: string, values: ChangedValue[]}} Reading */
 /**
  * A refusal of Muster has `detail`, and one of API Gateway has `message`.
- * @typedef {Partial<AnyProblem & Pick<BindingHeld, "binding"> & Omit<InvalidRequest, "type"> & {message: string}>} Problem
+ * @typedef {Partial<AnyProblem & Pick<BindingHeld, "binding"> & Omit<InvalidRequest, "type">
+ *   & {message: string, readings: Reading[]}>} Problem
  */
 
 /** Members of a request, and what the form calls them. @type {Record<string, string>} */

@@ -8,7 +8,6 @@ import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { includesMe, isMe, seesAll } from "muster/header.js";
 import { pauseInWords, reasonOf } from "muster/reasons.js";
 import { requestState, timeline } from "muster/requests.js";
-import { reviewPanel } from "muster/reviews.js";
 import { personLink, targetLink, titleOf } from "muster/titles.js";
 import { withdrawProposal } from "muster/withdraw.js";
 import { approversInWords, attributesInWords, label, mergeRequestLink, period, PROPOSAL_STATES } from "muster/words.js";
@@ -43,18 +42,6 @@ export function inboxRow(proposal) {
 export function quoted(text) {
   const letters = [...text.replace(/\s+/g, " ")];
   return element("q", {}, letters.length > 120 ? `${letters.slice(0, 119).join("")}…` : linked(letters.join("")));
-}
-
-/** @param {Proposal[]} proposals */
-export function inbox(proposals) {
-  return rows(proposals.map(inboxRow), "No request waits for your decision.");
-}
-
-/** @param {URLSearchParams} query */
-export async function decisionsView(query) {
-  const { proposals, next_cursor } = await read("proposals", { view: "inbox", cursor: query.get("cursor") });
-  return screenOf("Waiting for my decision", null, inbox(proposals), nextPage("Older requests", next_cursor && { cursor: next_cursor }),
-    await reviewPanel());
 }
 
 /** All open proposals that the caller may see. @param {URLSearchParams} query */

@@ -3,12 +3,12 @@
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
 import { arrow, changeFacts, changeList, code, firstArrow, ownChanges, valueList } from "muster/changes.js";
-import { historyAddress } from "muster/deploys.js";
-import { ago, between, duration, element, empty, factList, link, linked, outside, panel, row, rows, screenOf, table,
+import { ago, between, duration, element, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
 import { nextStep, reasonOf, waitingNotice } from "muster/reasons.js";
-import { undoButton } from "muster/rollback.js";
+import { releaseHoldButton, undoButton } from "muster/rollback.js";
 import { personLink, repositoryOf, requestLink, targetLink, titleOf } from "muster/titles.js";
+import { historyAddress } from "muster/values.js";
 import { withdrawRequest } from "muster/withdraw.js";
 import { ACCESS_NOW, attributesInWords, BATCH_STATES, breakGlass, capitalized, counted, forgeWords, label, mergeRequestLink, OUTCOMES,
   REQUEST_STATES, stepInWords } from "muster/words.js";
@@ -18,7 +18,6 @@ import { ACCESS_NOW, attributesInWords, BATCH_STATES, breakGlass, capitalized, c
 
 /** @param {Batch[]} batches */
 export function batchTable(batches) {
-  if (batches.length === 0) return empty("There are no batches yet.");
   const lines = batches.map((batch) => [
     element("a", { href: `#/batch/${batch.batch_id}` }, `Batch ${batch.batch_id}`), label(BATCH_STATES, batch.status), batch.member_count,
     time(batch.created_at), duration(between(batch.created_at, batch.settled_at)), mergeRequestLink(batch.merge_request), reasonOf(batch),
@@ -148,7 +147,8 @@ export async function requestView(id) {
   const [text, colour] = REQUEST_STATES[request.superseded_by ? "superseded" : request.status] ?? [request.status, "none"];
   const applied = request.apply && applyInWords(request.apply);
   const approvers = request.approvers?.join(", ");
-  const hold = request.action === "change" && (await read("holds")).holds.find((one) => one.operation_id === request.operation_id);
+  const holds = request.action === "change" ? (await read("holds")).holds : [];
+  const hold = holds.find((one) => one.operation_id === request.operation_id);
   const facts = factList([
     ...askedFacts(request), ["Hold", hold && "in force: it stops other changes of these keys"],
     ["Kept a later value", changeList(request.skipped ?? [])], ["Sequence", request.sequence], ["Superseded by", successorLink(request)],
@@ -170,7 +170,7 @@ export async function requestView(id) {
     [request.apply?.status !== "PENDING" && request.apply?.since, capitalized(applied?.text ?? ""), applied?.colour ?? "none"],
   ]);
   const title = [`${titleOf(request)} `, requestState(request), applied && " ", applied?.label];
-  return screenOf(title, [undoButton(request), withdrawRequest(request)],
+  return screenOf(title, [hold && releaseHoldButton(hold, holds), await undoButton(request, Boolean(hold)), withdrawRequest(request)],
     applied && element("p", { class: `notice ${applied.colour}` }, applied.sentence),
     request.waits && waitingNotice(request.waits), outcomeNotice(request, colour), factsAndMoments(facts, moments));
 }

@@ -1,5 +1,6 @@
 // Reviews: the accesses that an owner must confirm or remove.
 
+import { byHand } from "muster/accesses.js";
 import { go, nextPage, withQuery } from "muster/address.js";
 import { kept, post, read, readSeldom, Refusal } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
@@ -40,10 +41,13 @@ function targetRows(reviews) {
   });
 }
 
-/** The targets that wait for the caller's review, for the overview and the inbox. */
+/** The first reviews that wait for the caller. */
+export async function ownReviews() {
+  return me.has_reviews && me.person ? readSeldom("reviews", { limit: PAGE }) : { reviews: [], next_cursor: null };
+}
+
 export async function reviewPanel() {
-  if (!me.has_reviews || !me.person) return null;
-  const { reviews, next_cursor } = await readSeldom("reviews", { limit: PAGE });
+  const { reviews, next_cursor } = await ownReviews();
   return reviews.length > 0 && panel("Accesses to review", next_cursor && link("#/reviews", "All that are due"), rows(targetRows(reviews)));
 }
 
@@ -89,8 +93,8 @@ async function decide(verdict, chosen, comment) {
 function line(review, box) {
   const { access } = review;
   const person = review.may_decide
-    ? element("label", { class: "check" }, box, access.subject_id)
-    : [access.subject_id, below("Another person decides.")];
+    ? element("label", { class: "check" }, box, access.subject_id, byHand(access))
+    : [access.subject_id, " ", byHand(access), below("Another person decides.")];
   return [
     person, [attributesInWords(access.attributes) || "none", below(access.expires_at && ["until ", day(access.expires_at)])],
     [since(access), below(review.kept_at && ["last kept ", day(review.kept_at)])], approval(access), reasons(access),

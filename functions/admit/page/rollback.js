@@ -1,15 +1,21 @@
 // Rolling a value back, holding it, and releasing it.
 
-import { Refusal, call, post, postRequest, read } from "muster/api.js";
+import { Refusal, call, post, postRequest, read, readSeldom } from "muster/api.js";
 import { valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
-import { button, confirmThen, field, problem, textInput } from "muster/forms.js";
+import { button, confirmThen, field, problem, showDialog, textInput } from "muster/forms.js";
 import { fill } from "muster/header.js";
 
-/** @import { PresentValue, Request } from "muster/answers.js" */
+/** @import { HistoryEntry, Hold, PresentValue, Request } from "muster/answers.js" */
+/** @import { Reading } from "muster/problems.js" */
 
 /** So many characters of a value fit a button. */
 const SHORT_VALUE = 16;
+const UNDO = "Undo the rollback";
+/** What a commit by hand can have meant. @type {Record<string, string>} */
+const READINGS = {
+  undo_commit: "It was a mistake: undo it", go_further: "It was a rollback: go further", keep: "It was a rollback: hold it",
+};
 
 /** @param {PresentValue} value */
 function nameOf({ path, key }) {
@@ -23,7 +29,7 @@ function queryOf({ path, key, target_key }) {
 
 /**
  * Lets the server read the target branch. In an outage of the forge, a hold must still begin, so only a rejection is thrown.
- * @param {{target_key?: string, path?: string, change?: string}} members of the action `try_rollback`
+ * @param {{target_key?: string, path?: string, key?: string, change?: string}} members of the action `try_rollback`
  * @returns {Promise<boolean>} whether the branch was read
  */
 async function tried(members) {
@@ -33,24 +39,51 @@ async function tried(members) {
   return true;
 }
 
+/** If the history has no earlier value of the key, the server looks for one in Git. @param {Record<string, string>} query */
+async function readPlan(query) {
+  const file = { target_key: query.target, path: query.path };
+  if (query.path) await tried(file);
+  try {
+    return await read("values/rollback", query);
+  } catch (error) {
+    const isMissing = error instanceof Refusal && error.status === 404;
+    if (isMissing && query.key && await tried({ ...file, key: query.key })) return read("values/rollback", query);
+    throw error;
+  }
+}
+
+/** @param {Reading[]} readings @param {Record<string, string>} query */
+function chooseReading(readings, query) {
+  const choices = readings.map(({ meaning, key, to, values }) => element("div", { class: "side fields" }, valueList(values),
+    button(`${READINGS[meaning] ?? meaning}…`, {}, () => {
+      dialog.close();
+      confirmPlan(meaning === "keep" ? "Hold" : "Roll back", { ...query, key: key ?? query.key, to });
+    })));
+  const dialog = showDialog("What did the commit mean?", element("div", { class: "fields" },
+    element("p", {}, "A person's commit has returned this key to an earlier value."), choices,
+    element("div", {}, button("Cancel", {}, () => dialog.close()))));
+}
+
 /**
  * Shows the change that the server has planned, and sends exactly that change with a hold.
- * @param {string} verb
+ * @param {string} wanted the verb of the button
  * @param {Record<string, string>} query of `GET /values/rollback`
  */
-async function confirmPlan(verb, query) {
+async function confirmPlan(wanted, query) {
   let plan;
   let isChecked;
   try {
-    if (query.path) await tried({ target_key: query.target, path: query.path });
-    plan = await read("values/rollback", query);
+    plan = await readPlan(query);
     isChecked = await tried({ target_key: plan.target_key, change: plan.change });
   } catch (error) {
+    if (error instanceof Refusal && error.problem?.readings) return chooseReading(error.problem.readings, query);
     scrollTo(0, 0);
     return fill("#done", problem(error));
   }
   const { values, subject_id, target_key, change, passed_over = [] } = plan;
   const notes = passed_over.map((one) => `This passes over ${one.key} ${one.new ?? "(not shown)"}, which failed to apply.`);
+  const verb = plan.undoes_rollback ? UNDO : wanted;
+  if (verb === UNDO) notes.push("This brings back the value that a rollback has taken away.");
   if (!isChecked) notes.push("Muster could not check whether the target branch still has these values.");
   const shown = [valueList(values), ...notes.map((note) => element("p", { class: "notice" }, note))];
   const reason = textInput("reason", "", { required: "", maxlength: "1000" });
@@ -70,17 +103,25 @@ export function rollbackButton(value) {
     confirmPlan("Roll back", queryOf(value)));
 }
 
-/** @param {PresentValue} value @param {string} to an earlier value @param {string} id tells the buttons of one history apart */
-export function returnButton(value, to, id) {
-  const attributes = { id: `return-${id}-${value.key}`, "aria-label": `Return to ${to}: ${nameOf(value)}` };
-  return button(`Return to ${to.length <= SHORT_VALUE ? to : "this value"}…`, attributes, () =>
-    confirmPlan("Roll back", { ...queryOf(value), to }));
+/** @param {PresentValue} value @param {HistoryEntry} entry an earlier change @param {boolean} wasRolledBack */
+export function returnButton(value, entry, wasRolledBack) {
+  const to = entry.new ?? `commit:${entry.merge_sha}`;
+  const text = wasRolledBack ? UNDO : `Return to ${to.length <= SHORT_VALUE ? to : "this value"}`;
+  const attributes = { id: `return-${entry.operation_id ?? entry.at}-${value.key}`, "aria-label": `${text}: ${nameOf(value)}` };
+  return button(`${text}…`, attributes, () => confirmPlan(wasRolledBack ? UNDO : "Roll back", { ...queryOf(value), to }));
 }
 
-/** @param {Request} request @returns {HTMLElement | null} nothing unless it has merged values */
-export function undoButton({ status, values = [], operation_id }) {
-  if (status !== "MERGED" || !values.some((value) => value.old !== null && value.old !== value.new)) return null;
-  return button("Roll back…", { id: "undo", class: "danger" }, () => confirmPlan("Roll back", { request: operation_id }));
+/**
+ * Nothing unless the server has a plan for it.
+ * @param {Request} request
+ * @param {boolean} isHeld release 0.3.0 does not say whether a plan undoes a rollback
+ */
+export async function undoButton({ status, action, operation_id }, isHeld) {
+  if (status !== "MERGED" || action !== "change") return null;
+  const query = { request: operation_id };
+  const plan = await readSeldom("values/rollback", query).catch(() => null);
+  const verb = (plan?.undoes_rollback ?? isHeld) ? UNDO : "Roll back";
+  return plan && button(`${verb}…`, { id: "undo", class: "danger" }, () => confirmPlan(verb, query));
 }
 
 /** @param {PresentValue} value */
@@ -89,19 +130,32 @@ export function holdButton(value) {
     confirmPlan("Hold", { ...queryOf(value), to: String(value.value) }));
 }
 
-/** @param {PresentValue} value */
+/** Nothing unless the caller can release all its holds. @param {PresentValue} value */
 export function releaseButton(value) {
-  return button("Release…", { "aria-label": `Release: ${nameOf(value)}` }, () => {
-    const others = [...new Set(value.holds.flatMap((hold) => hold.also_holds))];
+  const { holds } = value;
+  return holds.length > 0 && holds.every((hold) => hold.may_release)
+    && releasing(nameOf(value), holds.map((hold) => hold.operation_id), [...new Set(holds.flatMap((hold) => hold.also_holds))]);
+}
+
+/** @param {Hold} hold @param {Hold[]} all the same request can hold keys in other files */
+export function releaseHoldButton(hold, all) {
+  const name = (/** @type {Hold} */ { path, keys }) => `${path} ${keys.join(", ")}`.trim();
+  const others = all.filter((one) => one !== hold && one.operation_id === hold.operation_id);
+  return hold.may_release !== false && releasing(name(hold), [hold.operation_id], others.map(name));
+}
+
+/** @param {string} name @param {string[]} ids of the holds @param {string[]} others what they also hold */
+function releasing(name, ids, others) {
+  return button("Release hold…", { "aria-label": `Release hold: ${name}` }, () => {
     const reason = textInput("reason", "", { maxlength: "1000" });
     confirmThen("Release?", [
-      element("p", {}, `Jobs can then change ${nameOf(value)} again. Those that the hold has stopped do not run again by themselves.`),
+      element("p", {}, `Jobs can then change ${name} again. Those that the hold has stopped do not run again by themselves.`),
       others.length > 0 && element("p", { class: "notice" }, `This also releases ${others.join(", ")}.`),
       field("Reason", reason, "(optional; for the audit)"),
     ], "Release", async () => {
       const query = new URLSearchParams({ reason: reason.value.trim() });
-      for (const hold of value.holds) await call(`holds/${hold.operation_id}?${query}`, { method: "DELETE" });
-      return `${nameOf(value)} is released.`;
+      for (const id of ids) await call(`holds/${id}?${query}`, { method: "DELETE" });
+      return `The hold of ${name} is released.`;
     });
   });
 }

@@ -1,20 +1,25 @@
-// Finding requests by a part of a name.
+// The view Activity: the newest requests, and one search for ids, values, files and persons.
 
 import { nextPage, withQuery } from "muster/address.js";
-import { read } from "muster/api.js";
-import { element, link, rows, screenOf } from "muster/elements.js";
+import { read, Refusal } from "muster/api.js";
+import { readValues, valueTables } from "muster/deploys.js";
+import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { me, seesAll } from "muster/header.js";
+import { inboxRow } from "muster/proposals.js";
 import { requestRow } from "muster/requests.js";
 import { personLink } from "muster/titles.js";
 import { REQUEST_STATES } from "muster/words.js";
-
-/** @import { Request } from "muster/answers.js" */
 
 /** One call searches only some thousand requests. The page continues until it has found this many, or has made this many calls. */
 const FOUND_MIN = 20;
 const READS_MAX = 5;
 const PERSONS_MAX = 10;
+const VALUES_MAX = "10";
+/** A search costs more than a list. */
+const AGAIN_MS = 30_000;
+/** A whole id in a line of a log, or a text that can be a part of an id. */
+const ID = /[0-9a-f]{8}-[0-9a-f-]{27}|^[0-9a-f-]{4,36}$/;
 const FILTERS = ["search", "subject", "target", "status", "break_glass", "cursor"];
 
 /** @param {Record<string, string | null>} filter */
@@ -28,14 +33,50 @@ export async function findRequests(filter) {
   return { requests, next_cursor };
 }
 
-/**
- * The persons of these requests whose names contain the text.
- * @param {Request[]} requests
- * @param {string} text
- */
-export function personsIn(requests, text) {
-  const names = requests.filter((one) => one.action !== "change").map((one) => one.subject_id);
-  return [...new Set(names)].filter((name) => name.toLowerCase().includes(text.toLowerCase())).sort();
+/** An older server refuses some searches, and each server refuses a part of too many ids. @param {unknown} error */
+function nullIfRefused(error) {
+  if (error instanceof Refusal && error.status === 400) return null;
+  throw error;
+}
+
+/** Each access has a request, also an adopted one. @param {string} search a part of the name */
+export async function findPersons(search) {
+  const found = await findRequests({ search, limit: "100" }).catch(nullIfRefused);
+  const names = found?.requests.filter((one) => one.action !== "change").map((one) => one.subject_id);
+  return [...new Set(names)].filter((name) => name.toLowerCase().includes(search.toLowerCase())).sort();
+}
+
+/** @param {string} search */
+async function withId(search) {
+  const id = search.toLowerCase().match(ID)?.[0];
+  if (!id) return null;
+  const [sent, asked] = await Promise.all([read("requests", { id }).catch(nullIfRefused), read("proposals", { id }).catch(nullIfRefused)]);
+  const entries = [...(sent?.requests.map(requestRow) ?? []), ...(asked?.proposals.map(inboxRow) ?? [])];
+  return entries.length > 0 && panel("With this id", null, rows(entries));
+}
+
+/** A section for each other kind of thing that has the text. @param {string} search */
+async function otherFinds(search) {
+  const [ids, persons, values, { proposals }] = await Promise.all([
+    withId(search), findPersons(search),
+    readValues([{ search, limit: VALUES_MAX }, { value: search, limit: VALUES_MAX }], 1).catch(nullIfRefused),
+    read("proposals", { status: "OPEN", limit: "100" }),
+  ]);
+  const open = proposals.filter((one) =>
+    [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
+  return [
+    ids,
+    persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
+      element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
+    values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),
+    open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))),
+  ].filter(Boolean);
+}
+
+/** @param {Record<string, string | null>} filter */
+async function requestsFor({ search, ...filter }) {
+  const withText = search && !filter.break_glass && await findRequests({ ...filter, text: search }).catch(nullIfRefused);
+  return withText || findRequests({ ...filter, search });
 }
 
 /** @param {string | null} chosen */
@@ -48,18 +89,21 @@ function stateList(chosen) {
 /** @param {URLSearchParams} query */
 export async function findView(query) {
   const filter = Object.fromEntries(FILTERS.map((name) => [name, query.get(name)]));
-  const { requests, next_cursor } = await findRequests({ ...filter, adopted: "false" });
+  const [{ requests, next_cursor }, others] = await Promise.all([
+    requestsFor({ ...filter, adopted: "false" }), filter.search && query.size === 1 ? otherFinds(filter.search) : [],
+  ]);
   const kept = { subject: filter.subject, target: filter.target, break_glass: filter.break_glass };
   const limits = [kept.subject && `for ${kept.subject}`, kept.target && `for ${kept.target}`, kept.break_glass && "with break-glass"];
   const limit = limits.filter(Boolean).join(", ");
-  const text = textInput("search", filter.search, { type: "search", maxlength: "128", placeholder: "A part of its name" });
-  const persons = filter.search ? personsIn(requests, filter.search) : [];
+  const text = textInput("search", filter.search, { type: "search", maxlength: "128", placeholder: "Such as 4acf1b2e, v42 or ann@" });
   const none = next_cursor ? "No requests found among the newest ones." : "No requests found. You find only requests that you may see.";
-  return screenOf(limit ? `Requests ${limit}` : "Find requests", limit && link("#/find", "All requests"),
-    searchForm(withQuery("#/find", kept), "Search", field("Person, target or file", text), field("State", stateList(filter.status))),
+  const list = rows(requests.map(requestRow), none);
+  const view = screenOf(limit ? `Requests ${limit}` : "Activity", limit && link("#/find", "All requests"),
+    searchForm(withQuery("#/find", kept), "Search", field("Id, value, file or person", text), field("State", stateList(filter.status))),
     me.is_owner && !seesAll() && !filter.search && !limit
       && element("p", { class: "quiet" }, "These are your own requests. A search also finds those for the targets that you own."),
-    persons.length > 0 && persons.length <= PERSONS_MAX
-      && element("p", { class: "buttons" }, element("span", { class: "quiet" }, "Accesses and requests of"), persons.map(personLink)),
-    rows(requests.map(requestRow), none), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+    others, others.length > 0 ? requests.length > 0 && panel("Requests", null, list) : list,
+    nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+  if (filter.search) view.dataset.againMs = String(AGAIN_MS);
+  return view;
 }

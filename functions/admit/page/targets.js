@@ -2,13 +2,13 @@
 
 import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
-import { call, KEPT_MS, read, readOrOlder, Refusal } from "muster/api.js";
+import { call, KEPT_MS, read, readOrOlder } from "muster/api.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
 import { fill, isMe, seesAll } from "muster/header.js";
 import { findOffers, nameSearch } from "muster/offers.js";
 import { quoted } from "muster/proposals.js";
-import { findRequests, personsIn } from "muster/search.js";
+import { findPersons } from "muster/search.js";
 import { isNoTarget, personLink, repositoryOf, targetLink, withRepository } from "muster/titles.js";
 import { attributesInWords, breakGlass, counted, mergeRequestLink } from "muster/words.js";
 
@@ -30,16 +30,6 @@ function ownersInWords({ owners }) {
 function targetRow(offer) {
   const count = offer.access_count;
   return row(targetLink(offer.target_key), [repositoryOf(offer), count !== undefined && counted(count, "person"), ownersInWords(offer)]);
-}
-
-/** Each access has a request, also an adopted one. A server of the last release cannot search. @param {string} search */
-async function findPersons(search) {
-  try {
-    return personsIn((await findRequests({ search, limit: "100" })).requests, search);
-  } catch (error) {
-    if (error instanceof Refusal && error.status === 400) return [];
-    throw error;
-  }
 }
 
 /** @param {URLSearchParams} query */
@@ -87,10 +77,13 @@ export function below(content) {
 /** Who approved the present grant, and the earlier ones that it has changed. @param {Access} access */
 export function approval(access) {
   const approvers = access.approvers ?? [];
-  const none = access.rule ? "not needed" : access.adopted && access.since === access.first_since && "adopted";
+  const { by_hand: hand } = access;
+  const isAdopted = access.adopted && access.since === access.first_since && !hand;
+  const none = access.rule ? "not needed" : isAdopted && "adopted";
   const earlier = (access.earlier_approvers ?? []).filter((name) => !approvers.includes(name)).join(", ");
   return [
     access.break_glass ? breakGlass() : approvers.join(", ") || none,
+    below(hand && ["commit ", element("code", {}, hand.commit.slice(0, 8)), hand.author && ` by ${hand.author}`]),
     below(earlier && `earlier: ${earlier}`), below(Boolean(access.earlier_break_glass) && ["earlier: ", breakGlass()]),
   ].filter(Boolean);
 }
@@ -98,7 +91,7 @@ export function approval(access) {
 /** The day on which the access began, as a link to its present grant. @param {Access} access */
 export function since(access) {
   const day = new Date(access.first_since).toLocaleDateString(undefined, { dateStyle: "medium" });
-  return link(`#/request/${access.operation_id}`, `${access.adopted ? "before " : ""}${day}`, { class: "unbroken" });
+  return link(`#/request/${access.operation_id}`, `${access.adopted && !access.by_hand ? "before " : ""}${day}`, { class: "unbroken" });
 }
 
 /** @param {Access} access */
@@ -119,7 +112,7 @@ export async function holdersView(target, query) {
   const mayRemove = (/** @type {Access} */ access) =>
     access.status === "ACTIVE" && (isMe(access.subject_id) ? offer?.may_revoke : offer?.may_revoke_others);
   const lines = accesses.map((access) => [
-    [personLink(access.subject_id), " ", accessState(access)], attributesInWords(access.attributes),
+    [personLink(access.subject_id), " ", ...accessState(access)], attributesInWords(access.attributes),
     [since(access), below(mergeRequestLink(access.merge_request))], accessEnd(access), approval(access), reasons(access),
     mayRemove(access) && revokeButton(access),
   ]);

@@ -12,7 +12,7 @@ let parts = [];
 
 /** The last release lacks this route, and `muster page` may call such a server. */
 export async function readRepositories() {
-  parts = await readSeldom("repositories", {}).then(({ partitions }) => partitions, () => parts);
+  parts = await readSeldom("repositories", {}).then(({ partitions }) => partitions.filter((one) => !one.is_removed), () => parts);
 }
 
 /** Empty if Muster has only one branch. @param {{partition?: string} | null | undefined} one */

@@ -66,6 +66,8 @@ const STEPS = {
   updating_branch: "its branch is being brought up to date",
   head_accepted: "its branch has a new commit, which needs a pipeline",
   conflict_suspected: "it may conflict with the target branch",
+  waits_for_target: "it waits until the target branch is repaired",
+  waits_for_people: "it waits for its reviewers",
   merged: "it is merged",
   closed: "its merge request is closed",
   pipeline_absent: "its pipeline has not started",
@@ -90,16 +92,21 @@ export const OUTCOMES = {
 /**
  * A state as a coloured label. One that this page does not know is shown as the API names it.
  * @param {Record<string, [string, string]>} states
- * @param {string} state
+ * @param {string} name
  * @returns {HTMLElement}
  */
-export function label(states, state) {
-  const [text, colour] = states[state] ?? [state, "none"];
+export function label(states, name) {
+  const [text, colour] = states[name] ?? [name, "none"];
+  return state(text, colour);
+}
+
+/** @param {string} text @param {string} colour */
+export function state(text, colour) {
   return element("span", { class: `state ${colour}` }, text);
 }
 
 export function breakGlass() {
-  return element("span", { class: "state bad" }, "break-glass");
+  return state("break-glass", "bad");
 }
 
 /** @param {string} text */
@@ -192,6 +199,7 @@ export function forgeWords(mergeRequest) {
  * @returns {string}
  */
 export function stepInWords(step, mergeRequest) {
+  if (step.startsWith("waits_for_approval")) return "it waits for an approval";
   return STEPS[step]?.replace("merge request", forgeWords(mergeRequest).noun) ?? step.replaceAll("_", " ");
 }
 

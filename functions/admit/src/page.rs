@@ -27,8 +27,8 @@ macro_rules! modules {
 
 /// Name and text of each module. Other modules import it as `muster/NAME.js`.
 const MODULES: &[(&str, &str)] = &modules!(
-    accesses address api apply ask changes charts deploys elements forms header main my_requests offers orders overview partitions
-    persons problems proposals reasons requests reviews rollback search session sign_in tabs targets titles withdraw words
+    accesses address api apply ask changes charts demo deploys elements forms header inbox lanes main my_requests offers orders persons
+    problems proposals queue reasons requests reviews rollback search session sign_in tabs targets titles values withdraw words
 );
 
 static PAGE: LazyLock<String> = LazyLock::new(|| {

@@ -136,9 +136,12 @@ class Person:
         """The tab keeps its storage, but the page's scripts do not run."""
         self.page.goto(f"{self.url}/health")
 
-    def visit(self, view: str, heading: str = "") -> None:
-        self.page.get_by_role("navigation").get_by_role("link", name=view).click()
-        expect(self.heading).to_have_text(heading or view)
+    def visit(self, tab: str, view: str = "") -> None:
+        self.page.get_by_role("navigation", name="Tabs").get_by_role("link", name=tab).click()
+        if view:
+            self.page.get_by_role("navigation", name="Views").get_by_role("link", name=view).click()
+        expect(self.heading).to_have_text(view or tab)
+        expect(self.main).not_to_have_attribute("aria-busy", "true")
 
     def link(self, name: str) -> Locator:
         return self.main.get_by_role("link", name=name, exact=True)

@@ -30,11 +30,11 @@ def the_employee_signs_in(team: TeamOnServe) -> None:
     look(ann.page, "sign-in")
     ann.press_sign_in()
     expect(ann.page.get_by_role("banner")).to_contain_text(ANN)
-    expect(ann.page.get_by_role("navigation").get_by_role("link")).to_have_text(
-        ["Overview", "Deploys", "Ask for access", "My accesses", "My requests"]
+    expect(ann.page.get_by_role("navigation", name="Tabs").get_by_role("link")).to_have_text(
+        ["Queue", "Deploys", "Access", "Inbox", "Activity"]
     )
     expect(ann.main).to_contain_text("Muster knows no access of yours.")
-    look(ann.page, "empty overview")
+    look(ann.page, "no accesses")
 
 
 @step
@@ -50,7 +50,7 @@ def new_rules_apply_after_a_push(team: TeamOnServe) -> None:
 def the_employee_asks_by_keyboard(team: TeamOnServe) -> None:
     ann = team.person("ann")
     keyboard = ann.page.keyboard
-    ann.visit("Ask for access")
+    ann.visit("Access", "Ask for access")
     expect(ann.link("wiki")).to_be_visible()
     expect(ann.link("prod-root")).to_have_count(0)
     look(ann.page, "targets to ask for")
@@ -79,9 +79,8 @@ def the_owner_follows_the_link_and_approves(team: TeamOnServe) -> None:
     bob.page.goto(team.person("ann").page.url)
     bob.press_sign_in()
     expect(bob.heading).to_have_text(f"Access to billing-db for {ANN} waits for approval")
-    bob.visit("Overview")
-    look(bob.page, "overview of an owner")
-    bob.visit("Decisions 1", "Waiting for my decision")
+    bob.visit("Inbox")
+    expect(bob.page.get_by_role("navigation", name="Tabs")).to_contain_text("Inbox 1")
     look(bob.page, "decisions")
     bob.main.get_by_role("link", name="Decide").click()
     expect(bob.page.get_by_role("group", name="After the approval")).to_contain_text(re.compile("reader.*8 hours"))
@@ -101,7 +100,7 @@ def the_pull_request_merges_and_names_both(team: TeamOnServe) -> None:
     described = pull["body"].replace("\\", "")
     assert described.count(ANN) >= 2 and BOB in described, f"it must name subject, requester and approver: {described}"
     eventually("the active access", lambda: ann.api("GET", "/accesses")[1]["accesses"])
-    ann.visit("My requests")
+    ann.visit("Activity", "My requests")
     expect(ann.rows).to_have_text([re.compile(f"Access to billing-db.*approved by {BOB}.*merged")])
     expect(ann.link(f"pull request #{pull['number']}")).to_have_attribute("href", pull["html_url"])
     ann.link("Access to billing-db").click()
@@ -112,7 +111,7 @@ def the_pull_request_merges_and_names_both(team: TeamOnServe) -> None:
 @step
 def the_owner_sees_who_has_the_target(team: TeamOnServe) -> None:
     bob = team.person("bob")
-    bob.visit("Who has access")
+    bob.visit("Access", "Who has access")
     look(bob.page, "own targets")
     bob.link("billing-db").click()
     expect(bob.main.locator("tbody tr")).to_have_text([re.compile(f"{ANN}.*reader.*ends in 8 hours")])
@@ -192,7 +191,7 @@ def the_operator_denies_an_extension(team: TeamOnServe) -> None:
     ann = team.person("ann")
     olga = team.person("olga")
     for _ in range(2):
-        ann.visit("My accesses")
+        ann.visit("Access", "My accesses")
         look(ann.page, "my accesses")
         ann.link("Extend billing-db").click()
         ann.page.get_by_label("Reason").fill("The audit takes longer.")
@@ -202,15 +201,16 @@ def the_operator_denies_an_extension(team: TeamOnServe) -> None:
     expect(ann.page.get_by_label("Reason")).to_have_value("The audit takes longer.")
     look(ann.page, "refused form")
     olga.page.goto(olga.url)
-    expect(olga.page.get_by_role("region", name="Partitions")).to_contain_text("acme/access")
-    look(olga.page, "overview of an operator")
+    expect(olga.page.get_by_role("article", name="default")).to_contain_text("acme/access")
+    look(olga.page, "queue of an operator")
+    olga.visit("Inbox")
     olga.main.get_by_role("link", name="Decide").click()
     expect(olga.page.get_by_role("group", name="Now")).to_contain_text("reader")
     look(olga.page, "decision on an extension")
     olga.page.get_by_label("Comment").fill("One day is enough.")
     olga.button("Deny").click()
     expect(olga.heading).to_contain_text("denied")
-    ann.visit("My requests")
+    ann.visit("Activity", "My requests")
     expect(ann.rows.first).to_contain_text("denied by olga@example.com: One day is enough.")
     look(ann.page, "my requests")
 
@@ -222,7 +222,7 @@ def the_access_expires(team: TeamOnServe) -> None:
     team.database.rows(f"UPDATE {DATABASE}.binding SET expires_at = expires_at - INTERVAL 8 HOUR")
     eventually("the removal of the entry", lambda: ENTRY not in team.repository.paths())
     eventually("the end of the access", lambda: not ann.api("GET", "/accesses")[1]["accesses"])
-    ann.visit("My accesses")
+    ann.visit("Access", "My accesses")
     expect(ann.main).to_contain_text("Muster knows no access of yours.")
 
 
@@ -244,8 +244,7 @@ step(the_owner_reviews_a_target)
 @step
 def the_employee_gives_up_and_signs_out(team: TeamOnServe) -> None:
     ann = team.person("ann")
-    ann.visit("Overview")
-    look(ann.page, "overview of an employee")
+    ann.visit("Access", "My accesses")
     ann.button("Give up billing-db").click()
     ann.confirm("Give up")
     expect(ann.page.get_by_role("status")).to_contain_text("Muster removes your access to billing-db.")

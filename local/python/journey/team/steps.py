@@ -64,7 +64,7 @@ def a_colleague_asks_and_the_operators_team_approves(team: Team) -> None:
     cy, olga = team.person("cy"), team.person("olga")
     cy.sign_in()
     expect(cy.page.get_by_role("banner")).not_to_contain_text("operator")
-    cy.visit("Ask for access")
+    cy.visit("Access", "Ask for access")
     cy.link("reports").click()
     cy.page.get_by_label("Reason").fill("I write the annual report.")
     expect(cy.main.locator("form")).to_contain_text(OPERATORS)

@@ -1,0 +1,63 @@
+// What only a demo with samples has: a switch between persons, and a burst of deploys.
+
+import { go, shownView } from "muster/address.js";
+import { post, read, ROOT, signedInToken, TOKEN } from "muster/api.js";
+import { element } from "muster/elements.js";
+import { button, problem } from "muster/forms.js";
+import { fill } from "muster/header.js";
+import { SETTINGS } from "muster/sign_in.js";
+
+/** `local/servers/src/samples/files.yaml` has their files. */
+const SERVICES = ["accounts", "catalog", "checkout", "gateway", "shipping"];
+const BROKEN = "checkout";
+/** The deploys to production come while the first batch runs, so that the visitor sees requests that wait. */
+const LATER_MS = 1_500;
+let isSending = false;
+
+/** The reader chooses a person. The person's name is the token, and the first person needs none. */
+export function showPersons() {
+  const persons = SETTINGS.persons ?? [];
+  if (persons.length === 0) return;
+  const chosen = persons.find(({ sub }) => sub === signedInToken());
+  if (!chosen) sessionStorage.removeItem(TOKEN);
+  const buttons = persons.map((person) => button(person.part, { "aria-pressed": String(person === (chosen ?? persons[0])) }, () => {
+    sessionStorage.setItem(TOKEN, person.sub);
+    // Only the view of one thing stays. Otherwise each person begins at their own view.
+    const { id, query } = shownView();
+    if (!id && query.size === 0) history.replaceState(null, "", ROOT);
+    location.reload();
+  }));
+  document.querySelector("header")?.before(element("aside", { class: "persons buttons", "aria-label": "Demo" }, "View as", buttons));
+}
+
+/** Sends the next version of each service. @param {string} environment @param {string[]} services */
+async function deploy(environment, services) {
+  const values = (await read("values", { search: `apps/${environment}/` })).rows.flatMap((row) => row.values);
+  const requests = services.map((service) => {
+    const path = `apps/${environment}/${service}.yaml`;
+    const present = values.find((value) => value?.path === path && value.key === "image.tag");
+    const version = Number((present?.waiting.at(-1) ?? present)?.value?.match(/\d+/)?.[0] ?? 99) + 1;
+    const edit = { path, at: ["image", "tag"], set: `v${version}${service === BROKEN ? "-broken" : ""}` };
+    return { idempotency_key: `${path}-${Date.now()}`, action: "change", subject_id: `${path}:image.tag`, change: { edits: [edit] } };
+  });
+  await post("requests/batch", { requests });
+}
+
+async function sendBurst() {
+  if (isSending) return;
+  isSending = true;
+  try {
+    await deploy("staging", SERVICES);
+    go(location.hash, `The burst has a broken image of ${BROKEN}. Muster finds it, and merges the other deploys.`);
+    await new Promise((done) => setTimeout(done, LATER_MS));
+    await deploy("production", SERVICES.filter((service) => service !== BROKEN));
+  } catch (error) {
+    fill("#done", problem(error));
+  } finally {
+    isSending = false;
+  }
+}
+
+export function burstButton() {
+  return Boolean(SETTINGS.persons?.length) && button("Send a burst with one bad change", { id: "burst", class: "primary" }, sendBurst);
+}

@@ -1,0 +1,46 @@
+// The view Inbox: what the caller must decide or review.
+
+import { nextPage } from "muster/address.js";
+import { read } from "muster/api.js";
+import { ago, empty, link, panel, row, rows, screenOf } from "muster/elements.js";
+import { me, seesAll } from "muster/header.js";
+import { inboxRow, quoted } from "muster/proposals.js";
+import { requestState } from "muster/requests.js";
+import { reviewPanel } from "muster/reviews.js";
+import { requestLink } from "muster/titles.js";
+
+/** Entries of each list that needs no action of the caller. */
+const FEW = 6;
+/** How long the inbox lists a break-glass request. */
+const REVIEW_MS = 14 * 86_400_000;
+
+/** @param {string | null} cursor */
+async function decisions(cursor) {
+  const { proposals, next_cursor } = await read("proposals", { view: "inbox", cursor });
+  return (proposals.length > 0 || next_cursor) && panel("Waiting for my decision", null,
+    rows(proposals.map(inboxRow), "None on this page."), nextPage("Older requests", next_cursor && { cursor: next_cursor }));
+}
+
+async function emergencies() {
+  const { requests } = await read("requests", { break_glass: "true", limit: "100" });
+  const entries = requests.filter((one) => Date.now() - Date.parse(one.created_at) < REVIEW_MS).slice(0, FEW)
+    .map((one) => row(requestLink(one), [ago(one.created_at), one.reason && quoted(one.reason)], requestState(one)));
+  return entries.length > 0 && panel("Break-glass to review", link("#/find?break_glass=true", "All break-glass requests"), rows(entries));
+}
+
+/** The open proposals that wait for other persons. */
+async function undecided() {
+  const { proposals, next_cursor } = await read("proposals", { status: "OPEN" });
+  const entries = proposals.filter((one) => !one.may_decide).map(inboxRow);
+  return entries.length > 0 && panel("Waiting for approval", (entries.length > FEW || next_cursor) && link("#/proposals", "All that wait"),
+    rows(entries.slice(0, FEW)));
+}
+
+/** @param {URLSearchParams} query */
+export async function inboxView(query) {
+  const [own, due, urgent, open] = await Promise.all([
+    me.is_owner && decisions(query.get("cursor")), reviewPanel(), (me.is_owner || seesAll()) && emergencies(), undecided(),
+  ]);
+  return screenOf("Inbox", me.has_reviews && link("#/reviews", "All access reviews", { class: "button" }),
+    !own && !due && empty("Nothing waits for your decision."), own, due, urgent, open);
+}

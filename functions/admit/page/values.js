@@ -1,0 +1,110 @@
+// The state of one value, and the history of a file.
+
+import { nextPage, withQuery } from "muster/address.js";
+import { read } from "muster/api.js";
+import { applyInWords } from "muster/apply.js";
+import { arrow, code } from "muster/changes.js";
+import { ago, element, link, linked, panel, row, rows, screenOf } from "muster/elements.js";
+import { holdButton, releaseButton, returnButton, rollbackButton } from "muster/rollback.js";
+import { isNoTarget, withRepository } from "muster/titles.js";
+import { state } from "muster/words.js";
+
+/** @import { HistoryEntry, Hold, PresentValue, WaitingValue } from "muster/answers.js" */
+
+/** @param {{path: string, key?: string, target_key?: string | null}} value without a key: its whole file */
+export function historyAddress({ path, key, target_key }) {
+  return withQuery("#/deploys", { path, key, target: target_key === "default" ? null : target_key });
+}
+
+/** A hold that has not merged may have no history yet, so the link leads to its request. @param {Hold} hold */
+export function holdLink({ keys, path, operation_id }) {
+  return link(`#/request/${operation_id}`, keys.length > 0 ? `${keys.join(", ")} in ${path}` : path);
+}
+
+/** @param {string} id */
+function shortCommit(id) {
+  return element("code", { title: id }, id.slice(0, 8));
+}
+
+/** @param {WaitingValue} one @param {HTMLElement} label */
+function changeLine(one, label) {
+  const address = `#/${one.is_proposal ? "proposals" : "request"}/${one.id}`;
+  return element("div", { class: "quiet" }, label, " ",
+    element("a", { href: address }, one.value === null ? "a change" : code(one.value)), element("span", { class: "by" }, ` by ${one.by}`));
+}
+
+/** @param {WaitingValue} one */
+export function failedLine(one) {
+  return changeLine(one, state("failed", "bad"));
+}
+
+/** @param {PresentValue} value */
+export function holdLine(value) {
+  const hold = value.holds.at(-1);
+  return hold
+    && element("div", { class: "quiet" }, state("held", "wait"), ` by ${hold.holder}`, hold.reason && [": ", linked(hold.reason)]);
+}
+
+/** Whether it is applied, and the changes that have failed or wait. @param {PresentValue} value */
+export function valueStates({ apply, failed = [], waiting }) {
+  return [
+    apply && applyInWords(apply).label, ...failed.map(failedLine),
+    ...waiting.map((one) => changeLine(one, state(one.is_proposal ? "needs approval" : "waits", "none"))),
+  ];
+}
+
+/** Its age, its author, who holds it, and what waits. @param {PresentValue} value */
+function valueDetails(value) {
+  return [
+    element("div", { class: "quiet" }, value.by ? [ago(value.since), ` by ${value.by}`] : ["found on the branch ", ago(value.since)],
+      value.commit && [" in commit ", shortCommit(value.commit)], !isNoTarget(value.target_key) && ` (${value.target_key})`),
+    holdLine(value), ...valueStates(value),
+  ];
+}
+
+/** @param {PresentValue} value */
+export function shownValue(value) {
+  return value.value === null ? "not shown" : code(value.value);
+}
+
+/** @param {PresentValue} value */
+function presentRow(value) {
+  const mayAct = value.may_hold && value.key !== "";
+  return element("li", {},
+    element("div", {}, value.key && [element("a", { href: historyAddress(value) }, code(value.key)), " "],
+      element("span", { class: "present" }, shownValue(value)), valueDetails(value)),
+    element("div", { class: "buttons" }, releaseButton(value), mayAct && rollbackButton(value),
+      mayAct && value.holds.length === 0 && value.value !== null && holdButton(value)));
+}
+
+/** @param {HistoryEntry} entry @param {PresentValue[]} present @param {HistoryEntry[]} later */
+function historyRow(entry, present, later) {
+  const value = present.find(({ key }) => key === entry.key);
+  const title = [present.length > 1 && `${entry.key} `, arrow(entry)];
+  const next = later.filter(({ key }) => key === entry.key).at(-1);
+  const isOther = entry.new === null ? Boolean(next && entry.merge_sha) : entry.new !== value?.value;
+  const wasRolledBack = Boolean(next?.is_hold) && (next?.new === null || next?.new !== next?.old);
+  const back = value?.may_hold && value.key !== "" && isOther && returnButton(value, entry, wasRolledBack);
+  if (!entry.operation_id) {
+    const commit = entry.merge_sha && ["commit ", shortCommit(entry.merge_sha)];
+    return row(title, [`by ${entry.by ?? "another commit"}`, commit, ["found ", ago(entry.at)]], back);
+  }
+  return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
+    ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
+    entry.merge_sha && shortCommit(entry.merge_sha), linked(entry.reason),
+  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state("with a hold", "none"), back);
+}
+
+/** @param {URLSearchParams} query */
+export async function historyView(query) {
+  const path = query.get("path");
+  const key = query.get("key");
+  const target = query.get("target");
+  const { present, changes, next_cursor } = await read("values/history", { path, key, target, cursor: query.get("cursor") });
+  return screenOf(withRepository(String(path), present[0]),
+    key && link(historyAddress({ path: String(path), target_key: target }), "All keys of the file"),
+    panel("Now", null, rows(present.map(presentRow))),
+    panel("History", null,
+      rows(changes.map((entry, at) => historyRow(entry, present, changes.slice(0, at))), "There are no older changes.")),
+    nextPage("Older changes", next_cursor && { cursor: next_cursor }));
+}

@@ -1,0 +1,74 @@
+"""Steps of page_test.py for the view Deploys of the demo."""
+
+import re
+from typing import Any
+
+from playwright.sync_api import Page, expect
+
+from chromium import answer, api, look, read_until
+
+ENVIRONMENTS = ["development", "qa", "staging", "production"]
+
+
+def rolls_back_releases_and_holds(page: Page) -> None:
+    """The operator rolls production back, and the requester can only read that."""
+    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    cart = page.get_by_role("table", name="Values: staging, production").get_by_role("row").filter(has_text="cart")
+    expect(cart.get_by_role("cell")).to_have_text(["cart image.tag", re.compile("^v13"), re.compile("^v12.*differs from staging")])
+    cart.get_by_role("link", name="v12").press("Enter")
+    now = page.get_by_role("region", name="Now")
+    history = page.get_by_role("region", name="History")
+    dialog = page.get_by_role("dialog")
+    expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
+    now.get_by_role("button", name="Roll back").click()
+    expect(dialog).to_contain_text("v12 → v11")
+    expect(dialog).to_contain_text("If this change needs an approval, nothing is held before it is approved.")
+    dialog.get_by_label("Reason").fill("the cart is empty")
+    look(page, "rollback")
+    dialog.get_by_role("button", name="Roll back").click()
+    expect(now).to_contain_text("held by olga@example.com: the cart is empty")
+    read_until(page, history.get_by_role("link", name="v12 → v11"))
+    expect(history.get_by_role("button").first).to_have_text("Undo the rollback…")
+    look(page, "history of a value")
+    history.get_by_role("link", name="v12 → v11").click()
+    expect(page.locator("main").get_by_role("button")).to_have_text(["Release hold…", "Undo the rollback…"])
+    page.get_by_role("button", name="Undo the rollback").click()
+    expect(dialog).to_contain_text(re.compile("v11 → v12.*brings back the value that a rollback has taken away"))
+    page.keyboard.press("Escape")
+    page.get_by_role("button", name="Release hold").click()
+    dialog.get_by_role("button", name="Release").click()
+    expect(page.get_by_role("button", name="Release hold")).to_have_count(0)
+    page.go_back()
+    now.get_by_role("button", name="Hold").click()
+    expect(dialog).to_contain_text("stays v11")
+    dialog.get_by_label("Reason").fill("the audit")
+    dialog.get_by_role("button", name="Hold").click()
+    expect(now).to_contain_text("held by olga@example.com: the audit")
+    page.get_by_role("button", name="requester").click()
+    expect(page.locator("#account")).to_have_text("ann@example.com")
+    expect(now).to_contain_text("v11")
+    expect(page.locator("main").get_by_role("button")).to_have_count(0)
+
+
+def finds_the_trouble_among_300_services(page: Page) -> None:
+    """The test makes three pages from a real value. Only the last service has failed to apply."""
+    real = api(page, "values?search=mail")["rows"][0]["values"][0]
+    rows: list[dict[str, Any]] = []
+    for name in (f"service-{number}" for number in range(300)):
+        values = [{**real, "path": f"envs/{environment}/{name}.yaml"} for environment in ENVIRONMENTS]
+        rows.append({"service": name, "path": f"envs/*/{name}.yaml", "key": "image.tag", "folders": ENVIRONMENTS, "values": values})
+    rows[299]["values"][3]["apply"] = {"status": "FAILED", "check": "deploy", "commit": "a" * 40}
+    rows[150]["values"][3]["value"] = f"sha256:{'0f' * 32}"
+    rows[150]["values"][0]["waiting"] = [{"id": "1", "value": "v5", "by": "a job"}]
+    environments = [{"name": name, "stage": name, "rank": rank} for rank, name in enumerate(ENVIRONMENTS)]
+    for start, end, cursor in ((0, "limit=100", "100"), (100, "cursor=100", "200"), (200, "cursor=200", None)):
+        answer(page, rf"/values\?.*{end}$", {"rows": rows[start : start + 100], "environments": environments, "next_cursor": cursor})
+    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    expect(page.locator("th")).to_have_text(["Service", *ENVIRONMENTS])
+    shown = page.locator("tbody tr")
+    expect(shown).to_have_count(300)
+    expect(shown.first).to_have_text(re.compile("^service-299.*failed to apply"))
+    expect(page.locator("[aria-label='Roll back: envs/production/service-299.yaml image.tag']")).to_be_in_viewport()
+    page.locator(".choices a", has_text="Production differs 1").press("Enter")
+    expect(shown).to_have_text([re.compile("^service-150.*waits v5.*differs from staging")])
+    look(page, "four environments")

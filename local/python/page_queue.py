@@ -1,0 +1,63 @@
+"""Steps of page_test.py for the view Queue of the demo."""
+
+import re
+from typing import Any
+
+from playwright.sync_api import Page, expect
+
+from chromium import answer, api, look, read_again
+
+
+def sees_a_batch_and_sends_a_burst(page: Page) -> None:
+    expect(page.get_by_role("navigation", name="Tabs").get_by_role("link")).to_have_text(
+        ["Queue", "Deploys", "Access", re.compile("^Inbox"), "Activity"]
+    )
+    merged = page.get_by_role("article", name="default").get_by_role("group", name="Merged")
+    expect(merged).to_contain_text(re.compile(r"7 requests → merge request !\d+.*emil@example.com loses warehouse"))
+    week = page.get_by_role("region", name="The last 7 days")
+    expect(week).to_contain_text(re.compile(r"[1-9]\d* requests[1-9]\d* pipelines.* s median time to merge"))
+    week.get_by_text("As a table").press("Enter")
+    read_again(page)
+    expect(week.get_by_role("row")).to_have_count(8)
+    look(page, "queue of the samples")
+    with page.expect_response(lambda one: "apps/production/" in (one.request.post_data or "")):
+        page.get_by_role("button", name="Send a burst").press("Enter")
+
+
+def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
+    problems = page.get_by_role("list", name="Failed requests and holds")
+    expect(problems).to_contain_text(re.compile(r"failedapps/staging/checkout.yaml v31 → v32-broken"))
+    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    expect(page.get_by_role("region", name="Needs attention")).to_contain_text("checkout in staging")
+    expect(page.locator("tbody tr").first).to_have_text(re.compile("^checkout.*v31.*failed v32-broken.*v31"))
+    expect(page.get_by_role("row").filter(has_text="catalog").get_by_role("link")).to_have_text(["v58", "v58"])
+    look(page, "deploys")
+
+
+def reads_who_must_act(page: Page) -> None:
+    """These states are short or rare, so the test puts them into a real answer."""
+    status = api(page, "status?view=queue")
+    members = {"count": 3, "requests": api(page, "requests?search=cart&limit=2")["requests"]}
+    batch = {"batch_id": "9", "status": "RUNNING", "step": "pipeline_underway", "age_s": 20, "merge_request": {"iid": "9", "url": None}}
+    running = {"members": members, "usual_s": 60, "note": None, "checks": ["ci/lint"]}
+    search = {"batch_id": "8", "suspects": members, "cleared": {"count": 5, "requests": []}}
+    review = {"running": {**running, "note": "it is merged when rita approves"}}
+    cases: list[tuple[dict[str, Any], dict[str, Any], str]] = [
+        ({}, {}, "3 requests → merge request !9.*and 1 more.*pipeline is running.*ci/lint.*ends in about 40 s"),
+        ({"frozen": {"until_local": "Mon 08:00"}}, {}, "The freeze ends by itself on Mon 08:00. Only an operator"),
+        ({"active_batch": {**batch, "step": "waits_for_approval"}}, review, "A reviewer must act.*when rita approves(?!.*ends in)"),
+        ({"active_batch": {**batch, "status": "BLOCKED"}}, {}, "An operator must check batch 9"),
+        ({}, {"search": search}, "Batch 8 has failed.*Suspects 3.*cart.yaml.*Cleared 5"),
+    ]
+    lane = page.get_by_role("article")
+    for of_partition, of_lane, words in cases:
+        partitions = [{**status["partitions"][0], "active_batch": batch, **of_partition}]
+        lanes = [{**status["lanes"][0], "running": running, **of_lane}]
+        answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": lanes})
+        read_again(page)
+        expect(lane).to_contain_text([re.compile(words)])
+    look(page, "search for a bad change")
+    # Release 0.3.0 has no lanes.
+    answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": None})
+    read_again(page)
+    expect(lane.get_by_role("group", name="Running")).to_have_text(re.compile("^Runningmerge request !9Batch 9"))
