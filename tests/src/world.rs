@@ -57,6 +57,15 @@ impl World {
         Self::on(crate::lease::own(url).await).await
     }
 
+    /// Runs the statements of a file in one session, up to the first error.
+    pub async fn load(&self, sql: &str) -> Result<(), mysql_async::Error> {
+        let mut session = self.session().await;
+        for statement in sql.split_terminator(";\n") {
+            session.query_drop(statement).await?;
+        }
+        Ok(())
+    }
+
     async fn on(lease: Lease) -> Self {
         let sql = Mutex::new(connect(&lease.url).await);
         let store = store_of(StoreOptions { connections: CONNECTIONS, ..patient(&lease.url) });

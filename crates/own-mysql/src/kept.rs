@@ -1,6 +1,7 @@
 //! A MySQL whose data stay in a folder. It has no TCP port, so only users who can enter that folder reach it.
 
 pub mod backup;
+pub mod dump;
 mod upgrade;
 
 use std::fs::{self, File};

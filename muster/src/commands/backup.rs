@@ -1,4 +1,4 @@
-//! `muster backup`: copies the folder of `muster setup`, also while its server runs.
+//! `muster backup`: copies the folder of `muster setup`, or writes its data as SQL. Its server may run meanwhile.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,11 @@ use crate::serve::wrong;
 #[derive(Debug, Args)]
 pub struct Backup {
     /// A new folder for the copy
-    folder: PathBuf,
+    #[arg(required_unless_present = "sql")]
+    folder: Option<PathBuf>,
+    /// Write only the data, as SQL for a database server, into this new file
+    #[arg(long, value_name = "FILE", conflicts_with = "folder")]
+    sql: Option<PathBuf>,
     /// The settings of the installation [default: those that `muster setup` wrote for this checkout]
     #[arg(long, value_name = "FILE", env = "MUSTER_CONFIG")]
     config: Option<PathBuf>,
@@ -31,7 +35,11 @@ pub async fn backup(options: &Backup, screen: &Screen) -> Result<()> {
     if settings.contains_key("database_url") {
         return Err(wrong(format!("this installation keeps its data in another MySQL. {OF_SERVER}")));
     }
-    let to = std::path::absolute(&options.folder).map_err(|why| wrong(format!("the folder of the backup is not valid: {why}")))?;
+    if let Some(file) = &options.sql {
+        return write_sql(&installation, file, screen).await;
+    }
+    let to = std::path::absolute(options.folder.clone().unwrap_or_default())
+        .map_err(|why| wrong(format!("the folder of the backup is not valid: {why}")))?;
     if fs::read_dir(&to).map_or(to.exists(), |mut entries| entries.next().is_some()) {
         return Err(wrong(format!("{} exists already; name a new folder, so that no older backup is lost", to.display())));
     }
@@ -48,6 +56,46 @@ pub async fn backup(options: &Backup, screen: &Screen) -> Result<()> {
         screen.say(&format!("To restore it, stop `muster serve`, and replace {} by the copy.", installation.folder.display()));
     });
     Ok(())
+}
+
+async fn write_sql(installation: &Installation, file: &Path, screen: &Screen) -> Result<()> {
+    let to = std::path::absolute(file).map_err(|why| wrong(format!("the file of --sql is not valid: {why}")))?;
+    if to.exists() {
+        return Err(wrong(format!("{} exists already; name a new file, so that no older backup is lost", to.display())));
+    }
+    let parent = to.parent().unwrap_or(&to);
+    let mut unfinished = tempfile::NamedTempFile::new_in(parent).with_context(|| format!("cannot write in {}", parent.display()))?;
+    dump(installation, unfinished.as_file_mut()).await?;
+    unfinished.as_file().sync_all()?;
+    unfinished.persist_noclobber(&to).with_context(|| format!("cannot name the file {}", to.display()))?;
+    screen.answer(&json!({ "backup": to, "of": installation.folder }), |screen| {
+        screen.say(&format!("Wrote the data to {}. Run `muster migrate` on a new database, and then load the file.", to.display()));
+        if installation.running().is_some() {
+            screen.say("Muster still runs, so the file lacks what happens from now on. For a move, stop Muster first.");
+        }
+    });
+    Ok(())
+}
+
+#[cfg(unix)]
+async fn dump(installation: &Installation, file: &mut fs::File) -> Result<()> {
+    use own_mysql::kept::{Kept, Upgrade, backup::has_data, dump};
+    let folder = &installation.folder;
+    let tables = dump::Tables { migrations: "refinery_schema_history", in_use: "merge_partition" };
+    if installation.running().is_some() {
+        return dump::write(folder, tables, file).await;
+    }
+    let _lock = installation.lock()?;
+    anyhow::ensure!(has_data(folder), "{} has no database", folder.display());
+    own_mysql::places::keep_in(crate::home::cache()?);
+    let database = Kept::start(folder, Upgrade::NotAsked, async |_: &str| anyhow::Ok(())).await?;
+    let written = dump::write(folder, tables, file).await;
+    written.and(database.stop().await)
+}
+
+#[cfg(not(unix))]
+async fn dump(_: &Installation, _: &mut fs::File) -> Result<()> {
+    Err(wrong(OF_SERVER))
 }
 
 #[cfg(unix)]

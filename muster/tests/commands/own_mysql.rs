@@ -121,6 +121,16 @@ async fn the_data_stay_with_their_version_of_mysql() {
     }
 }
 
+async fn assert_that_the_sql_loads_once(machine: &Machine) {
+    machine.done(&["backup", "--sql", "../muster.sql"]).await;
+    let sql = fs::read_to_string(machine.home.path().join("muster.sql")).expect("the file");
+    let world = muster_tests::World::empty().await;
+    world.load(&sql).await.expect("an empty database takes the rows");
+    assert!(world.load(&sql).await.is_err_and(|error| error.to_string().contains("the_database_must_be_empty")));
+    assert_eq!(world.count("operation WHERE sequence = 41").await, 1);
+    world.assert_invariants().await;
+}
+
 #[tokio::test]
 async fn a_backup_of_the_running_server_is_restored_and_names_what_it_lacks() {
     let machine = Machine::new().await;
@@ -128,6 +138,7 @@ async fn a_backup_of_the_running_server_is_restored_and_names_what_it_lacks() {
     let server = machine.serve().await;
     machine.done(&["set", SHOP, "tag=v41", "--sequence", "41", "--wait"]).await;
     machine.done(&["backup", "../monday"]).await;
+    assert_that_the_sql_loads_once(&machine).await;
     let again = machine.run(&["backup", "../monday"]).await;
     assert!(again.code == Some(2) && again.err.contains("exists already"), "{again:?}");
     machine.done(&["set", SHOP, "tag=v60", "--sequence", "60", "--wait"]).await;
