@@ -13,6 +13,9 @@ inputs:
   repo:
     description: OWNER/NAME of the repository to change, if Muster has several. Without it, the job's checkout decides, if it has the file
     default: ""
+  branch:
+    description: The branch to change, if Muster changes several of the repository. Without it, a checkout of that repository decides
+    default: ""
   sequence:
     description: Number of this build. An older build never replaces its values
     default: ${{ github.run_number }}
@@ -41,6 +44,7 @@ runs:
         INPUT_FILE: ${{ inputs.file }}
         INPUT_VALUES: ${{ inputs.values }}
         INPUT_REPO: ${{ inputs.repo }}
+        INPUT_BRANCH: ${{ inputs.branch }}
         INPUT_SEQUENCE: ${{ inputs.sequence }}
         INPUT_UNTIL: ${{ inputs.until }}
         INPUT_TIMEOUT: ${{ inputs.timeout }}
@@ -89,4 +93,5 @@ runs:
         operands=()
         while read -r line; do [[ -z $line ]] || operands+=("$line"); done <<<"$INPUT_FILE"$'\n'"$INPUT_VALUES"
         cd "$workspace"
-        "$program" set ${INPUT_REPO:+"--repo=$INPUT_REPO"} --sequence "$INPUT_SEQUENCE" "${waiting[@]}" --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"
+        "$program" set ${INPUT_REPO:+"--repo=$INPUT_REPO"} ${INPUT_BRANCH:+"--branch=$INPUT_BRANCH"} \
+          --sequence "$INPUT_SEQUENCE" "${waiting[@]}" --timeout "$INPUT_TIMEOUT" -- "${operands[@]}"

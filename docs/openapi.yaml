@@ -709,6 +709,8 @@ paths:
                         repository: { type: string }
                         branch: { type: string }
                         folders: { type: array, items: { type: string }, description: What requests may change. Empty if the partition is closed. }
+                        former_names: { type: array, items: { type: string }, description: The names that the repository had before it was renamed. }
+                        is_removed: { type: boolean, description: An operator has removed the partition. It takes no requests. }
                         has_accesses: { type: boolean }
                         target_key: { type: string, description: The target of changes on this branch that have no other one. }
                   forge_url: { type: string, description: The address by which Muster reaches the forge. }
@@ -1033,7 +1035,7 @@ paths:
               properties:
                 action:
                   enum: [status, show, why, plan, get, try_rollback, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
-                         list_rules, set_rules, split_partition, reset_sequence,
+                         list_rules, set_rules, split_partition, remove_partition, reset_sequence,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
                          unlock, bind, link, unlink, drift, audit, purge, forget, round]
                 reason: { type: [string, "null"], description: "Reason for the audit. Actions that write need it." }

@@ -10,6 +10,9 @@ spec:
     repo:
       description: GROUP/NAME of the repository to change, if Muster has several. The job has no checkout that could decide
       default: ""
+    branch:
+      description: The branch to change, if Muster changes several of the repository
+      default: ""
     sequence:
       description: Number of this build. An older build never replaces its values
       default: $CI_PIPELINE_IID
@@ -50,6 +53,7 @@ spec:
     INPUT_FILE: $[[ inputs.file ]]
     INPUT_VALUES: $[[ inputs.values ]]
     INPUT_REPO: $[[ inputs.repo ]]
+    INPUT_BRANCH: $[[ inputs.branch ]]
     INPUT_SEQUENCE: $[[ inputs.sequence ]]
     INPUT_UNTIL: $[[ inputs.until ]]
     INPUT_TIMEOUT: $[[ inputs.timeout ]]
@@ -86,6 +90,7 @@ spec:
       while read -r line; do [ -z "$line" ] || set -- "$@" "$line"; done <operands
       set -- -- "$@"
       [ -z "$INPUT_REPO" ] || set -- "--repo=$INPUT_REPO" "$@"
+      [ -z "$INPUT_BRANCH" ] || set -- "--branch=$INPUT_BRANCH" "$@"
       [ "$INPUT_UNTIL" = merged ] || set -- --applied "$@"
       # A stack with CallersSignInWith=iam takes no token. Without one, the command signs with the job's AWS credentials.
       case $(wget -q -O - "${MUSTER_URL%/}/stack" 2>/dev/null | tr -d ' ' || true) in

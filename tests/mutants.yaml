@@ -949,6 +949,34 @@
   replacement: "WHERE FALSE AND partition_key = ?"
   killers: [ops::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
 
+- id: S-remove-waits
+  what: "a removal waits for running admissions"
+  statement: remove_partition.await_admissions
+  text: " FOR UPDATE"
+  replacement: ""
+  killers: [ops::removing::the_last_step_waits_for_an_admission_that_has_passed_its_guards]
+
+- id: S-remove-closed
+  what: "only a closed partition is removed"
+  statement: remove_partition.remove_closed_partition
+  text: " AND closed_at IS NOT NULL"
+  replacement: ""
+  killers: [ops::removing::an_open_partition_loses_nothing]
+
+- id: S-drop-closed
+  what: "only a closed partition loses its accesses"
+  statement: drop_accesses.read_active_accesses
+  text: " AND settings.closed_at IS NOT NULL"
+  replacement: ""
+  killers: [ops::removing::an_open_partition_loses_nothing]
+
+- id: S-removed-batches
+  what: "the audit does not look for the batches of a removed partition"
+  statement: landed.list_landed_batches
+  text: "b.created_at > settings.removed_at"
+  replacement: "TRUE"
+  killers: [ops::removing::the_name_and_the_targets_of_a_removed_partition_are_free]
+
 - id: S-folder-pause
   what: "a split does not end a pause"
   statement: split_partition.copy_pause

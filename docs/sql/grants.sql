@@ -76,7 +76,7 @@ GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_o
 
 -- A round stores the files that a check applies. sweep stores the results of these checks.
 GRANT INSERT, UPDATE ON muster.apply_state TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT DELETE ON muster.apply_state TO 'muster_sweep'@'%';
+GRANT DELETE ON muster.apply_state TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE ON muster.apply_look TO 'muster_sweep'@'%';
 
 -- Only rounds create batches. The function orders has the user of ops, and runs the rounds that operators order.

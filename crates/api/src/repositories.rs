@@ -18,6 +18,12 @@ pub struct Repositories {
 pub struct RepositoryPart {
     pub partition: String,
     pub repository: String,
+    /// The names that the repository had before it was renamed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_names: Vec<String>,
+    /// It is listed so that a command in its checkout does not go to another repository.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_removed: bool,
     pub branch: String,
     /// Empty if the partition is closed.
     pub folders: Vec<String>,

@@ -1,5 +1,7 @@
 //! What each code of a batch or a request means. Answers, the page, the command and chat messages take their sentences from here.
 
+pub const PARTITION_REMOVED: &str = "partition_removed";
+
 /// A sentence names no person and no file, so every caller may read it. It fits a batch and the requests that were in it.
 pub const SENTENCES: &[(&str, &str)] = &[
     // The batch is BLOCKED.
@@ -79,6 +81,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("not_admitted", "the request had its approvals, but Muster could not admit it"),
     ("offboarded", "an operator offboarded the subject or the requester"),
     ("rule_changed", "the rules changed while the proposal was open, and do not allow the request any more"),
+    (PARTITION_REMOVED, "an operator removed the partition, so Muster no longer manages its files"),
     ("rules_off", "an operator turned the rules of the partition off"),
     ("target_closed", "an operator closed the target"),
     // The change is on the target branch.

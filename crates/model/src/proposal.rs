@@ -50,6 +50,7 @@ pub enum Ending {
     Offboarded,
     Forgotten,
     RulesOff,
+    PartitionRemoved,
     Revoked,
     /// Another request for the same access was admitted.
     AccessChanged,
@@ -78,6 +79,7 @@ impl Ending {
             Self::TargetClosed => Some("target_closed"),
             Self::Offboarded => Some("offboarded"),
             Self::Forgotten => Some("forgotten"),
+            Self::PartitionRemoved => Some(crate::codes::PARTITION_REMOVED),
             Self::RulesOff => Some("rules_off"),
             Self::Revoked => Some("revoked"),
             Self::AccessChanged => Some("access_changed"),

@@ -107,7 +107,7 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
         AdmitOutcome::TargetClosed => Err(problems::TARGET_CLOSED
             .because("an operator has closed the target for new grants and changes; nothing was done, its accesses can still be revoked")),
         AdmitOutcome::PartitionClosed { partition } => Err(problems::PARTITION_CLOSED
-            .because(format!("an operator has closed the partition {partition} of this target; nothing was done, ask an operator"))
+            .because(format!("an operator has closed or removed the partition {partition} of this target; nothing was done, ask an operator"))
             .with("partition", partition.as_str())),
         AdmitOutcome::UnknownTarget => Err(problems::UNKNOWN_TARGET
             .because("no operator has set up this target, and Muster accepts only targets that are set up; nothing was done; check target_key")),

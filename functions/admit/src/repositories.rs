@@ -7,7 +7,7 @@ use model::ids::TargetKey;
 use model::layout::NO_ACCESSES;
 use shared::StoreError;
 use shared::read::admit::offers;
-use shared::read::partitions::{Partition, partitions};
+use shared::read::partitions::{Partition, with_removed};
 use shared::read::siblings::have_one_branch;
 use shared::store::Store;
 
@@ -24,7 +24,7 @@ pub(crate) async fn list(state: &AdmitState, request: &Request) -> Answered {
 
 async fn read(state: &AdmitState, target: Option<TargetKey>) -> Result<Repositories, StoreError> {
     let store = &state.store;
-    let all = partitions(store).await?;
+    let all = with_removed(store).await?;
     let default = home(store, &TargetKey::parse(NO_TARGET)?).await?.partition;
     let part = |one: &Partition| {
         let settings = &one.settings;
@@ -35,6 +35,8 @@ async fn read(state: &AdmitState, target: Option<TargetKey>) -> Result<Repositor
         RepositoryPart {
             partition: one.key.to_string(),
             repository: settings.project.clone(),
+            former_names: one.former_projects.clone(),
+            is_removed: one.is_removed,
             branch: settings.target_branch.clone(),
             folders: if settings.closed { Vec::new() } else { settings.allowed_prefixes.clone() },
             has_accesses: settings.listing.is_some() || settings.path_template != NO_ACCESSES,

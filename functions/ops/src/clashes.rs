@@ -86,6 +86,8 @@ pub async fn of_settings(
         created_at: String::new(),
         updated_at: String::new(),
         version: 0,
+        is_removed: false,
+        former_projects: Vec::new(),
         position: Position::after(&[], None),
     });
     let mut found = BTreeMap::new();

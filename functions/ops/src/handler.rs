@@ -30,6 +30,7 @@ mod pause;
 mod persons;
 mod plan;
 mod recover;
+mod removal;
 mod renamed;
 mod reopen;
 mod retention;
@@ -98,6 +99,7 @@ actions! { |relay, fields, stop_at|
     Writes "set_partition" => partitions::set(relay, fields, stop_at),
     Writes "reset_sequence" => sequence::reset(relay, fields),
     Writes "split_partition" => split::split(relay, fields),
+    Writes "remove_partition" => Box::pin(removal::remove(relay, fields, stop_at)),
     Writes "set_target" => targets::set(relay, fields, stop_at),
     Writes "set_rules" => rules::set(relay, fields, stop_at),
     Writes "pause" => pause::pause(relay, fields),

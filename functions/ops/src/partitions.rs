@@ -13,7 +13,7 @@ use pipeline::forge::{Forge, ForgeError, Preflight, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
-use shared::read::partitions::{Partition, partition, partitions};
+use shared::read::partitions::{Partition, partition, partitions, with_removed};
 use shared::read::siblings;
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::operate::set_partition::{PartitionRefusal, SetPartition, moves};
@@ -72,6 +72,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         wish.renamed_from = Some(now.settings.target_branch.clone());
         moved = renamed::move_others(relay, &key, &wish, &command).await?;
     }
+    let was_removed = current.is_none() && with_removed(&relay.store).await?.iter().any(|one| one.key == key);
     let transaction = SetPartition { partition: key.clone(), wish, command };
     let outcome = relay.store.run(&transaction).await?;
     if matches!(outcome, CommandOutcome::Done { .. }) && current.as_ref().is_some_and(|now| moves(&now.settings, &settings)) {
@@ -83,8 +84,11 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
             renamed::unblock_refused(relay, &all, &transaction.command, stop_at).await?;
         }
     }
-    if matches!(outcome, CommandOutcome::Done { .. }) && current.is_none() && transaction.wish.require_rules {
+    if matches!(outcome, CommandOutcome::Done { .. }) && current.is_none() && (transaction.wish.require_rules || was_removed) {
         warnings.extend(rules::read_on_new_branch(&relay.until(stop_at), &key).await?);
+    }
+    if transaction.wish.project.is_some() && matches!(outcome, CommandOutcome::Done { .. } | CommandOutcome::Already { .. }) {
+        warnings.extend(renamed::share_name(relay, &settings, &transaction.command).await?);
     }
     // A backup from before the first round also needs the head from which a later check begins.
     if matches!(outcome, CommandOutcome::Done { .. }) && settings.project_id.is_some() {
@@ -246,5 +250,7 @@ async fn preflight(forge: &dyn Forge, key: &PartitionKey, settings: &Settings) -
 pub async fn list(relay: &Relay, fields: Fields) -> Answered {
     fields.check()?;
     let forge_url = Some(relay.forge.place().trim_end_matches('/').to_owned());
-    Ok(OpsAnswer::done(&PartitionList { partitions: partitions(&relay.store).await?.iter().map(Partition::view).collect(), forge_url }))
+    let all = with_removed(&relay.store).await?;
+    let views = |is_removed: bool| all.iter().filter(|one| one.is_removed == is_removed).map(Partition::view).collect();
+    Ok(OpsAnswer::done(&PartitionList { partitions: views(false), removed: views(true), forge_url }))
 }

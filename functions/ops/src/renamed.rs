@@ -1,4 +1,4 @@
-//! Follows a target branch that was renamed on the forge. All its partitions move, and their active batches go on.
+//! Follows a project or a target branch that was renamed on the forge. All its partitions move, and their active batches go on.
 //!
 //! Muster cannot tell a rename from a deleted branch and another one. That is safe: the settlement makes a batch again if its merge
 //! request has another target, or if its start commit is not on the new branch.
@@ -11,10 +11,11 @@ use model::state::BatchStatus;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::Value;
+use shared::read::partitions::partitions;
 use shared::read::settle::batch;
 use shared::read::siblings;
 use shared::transactions::command::{Command, CommandOutcome};
-use shared::transactions::operate::set_partition::SetPartition;
+use shared::transactions::operate::set_partition::{SetPartition, is_renamed_project};
 use shared::transactions::settle::unblock::Unblock;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
@@ -48,6 +49,29 @@ pub async fn move_others(relay: &Relay, key: &PartitionKey, wish: &PartitionWish
         }
     }
     Ok(moved)
+}
+
+/// Gives the new path of a project to its other partitions. Otherwise its old name would select only their branches. Returns warnings.
+pub async fn share_name(relay: &Relay, new: &Settings, order: &Command) -> Answered<Vec<String>> {
+    let wish = PartitionWish { project: Some(new.project.clone()), project_id: new.project_id, ..PartitionWish::default() };
+    let mut others = partitions(&relay.store).await?;
+    others.retain(|other| is_renamed_project(&other.settings, new) && !other.settings.project.eq_ignore_ascii_case(&new.project));
+    let mut warnings = Vec::new();
+    for other in others {
+        let key = other.key;
+        let command = order.causing(order.action, &order.reason);
+        match relay.store.run(&SetPartition { partition: key.clone(), wish: wish.clone(), command }).await? {
+            CommandOutcome::Done { .. } => warnings.extend(crate::rules::read_on_new_branch(relay, &key).await?),
+            CommandOutcome::WouldDo { .. } | CommandOutcome::Already { .. } => {}
+            CommandOutcome::Refused(_) | CommandOutcome::Preempted => {
+                warnings.push(format!(
+                    "the partition {key} still has the old name; run `muster partition set {key} --project {}`",
+                    new.project
+                ));
+            }
+        }
+    }
+    Ok(warnings)
 }
 
 /// Continues the batches that the forge has refused while Muster used the old name. If one had another cause, it is blocked again.

@@ -178,7 +178,9 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
     {
         return Err(Halt::refused(unknown_partition(key)));
     }
-    let sets = rule_sets(&relay.store).await?;
+    let all = partitions(&relay.store).await?;
+    let mut sets = rule_sets(&relay.store).await?;
+    sets.retain(|set| all.iter().any(|one| one.key == set.partition));
     let rule_sets = sets.iter().filter(|set| key.as_ref().is_none_or(|key| set.partition == *key)).map(shown).collect();
     Ok(OpsAnswer::done(&RuleSets { rule_sets, fenced: is_fenced(&relay.store).await? }))
 }

@@ -90,6 +90,7 @@ rules off --partition default -m 'the rules are wrong' --dry-run
 partition list
 partition set apps --freeze Sat-Sun --time-zone Europe/Berlin -m weekends --dry-run
 partition split production --from apps --folder apps/production/ -m reviews --dry-run
+partition remove apps -m 'the pilot is over' --dry-run
 target list
 target set warehouse --capacity 20 -m '20 licences'
 backup /backups/muster-monday

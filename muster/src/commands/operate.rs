@@ -5,6 +5,7 @@ pub mod checks;
 pub mod partitions;
 mod pauses;
 mod persons;
+mod removal;
 mod rounds;
 pub mod send;
 mod settings;

@@ -196,6 +196,20 @@ pub enum Partition {
     Set(Box<SetPartition>),
     /// Move folders, with their waiting changes, into a new partition on the same branch
     Split(SplitPartition),
+    /// Stop managing a partition; its files and the audit records stay
+    Remove(RemovePartition),
+}
+
+#[derive(Debug, Args)]
+#[command(override_usage = "muster partition remove [OPTIONS] --reason <TEXT> <PARTITION>")]
+pub struct RemovePartition {
+    #[command(flatten)]
+    pub named: NamedPartition,
+    #[command(flatten)]
+    pub signed: Signed,
+    /// Do not ask for confirmation
+    #[arg(long, short)]
+    pub yes: bool,
 }
 
 #[derive(Debug, Args)]

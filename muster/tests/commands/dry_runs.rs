@@ -162,6 +162,8 @@ impl Site {
         self.write("places.yaml", "places: [{path: 'teams/{target_key}.yaml', at: [members]}]\n");
         self.both("partition set infra --project acme/access --branch main --allow teams/ --places places.yaml -m new", 0, "done").await;
         self.both("partition split eu --from default --folder access/eu/ -m own", 0, "done").await;
+        self.both("partition split us --from default --folder access/us/ -m own", 0, "done").await;
+        self.both("partition remove us --yes -m over", 0, "done").await;
         self.push("teams/core.yaml", "members: [ann]\n").await;
         self.push("teams/shared.yaml", "members: &all [max]\nmailed: *all\n").await;
         self.both_except("adopt infra -m second", 1, "target core belongs to partition default", "accesses").await;

@@ -127,7 +127,7 @@ async fn options_remotes_and_files_choose_the_repository() {
     without_git.current_dir(root.join("tree/apps")).env("PATH", "/nowhere");
     assert_eq!(run(without_git).await.out, "v1\n");
     std::fs::remove_file(root.join(SHOP)).expect("the file exists");
-    for (origin, repository) in [("https://ann:secret@localhost/acme/access/", SECOND), ("ssh://git@localhost:22/ann/shop", FIRST)] {
+    for (origin, repository) in [("https://ann:secret@localhost/acme/access/", SECOND), ("ssh://git@localhost:22/ann/gitops", FIRST)] {
         git(root, &["remote", "set-url", "origin", origin]);
         two.chooses(set, repository).await;
     }
@@ -153,13 +153,51 @@ async fn options_remotes_and_files_choose_the_repository() {
     two.journey.forge.git(&["branch", "release", "main"]).expect("a branch");
     two.outside("partition set old --project acme/access --branch release --allow apps/ -m new", 0, "old").await;
     two.run(&root.join("tree"), &format!("{set} --dry-run"), 0, "acme/access (branch release)").await;
-    two.outside(&format!("{set} -R {SECOND}"), 2, "--target default-in:old for release").await;
+    two.outside(&format!("{set} -R {SECOND}"), 2, "add --repo acme/access --branch release").await;
 
     let in_folder = format!("{}/git", two.journey.forge.url());
     two.server = Server::start(&two.journey, &[("GITLAB_URL", &in_folder)]).await;
     two.chooses(&format!("{set} -R {in_folder}/{FIRST}.git"), FIRST).await;
     two.inside(&format!("{set} -R {in_folder}/other/{FIRST}.git"), 2, "Muster has no repository").await;
     assert_eq!(two.journey.world.count("operation").await, 0);
+}
+
+#[tokio::test]
+async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
+    let two = Two::start().await;
+    let root = two.checkout.path();
+    let set = "set apps/shop.yaml tag=v2";
+    let staging = "acme/access (branch staging)";
+    two.journey.forge.git(&["branch", "staging", "main"]).expect("a branch");
+    two.outside("partition set staging --project acme/access --branch staging --allow apps/ -m new", 0, "staging").await;
+    git(root, &["update-ref", "refs/remotes/origin/main", "HEAD"]);
+    git(root, &["update-ref", "refs/remotes/origin/staging", "HEAD"]);
+    git(root, &["checkout", "--detach"]);
+    two.inside("rules off -m now", 2, "add --partition staging").await;
+    for (commit, code) in [(std::fs::read_to_string(root.join(".git/HEAD")).expect("a commit").trim(), 0), ("another", 2)] {
+        let mut job = muster(&["--url", &two.server.url, "get", SHOP, "tag"]);
+        job.current_dir(root).env("PATH", "/nowhere").env("CI_COMMIT_BRANCH", "staging").env("CI_COMMIT_SHA", commit);
+        let done = run(job).await;
+        assert!(done.code == Some(code) && done.err.contains(staging), "{done:?}");
+    }
+    git(root, &["commit", "--allow-empty", "--message", "Only on staging"]);
+    git(root, &["update-ref", "refs/remotes/origin/staging", "HEAD"]);
+    two.chooses(set, staging).await;
+    git(root, &["checkout", "-b", "fix", "--track", "origin/staging"]);
+    two.chooses("rules off -m now", staging).await;
+
+    two.journey.world.sql("UPDATE merge_partition SET project = 'acme/old' WHERE partition_key <> 'default'", ()).await;
+    two.inside(set, 2, "After a rename").await;
+    two.outside("partition set second --project acme/access -m renamed", 0, "Changed").await;
+    two.outside(&format!("{set} --repo acme/old --branch staging --dry-run"), 0, staging).await;
+
+    two.outside("partition remove staging -m over", 2, "add --yes").await;
+    two.outside("partition remove staging -m over --yes", 0, "Removed the partition `staging`").await;
+    two.inside(set, 2, "has removed the partition staging").await;
+    two.outside("partition remove default -m deleted --yes", 0, "Removed").await;
+    two.outside(set, 2, "add --repo acme/access").await;
+    two.outside(&format!("{set} --repo acme/old --wait"), 0, "acme/access (branch main)").await;
+    two.outside("offboard ben -m left --dry-run", 0, "vpn").await;
 }
 
 #[tokio::test]

@@ -27,6 +27,10 @@ pub struct Partition {
     pub updated_at: String,
     pub version: u64,
     pub position: Position,
+    /// A removed partition is also closed.
+    pub is_removed: bool,
+    /// The paths that its project had before it was renamed.
+    pub former_projects: Vec<String>,
 }
 
 /// Its place among the partitions of its branch.
@@ -72,7 +76,8 @@ macro_rules! select_partition {
              JSON_OBJECT({Limits::JSON_PAIRS}) AS limits, \
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
-             closed_at, created_at, updated_at, version, branch_position, split_from \
+             closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
+             COALESCE(former_projects, '[]') AS former_projects \
              FROM merge_partition ",
             $rest
         )
@@ -80,7 +85,7 @@ macro_rules! select_partition {
 }
 pub(crate) use select_partition;
 
-const READ_PARTITION: &str = select_partition!("partitions.read", "WHERE partition_key = ?");
+const READ_PARTITION: &str = select_partition!("partitions.read", "WHERE partition_key = ? AND is_removed = 0");
 
 const LIST_PARTITIONS: &str = select_partition!("partitions.list", "ORDER BY partition_key");
 
@@ -122,6 +127,9 @@ pub(crate) struct Row {
     created_at: Moment,
     updated_at: Moment,
     version: u64,
+    is_removed: bool,
+    #[mysql(json)]
+    former_projects: Vec<String>,
     branch_position: u32,
     split_from: Option<PartitionKey>,
 }
@@ -135,8 +143,12 @@ pub async fn partition(store: &Store, key: &PartitionKey) -> Result<Option<Parti
     store.first::<Row>(READ_PARTITION, (key,)).await?.map(partition_from).transpose()
 }
 
-/// All partitions, by key.
+/// All partitions that are not removed, by key.
 pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
+    Ok(with_removed(store).await?.into_iter().filter(|one| !one.is_removed).collect())
+}
+
+pub async fn with_removed(store: &Store) -> Result<Vec<Partition>, StoreError> {
     store.rows::<Row>(LIST_PARTITIONS, ()).await?.into_iter().map(partition_from).collect()
 }
 
@@ -178,6 +190,8 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         created_at: row.created_at.to_rfc3339(),
         updated_at: row.updated_at.to_rfc3339(),
         version: row.version,
+        is_removed: row.is_removed,
+        former_projects: row.former_projects,
         position: Position { number: row.branch_position, split_from: row.split_from },
     })
 }
@@ -192,6 +206,7 @@ impl Partition {
             entry_template: listing(Form::EntryTemplate),
             places: listing(Form::Places),
             project: settings.project,
+            former_projects: self.former_projects.clone(),
             target_branch: settings.target_branch,
             project_id: settings.project_id.map(|id| id.to_string()),
             path_template: (settings.path_template != NO_ACCESSES).then_some(settings.path_template),

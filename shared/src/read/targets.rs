@@ -47,7 +47,12 @@ pub(crate) use select_target;
 
 const READ_TARGET: &str = select_target!("targets.read", "WHERE target_key = ?");
 
-const LIST_TARGETS: &str = select_target!("targets.list", "WHERE target_key > ? ORDER BY target_key LIMIT ?");
+const LIST_TARGETS: &str = select_target!(
+    "targets.list",
+    "WHERE target_key > ? \
+        AND (SELECT is_removed FROM merge_partition WHERE merge_partition.partition_key = target.partition_key) = 0 \
+    ORDER BY target_key LIMIT ?"
+);
 
 const LIST_TARGETS_OF_PARTITION: &str = select_target!(
     "targets.list_of_partition",
@@ -57,10 +62,11 @@ const LIST_TARGETS_OF_PARTITION: &str = select_target!(
 const READ_PARTITIONS: &str = sql!(
     "/* targets.read_partitions */ SELECT target.target_key, target.partition_key \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
-    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key"
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = asked.target_key \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = target.partition_key AND settings.is_removed = 0"
 );
 
-/// Those of these targets that exist, each with its partition.
+/// Those of these targets that exist, each with its partition. The targets of a removed partition are free, so they are left out.
 pub async fn partitions_of(store: &Store, keys: &[&TargetKey]) -> Result<Vec<(TargetKey, PartitionKey)>, StoreError> {
     store.rows(READ_PARTITIONS, (json!(keys).to_string(),)).await
 }

@@ -139,6 +139,9 @@ macro_rules! commands {
             SetPartition: "set_partition",
             /// Moves a folder with a waiting change.
             SplitPartition: "split_partition",
+            BeginRemoval: "remove_partition",
+            FinishRemoval: "remove_partition",
+            DropAccesses: "drop_accesses",
             SetTarget: "set_target",
             RecordCommand: "record_command",
             Purge: "purge",

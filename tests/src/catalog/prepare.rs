@@ -55,6 +55,7 @@ impl Command {
             | Self::EndAbsent
             | Self::AnnounceOverdue
             | Self::TallyMerges
+            | Self::DropAccesses
             | Self::ReviewKeeping
             | Self::ReviewRemoving
             | Self::Purge
@@ -120,6 +121,10 @@ impl Command {
                 if self == Self::SucceedChange {
                     cast.batch = world.claimed(&format!("later-{}", cast.fresh)).await;
                 }
+            }
+            Self::FinishRemoval | Self::DropAccesses => {
+                let partition = if self == Self::DropAccesses { "default" } else { IDLE };
+                world.sql("UPDATE merge_partition SET closed_at = '2020-01-01' WHERE partition_key = ?", (partition,)).await;
             }
             Self::SendAgain => {
                 let newer = Request { target: target("db"), ..set(&cast.subject("carol"), &[("tag", "v2")]) };

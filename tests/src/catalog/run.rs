@@ -18,6 +18,7 @@ use shared::read::access::reviews::persons::Reviewer;
 use shared::read::standing::Account;
 use shared::transactions::access::adopt::{Adopt, Present};
 use shared::transactions::access::bind::Bind;
+use shared::transactions::access::drop_accesses::DropAccesses;
 use shared::transactions::access::end_absent::{Absent, EndAbsent};
 use shared::transactions::access::forget::rows::{ForgetRows, TablePosition};
 use shared::transactions::access::forget::{EndForgetting, Forget};
@@ -31,7 +32,7 @@ use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseTo
 use shared::transactions::operate::commanded::{Commanded, Subject};
 use shared::transactions::operate::pause::{Pause, Rounds};
 use shared::transactions::operate::record_command::RecordCommand;
-use shared::transactions::operate::set_partition::{SetPartition, SplitPartition};
+use shared::transactions::operate::set_partition::{RemovalStep, RemovePartition, SetPartition, SplitPartition};
 use shared::transactions::operate::set_target::SetTarget;
 use shared::transactions::operate::store_rules::{NoteRules, StoreRules};
 use shared::transactions::settle::accept_head::AcceptHead;
@@ -216,6 +217,14 @@ impl Command {
             Self::SetPartition => {
                 let wish = PartitionWish { closed: Some(true), ..PartitionWish::default() };
                 spawned(store, SetPartition { partition: partition_key(IDLE), wish, command: ordered("set_partition") })
+            }
+            Self::BeginRemoval | Self::FinishRemoval => {
+                let step = if self == Self::BeginRemoval { RemovalStep::Begin } else { RemovalStep::Finish };
+                spawned(store, RemovePartition { partition: partition_key(IDLE), step, command: ordered("remove_partition") })
+            }
+            Self::DropAccesses => {
+                let operations = vec![operation_of(&own), operation_of(&format!("{own}-2"))];
+                spawned(store, DropAccesses { partition: partition_key("default"), operations, command: ordered("remove_partition") })
             }
             Self::SplitPartition => {
                 let partition = partition_key("apps");

@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 41] = [
+const STATELESS: [&str; 42] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -54,6 +54,7 @@ const STATELESS: [&str; 41] = [
     "record_deliveries",
     "record_merge_request",
     "release_hold",
+    "remove_partition",
     "reset_sequence",
     "set_lockout",
     "set_partition",

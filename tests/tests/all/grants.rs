@@ -434,6 +434,7 @@ async fn the_database_user_of_ops_can_run_every_action() {
     all.journey.world.sql("UPDATE target SET used = used + 1 WHERE target_key = 'new'", ()).await;
     let found = order(json!({"action": "audit"})).await;
     assert!(found.to_string().contains("seats"), "{found}");
+    assert_eq!(order(json!({"action": "remove_partition", "partition": "default"})).await["is_unfinished"], false);
 
     let missing: Vec<&str> = ops::ACTIONS.iter().map(|(name, _)| *name).filter(|name| !done.contains(*name)).collect();
     assert!(missing.is_empty(), "this test in {} does not order these actions of ops: {missing:?}", file!());

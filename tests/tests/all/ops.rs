@@ -11,6 +11,7 @@ mod log;
 mod looks;
 mod partitions;
 mod recovering;
+mod removing;
 mod requests;
 mod retention;
 pub(crate) mod rules;
@@ -119,7 +120,7 @@ async fn every_writing_action_lists_all_errors_of_its_event() {
     });
     for (action, _) in ops::ACTIONS.iter().filter(|(_, kind)| *kind == ops::Kind::Writes) {
         let own: &[&str] = match *action {
-            "set_partition" | "resume" | "trial" => &["partition"],
+            "set_partition" | "remove_partition" | "resume" | "trial" => &["partition"],
             "set_target" => &["target_key", "partition", "capacity"],
             "split_partition" => &["partition", "folders is missing"],
             "reset_sequence" => &["target_key", "path is missing"],

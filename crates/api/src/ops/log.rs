@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 45] = [
+pub const ACTIONS: [&str; 48] = [
     "abort",
     "accept",
     "admit",
@@ -13,11 +13,13 @@ pub const ACTIONS: [&str; 45] = [
     "approve",
     "audit",
     "begin_fail",
+    "begin_removal",
     "bind",
     "break_glass",
     "close_failed",
     "commits_skipped",
     "deny",
+    "drop_access",
     "end_proposal",
     "expire",
     "forget",
@@ -32,6 +34,7 @@ pub const ACTIONS: [&str; 45] = [
     "purge",
     "recover",
     "release",
+    "remove_partition",
     "reopen",
     "requeue",
     "reset_sequence",

@@ -120,6 +120,7 @@ orders! {
         folders: Vec<String>,
         from: Option<String>,
     }
+    RemovePartition = "remove_partition" -> Changed<partitions::PartitionView, partitions::Removal> { partition: String }
     ResetSequence = "reset_sequence" -> Changed<Sequence> { target_key: String, path: String, document: Option<String>, keys: Vec<String> }
     ListTargets = "list_targets" -> partitions::TargetList { partition: Option<String>, after: Option<String> }
     SetTarget = "set_target" -> Changed<partitions::TargetView, partitions::EndedProposals> {

@@ -10,6 +10,8 @@ use super::Changed;
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PartitionList {
     pub partitions: Vec<PartitionView>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<PartitionView>,
     /// The forge of all partitions. Version 0.2.0 does not name it.
     pub forge_url: Option<String>,
 }
@@ -19,6 +21,9 @@ pub struct PartitionList {
 pub struct PartitionView {
     pub partition: String,
     pub project: String,
+    /// The paths that the project had before it was renamed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_projects: Vec<String>,
     pub target_branch: String,
     /// The forge's number. It is a text, like all ids of 64 bits.
     pub project_id: Option<String>,
@@ -95,6 +100,34 @@ pub struct Advice {
     /// The first targets on the partition's branch whose names belong to other partitions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clashes: Vec<String>,
+}
+
+/// What a removal ends.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Removal {
+    /// The accesses in force. Their entries stay in the files.
+    pub accesses: usize,
+    pub lost_ends: Vec<LostEnd>,
+    /// The lost ends that do not fit into the answer.
+    pub more_lost_ends: usize,
+    /// Those that wait, are in a batch, or are FAILED.
+    pub requests: usize,
+    pub proposals: usize,
+    pub holds: usize,
+    /// The addresses of merge requests that Muster could not close.
+    pub left_open: Vec<String>,
+    /// The same order must be sent again.
+    pub is_unfinished: bool,
+}
+
+/// An end of an access that will no longer happen.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LostEnd {
+    /// `None`: its revoke has not merged yet.
+    pub expires_at: Option<String>,
+    pub subject_id: String,
+    pub target_key: String,
 }
 
 /// What the states of a split have besides the settings of the new partition.

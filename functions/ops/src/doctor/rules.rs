@@ -37,7 +37,7 @@ async fn unmet_rules(store: &Store) -> Result<Vec<Check>, StoreError> {
     let mut checks = Vec::new();
     let mut examined = Vec::new();
     for set in rule_sets(store).await? {
-        if examined.contains(&set.partition) {
+        if set.is_awaited() || examined.contains(&set.partition) {
             continue;
         }
         examined.extend(siblings::keys(store, &set.partition).await?);

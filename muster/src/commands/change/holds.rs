@@ -141,7 +141,7 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
         return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. List the holds: muster holds")));
     } else if holds.iter().any(|hold| hold.partition != holds[0].partition) {
         return Err(wrong(format!(
-            "{path} is held in several partitions; add --repo, or give the id of the request, which `muster holds` shows"
+            "{path} is held in several partitions; add --repo and --branch, or give the id of the request, which `muster holds` shows"
         )));
     }
     let mut released = Vec::new();

@@ -29,6 +29,7 @@ pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -
                 sentences("Note", &notes, screen);
             });
         }
+        Partition::Remove(wanted) => super::removal::remove(client, wanted, screen).await?,
         Partition::Split(wanted) => split(client, wanted, screen).await?,
     }
     Ok(())
@@ -136,7 +137,7 @@ fn show_advice(advice: &Advice, screen: &Screen) {
 
 async fn split(client: &Client, SplitPartition { named, folders, from, signed }: SplitPartition, screen: &Screen) -> Done {
     let name = named.name();
-    let from = repository::partition(client, from.as_deref()).await?;
+    let from = repository::partition_of_option(client, "--from", from.as_deref()).await?;
     let wish = orders::SplitPartition { partition: name.clone(), folders, from: Some(from.clone()) };
     order(client, &wish, &signed).await?.print(screen, |answer, screen| {
         let Some(after) = &answer.after else { return };

@@ -1,41 +1,54 @@
-//! What the current checkout says about its repository.
+//! What a checkout says about its repository and its branch.
 
-use std::fs::read_to_string;
-use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+mod read;
 
-use super::files::is_default;
+use std::collections::BTreeMap;
+
+use api::repositories::RepositoryPart;
+
+use super::served::is_default;
 use super::{Served, wrong};
 use crate::client::failure::Failure;
-use crate::remote::{git, parts};
+use crate::remote::parts;
+pub use read::is_in_checkout;
 
+#[derive(Default)]
 pub(super) struct Checkout {
-    root: PathBuf,
     /// Names and addresses.
-    remotes: Vec<(String, String)>,
+    pub remotes: Vec<(String, String)>,
+    pub head: Head,
+    /// Whether it has one of the command's files.
+    pub files: Presence,
+    /// The folders of the server's partitions that it has.
+    pub folders: Vec<String>,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Presence {
+    #[default]
+    Absent,
+    /// Only the working tree has the file and its top folder, as after a job has made them.
+    Generated,
+    Own,
+}
+
+#[derive(Default)]
+pub(super) struct Head {
+    /// The branch that is checked out, then the one that it tracks. For a detached checkout: the branch of the CI job.
+    pub names: Vec<String>,
+    /// For each of the server's branches that the checkout has.
+    pub distances: BTreeMap<String, Distance>,
+}
+
+/// How far the commit of a checkout is from a branch.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Distance {
+    /// Commits that the branch lacks.
+    pub ahead: u64,
+    pub is_behind: bool,
 }
 
 impl Checkout {
-    /// `None` also if no remote is on a forge. A command reads it once, because that starts Git.
-    pub fn current() -> Option<&'static Self> {
-        static CURRENT: OnceLock<Option<Checkout>> = OnceLock::new();
-        CURRENT.get_or_init(Self::read).as_ref()
-    }
-
-    fn read() -> Option<Self> {
-        let current = std::env::current_dir().ok()?;
-        let root = current.ancestors().find(|folder| folder.join(".git").exists())?.to_owned();
-        // The image of a job may have no Git, and Git refuses the checkout of another user. But only Git applies `insteadOf`.
-        let mut remotes = written_remotes(&root);
-        let listed = git(&root, &["remote", "--verbose"]).unwrap_or_default();
-        remotes.extend(listed.lines().filter_map(|line| {
-            let (name, address) = line.split_once(" (fetch)")?.0.split_once('\t')?;
-            Some((name.to_owned(), address.to_owned()))
-        }));
-        remotes.retain(|(_, address)| parts(address).is_some());
-        if remotes.is_empty() { None } else { Some(Self { root, remotes }) }
-    }
-
     /// The server's repository behind `origin`, else behind another remote, as in a fork.
     pub fn repository<'s>(&self, served: &'s Served) -> Result<Option<&'s str>, Failure> {
         let mut found = Vec::new();
@@ -52,60 +65,28 @@ impl Checkout {
         Ok(found.pop())
     }
 
-    /// As [`Self::repository`], for a command that would else act on the first repository.
-    /// It is an error if the checkout may be a fork of a further repository that `matters`. `what`: what the user must name then.
-    pub fn meant<'s>(&self, served: &'s Served, what: &str, matters: impl Fn(&str) -> bool) -> Result<Option<&'s str>, Failure> {
-        let here = self.repository(served)?;
-        let names = served.names();
-        if here.is_some() || names.len() == 1 {
-            return Ok(here);
-        }
-        for name in names {
-            if !served.parts_of(name).any(is_default) && self.may_be_fork_of(name) && matters(name) {
-                return Err(wrong(format!("this checkout may be a fork of {name}; name {what}, or add {name} as a remote")));
-            }
-        }
-        Ok(None)
-    }
-
     /// Whether a remote has the name of this repository, with any owner.
-    fn may_be_fork_of(&self, repository: &str) -> bool {
+    pub fn may_be_fork_of(&self, repository: &str) -> bool {
         let name = |path: &str| path.rsplit('/').next().map(str::to_lowercase);
         self.remotes.iter().filter_map(|(_, address)| parts(address)).any(|(_, path)| name(&path) == name(repository))
     }
-
-    /// Also if the file is deleted, outside a sparse checkout, or only fetched.
-    pub fn has(&self, path: &str) -> bool {
-        let is_in = |commit: &str| git(&self.root, &["ls-tree", commit, "--", path]).is_ok_and(|entry| !entry.is_empty());
-        self.root.join(path).exists() || ["HEAD", "@{upstream}", "origin/HEAD"].into_iter().any(is_in)
-    }
-
-    pub fn branch(&self) -> Option<String> {
-        let head = read_to_string(git_folder(&self.root).join("HEAD")).ok()?;
-        head.trim().strip_prefix("ref: refs/heads/").map(str::to_owned)
-    }
 }
 
-/// In a worktree and in a submodule, `.git` is a file that names the folder.
-fn git_folder(root: &Path) -> PathBuf {
-    let link = read_to_string(root.join(".git")).unwrap_or_default();
-    root.join(link.strip_prefix("gitdir:").map_or(".git", str::trim))
-}
-
-fn written_remotes(root: &Path) -> Vec<(String, String)> {
-    let folder = git_folder(root);
-    let common = read_to_string(folder.join("commondir")).unwrap_or_default();
-    let config = read_to_string(folder.join(common.trim()).join("config")).unwrap_or_default();
-    let mut remote = None;
-    let mut found = Vec::new();
-    for line in config.lines().map(str::trim) {
-        if line.starts_with('[') {
-            remote = line.strip_prefix("[remote \"").and_then(|rest| rest.strip_suffix("\"]"));
-        } else if let Some((name, (key, value))) = remote.zip(line.split_once('='))
-            && key.trim() == "url"
-        {
-            found.push((name.to_owned(), value.trim().trim_matches('"').to_owned()));
+impl Head {
+    /// The branch of one of these partitions that is checked out. `None`: that is not clear.
+    pub fn among<'s>(&self, parts: &[&'s RepositoryPart]) -> Option<&'s str> {
+        if let Some(part) = self.names.iter().find_map(|name| parts.iter().find(|part| part.branch == *name)) {
+            return Some(&part.branch);
         }
+        let known = || parts.iter().filter_map(|part| Some((*part, *self.distances.get(&part.branch)?)));
+        let (nearest, distance) = known().min_by_key(|(_, distance)| *distance)?;
+        let mut others = known().filter(|(part, _)| part.branch != nearest.branch).map(|(_, other)| other);
+        // The main branch is the usual choice, so it only has to be the nearest. Another one must be the only one that has the commit.
+        let is_clear = if is_default(nearest) {
+            others.all(|other| other > distance)
+        } else {
+            self.names.is_empty() && distance.ahead == 0 && others.all(|other| other.ahead > 0)
+        };
+        is_clear.then_some(nearest.branch.as_str())
     }
-    found
 }

@@ -1,10 +1,10 @@
-//! Decides on which repository a command acts: that of its target, else that of `--repo`, else that of the checkout.
+//! The destination of a command. These functions read the server and the checkout, and [`choice`] decides.
 
 mod checkout;
+mod choice;
 mod files;
 mod served;
 
-use api::repositories::RepositoryPart;
 use clap::Args;
 use model::decide::route::is_no_target;
 use serde_json::Value;
@@ -13,18 +13,23 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::screen::Screen;
 use checkout::Checkout;
+pub use checkout::is_in_checkout;
+use choice::{Choice, Named, Need, Question, choose};
 pub use files::{Destination, Files, WhichBranch};
 pub use served::Served;
+use served::{Parts, is_open, keeps_accesses};
 
 const DEFAULT_PARTITION: &str = "default";
-const BY_REPO: &str = "the repository with --repo";
-const BY_PARTITION: &str = "the partition";
+const NO_FILES: Files<'static> = Files(&[]);
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct WhichRepository {
     /// The repository, if Muster has several
     #[arg(long, short = 'R', env = "MUSTER_REPO", value_name = "OWNER/NAME")]
     repo: Option<String>,
+    /// The branch, if Muster changes several of the repository
+    #[arg(long, value_name = "NAME")]
+    branch: Option<String>,
 }
 
 fn wrong(message: String) -> Failure {
@@ -32,27 +37,45 @@ fn wrong(message: String) -> Failure {
 }
 
 impl WhichRepository {
+    fn is_given(&self) -> bool {
+        self.repo.is_some() || self.branch.is_some()
+    }
+
     /// The repository of `--repo`, as the server spells it.
     fn named<'s>(&self, served: &'s Served) -> Result<Option<&'s str>, Failure> {
         self.repo.as_deref().map(|typed| served.find(typed)).transpose()
     }
 
-    /// Refuses a target, a partition or a request that is not in the repository of `--repo`.
-    pub fn check(&self, served: &Served, what: &str, partition: Option<&str>) -> Result<(), Failure> {
-        let Some(named) = self.named(served)? else { return Ok(()) };
-        match partition.and_then(|key| served.part(key)) {
-            Some(part) if part.repository.eq_ignore_ascii_case(named) => Ok(()),
-            Some(part) => Err(wrong(format!("{what} belongs to {}, but --repo or MUSTER_REPO names {named}", part.repository))),
-            None if served.names().len() == 1 => Ok(()),
-            None => Err(wrong(format!("the server does not say whether {what} belongs to {named}; check its name, or leave out --repo"))),
-        }
+    /// `target`: the one for which `served` was read.
+    fn choice<'s>(
+        &self,
+        served: &'s Served,
+        need: Need<'_>,
+        target: Option<&str>,
+        checkout: Option<&Checkout>,
+    ) -> Result<Choice<'s>, Failure> {
+        let words = target.map(|target| format!("the target {target}"));
+        let is_new = !target.is_some_and(is_no_target) && served.target().is_some_and(|home| home.is_new);
+        let named = words.as_deref().map(|words| Named { words, partition: served.home(), is_new });
+        choose(served, Question { need, named, options: self, checkout })
     }
 
-    /// Whether the server has several branches. An unknown `--repo` is an error.
+    fn partition(&self, served: &Served, need: Need<'_>) -> Result<String, Failure> {
+        let choice = self.choice(served, need, None, Checkout::read(served, NO_FILES).as_ref())?;
+        Ok(choice.part().map_or(DEFAULT_PARTITION, |part| &part.partition).to_owned())
+    }
+
+    /// Refuses a target, a partition or a request that is not where `--repo` and `--branch` say.
+    pub fn check(&self, served: &Served, words: &str, partition: Option<&str>) -> Result<(), Failure> {
+        let named = Some(Named { words, partition, is_new: false });
+        choose(served, Question { need: Need::Files(NO_FILES), named, options: self, checkout: None }).map(drop)
+    }
+
+    /// Whether a target can be on another branch than the user means. An unknown `--repo` is an error.
     pub async fn has_choice(&self, client: &Client) -> Result<bool, Failure> {
         let served = Served::read(client, None).await?;
         self.named(&served)?;
-        Ok(served.has_several_branches())
+        Ok(served.has_several_branches() || self.branch.is_some())
     }
 
     /// The repository of a target.
@@ -65,98 +88,49 @@ impl WhichRepository {
     /// The repository of a grant or a revoke. Its target decides, so the command stops if the user may mean another one.
     pub async fn of_access(&self, client: &Client, target: &str) -> Result<Label, Failure> {
         let served = Served::read(client, Some(target)).await?;
-        let label = served.label(served.home());
-        let home = served.target().zip(label.repository.as_deref());
-        let adopt = "An operator records the targets of a repository with `muster adopt`, or one target with `muster target set`.";
-        let competes = |here: &str, owner: &str| !here.eq_ignore_ascii_case(owner) && served.parts_of(here).any(keeps_accesses);
-        if self.repo.is_some() {
-            let checked = self.check(&served, &format!("the target {target}"), served.home());
-            checked.map_err(|failure| if home.is_some_and(|(home, _)| home.is_new) { failure.then(adopt) } else { failure })?;
-        } else if let Some((home, owner)) = home
-            && let Some(checkout) = Checkout::current()
-            && let Some(here) = checkout.meant(&served, BY_REPO, |name| competes(name, owner))?
-            && competes(here, owner)
-        {
-            let belongs = if home.is_new { "is new, and would belong" } else { "belongs" };
-            let advice = if home.is_new { adopt } else { "`muster accesses` shows the targets of each repository." };
-            let why = format!("the target {target} {belongs} to {owner}, but this is a checkout of {here}");
-            return Err(wrong(why).then(advice).then(&format!("To change {owner}, add --repo {owner}")));
-        }
-        Ok(label)
+        self.choice(&served, Need::Access, Some(target), Checkout::read(&served, NO_FILES).as_ref())?;
+        Ok(served.label(served.home()))
     }
 
-    /// The open partitions with accesses: of `--repo`, else of all repositories.
+    /// The open partitions with accesses that fit the options. If there is none, it is one without accesses.
     pub fn with_accesses(&self, served: &Served) -> Result<Vec<String>, Failure> {
-        let named = self.named(served)?;
-        let parts = named.map_or_else(|| served.names(), |name| vec![name]).into_iter().flat_map(|name| served.parts_of(name));
-        let mut keys: Vec<String> = parts.filter(|part| keeps_accesses(part)).map(|part| part.partition.clone()).collect();
-        keys.sort_by_key(|key| key != DEFAULT_PARTITION);
-        if keys.is_empty() {
-            keys.push(only_partition(served, named, keeps_accesses)?);
+        let names = self.named(served)?.map_or_else(|| served.names(), |name| vec![name]);
+        let mut parts: Parts<'_> = names.into_iter().flat_map(|name| served.parts_of(name)).collect();
+        parts.retain(|part| is_open(part) && self.branch.as_ref().is_none_or(|branch| part.branch == *branch));
+        parts.sort_by_key(|part| (!keeps_accesses(part), part.partition != DEFAULT_PARTITION));
+        parts.truncate(parts.iter().filter(|part| keeps_accesses(part)).count().max(1));
+        if parts.is_empty() {
+            return Ok(vec![self.to_adopt(served)?]);
         }
-        Ok(keys)
+        Ok(parts.iter().map(|part| part.partition.clone()).collect())
     }
 
-    /// The partition with the accesses of `--repo`, else of the checkout.
+    /// The partition with the accesses of the options, else of the checkout.
     pub fn to_adopt(&self, served: &Served) -> Result<String, Failure> {
-        let meant = match (self.named(served)?, Checkout::current()) {
-            (None, Some(checkout)) => checkout.meant(served, BY_REPO, |_| true)?,
-            (named, _) => named,
-        };
-        only_partition(served, meant, keeps_accesses)
+        self.partition(served, Need::PartitionWithAccesses)
     }
-}
-
-/// Whether the current folder can give a command another partition than `default`.
-pub fn is_in_checkout() -> bool {
-    Checkout::current().is_some()
-}
-
-fn is_open(part: &RepositoryPart) -> bool {
-    !part.folders.is_empty()
-}
-
-fn keeps_accesses(part: &RepositoryPart) -> bool {
-    part.has_accesses && is_open(part)
 }
 
 /// The partition of an operator's order: the given one, else that of the checkout, else `default`.
 pub async fn partition(client: &Client, given: Option<&str>) -> Result<String, Failure> {
-    if let Some(given) = given {
-        return Ok(given.to_owned());
+    partition_of_option(client, "--partition", given).await
+}
+
+/// As [`partition`], for a command in which another option gives it.
+pub async fn partition_of_option(client: &Client, option: &'static str, given: Option<&str>) -> Result<String, Failure> {
+    if given.is_some() || !is_in_checkout() {
+        return Ok(given.unwrap_or(DEFAULT_PARTITION).to_owned());
     }
-    let Some(checkout) = Checkout::current() else { return Ok(DEFAULT_PARTITION.to_owned()) };
-    let served = Served::for_operator(client).await?;
-    only_partition(&served, checkout.meant(&served, BY_PARTITION, |_| true)?, is_open)
+    WhichRepository::default().partition(&Served::for_operator(client).await?, Need::Partition(option))
 }
 
 /// The partition of the checkout, if this target does not exist yet.
 pub async fn of_new_target(client: &Client, target: &str) -> Result<Option<String>, Failure> {
-    let Some(checkout) = Checkout::current() else { return Ok(None) };
-    let served = Served::read(client, Some(target)).await?;
-    if is_no_target(target) || !served.target().is_some_and(|home| home.is_new) {
+    if is_no_target(target) || !is_in_checkout() {
         return Ok(None);
     }
-    only_partition(&served, checkout.meant(&served, BY_PARTITION, |_| true)?, keeps_accesses).map(Some)
-}
-
-fn only_partition(served: &Served, repository: Option<&str>, fits: fn(&RepositoryPart) -> bool) -> Result<String, Failure> {
-    let Some(repository) = repository else { return Ok(DEFAULT_PARTITION.to_owned()) };
-    let mut parts: Vec<&RepositoryPart> = served.parts_of(repository).collect();
-    prefer(&mut parts, |part| part.partition == DEFAULT_PARTITION);
-    prefer(&mut parts, fits);
-    let keys: Vec<&str> = parts.iter().map(|part| part.partition.as_str()).collect();
-    match keys[..] {
-        [only] => Ok(only.to_owned()),
-        _ => Err(wrong(format!("{repository} has the partitions {}; name one", keys.join(", ")))),
-    }
-}
-
-/// Keeps only the partitions that fit, if any does.
-fn prefer(parts: &mut Vec<&RepositoryPart>, fits: impl Fn(&RepositoryPart) -> bool) {
-    if parts.iter().any(|part| fits(part)) {
-        parts.retain(|part| fits(part));
-    }
+    let served = Served::read(client, Some(target)).await?;
+    served.target().filter(|home| home.is_new).map(|_| WhichRepository::default().to_adopt(&served)).transpose()
 }
 
 /// How an answer names its repository. It is empty if the server has only one branch.

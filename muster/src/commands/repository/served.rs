@@ -66,9 +66,12 @@ impl Served {
     /// Also works for an operator who has only AWS rights.
     pub async fn for_operator(client: &Client) -> Result<Self, Failure> {
         let listed = ask(client, &ListPartitions {}).await?.typed;
+        let removed = listed.removed.into_iter().map(|one| (one, true));
         Ok(Self::without_targets(
             listed.forge_url,
-            listed.partitions.into_iter().map(|one| RepositoryPart {
+            listed.partitions.into_iter().map(|one| (one, false)).chain(removed).map(|(one, is_removed)| RepositoryPart {
+                is_removed,
+                former_names: one.former_projects,
                 has_accesses: one.path_template.is_some() || one.places.is_some() || one.entry_template.is_some(),
                 folders: if one.closed_at.is_some() { Vec::new() } else { one.allowed_prefixes },
                 partition: one.partition,
@@ -96,7 +99,7 @@ impl Served {
     }
 
     pub(super) fn names(&self) -> Vec<&str> {
-        let mut names: Vec<&str> = self.0.partitions.iter().map(|part| part.repository.as_str()).collect();
+        let mut names: Vec<&str> = self.0.partitions.iter().filter(|part| !part.is_removed).map(|part| part.repository.as_str()).collect();
         names.sort_by_key(|name| name.to_lowercase());
         names.dedup_by_key(|name| name.to_lowercase());
         names
@@ -116,8 +119,15 @@ impl Served {
         })
     }
 
+    /// A present name counts before a former one, because a new repository can take the old name of another.
     fn with_path(&self, path: &str) -> Option<&str> {
-        self.names().into_iter().find(|name| remote::bare_path(name).eq_ignore_ascii_case(path))
+        let is_path = |name: &String| remote::bare_path(name).eq_ignore_ascii_case(path);
+        let mut parts: Parts<'_> =
+            self.0.partitions.iter().filter(|part| is_path(&part.repository) || part.former_names.iter().any(is_path)).collect();
+        prefer(&mut parts, |part| !part.is_removed);
+        prefer(&mut parts, |part| is_path(&part.repository));
+        let name = parts.first()?.repository.as_str();
+        parts.iter().all(|part| part.repository.eq_ignore_ascii_case(name)).then_some(name)
     }
 
     pub(super) fn at_address(&self, address: &str) -> Option<&str> {
@@ -141,12 +151,26 @@ impl Served {
         self.target().map(|home| home.partition.as_str())
     }
 
+    pub(super) fn has_other_branch(&self, part: &RepositoryPart) -> bool {
+        self.parts_of(&part.repository).any(|other| other.branch != part.branch)
+    }
+
+    /// As [`Label::words`], also if the server has only one branch.
+    pub(super) fn words(&self, part: &RepositoryPart) -> String {
+        self.label(Some(&part.partition)).words().unwrap_or_else(|| part.repository.clone())
+    }
+
+    /// The options that select the branch of this partition from any folder.
+    pub(super) fn options(&self, part: &RepositoryPart) -> String {
+        let branch = if self.has_other_branch(part) { format!(" --branch {}", part.branch) } else { String::new() };
+        format!("--repo {}{branch}", part.repository)
+    }
+
     pub fn label(&self, partition: Option<&str>) -> Label {
         match partition.and_then(|key| self.part(key)) {
-            Some(part) if self.has_several_branches() => Label {
-                repository: Some(part.repository.clone()),
-                branch: self.parts_of(&part.repository).any(|other| other.branch != part.branch).then(|| part.branch.clone()),
-            },
+            Some(part) if self.has_several_branches() => {
+                Label { repository: Some(part.repository.clone()), branch: self.has_other_branch(part).then(|| part.branch.clone()) }
+            }
             _ => Label::default(),
         }
     }
@@ -160,4 +184,26 @@ impl Served {
 
 pub(super) fn branch_of(part: &RepositoryPart) -> (String, String) {
     (part.repository.to_lowercase(), part.branch.clone())
+}
+
+pub(super) type Parts<'s> = Vec<&'s RepositoryPart>;
+
+/// Whether its branch gets the changes that name no repository.
+pub(super) fn is_default(part: &RepositoryPart) -> bool {
+    part.target_key.as_deref() == Some(NO_TARGET)
+}
+
+pub(super) fn is_open(part: &RepositoryPart) -> bool {
+    !part.folders.is_empty()
+}
+
+pub(super) fn keeps_accesses(part: &RepositoryPart) -> bool {
+    part.has_accesses && is_open(part)
+}
+
+/// Keeps only the partitions that fit, if any does.
+pub(super) fn prefer(parts: &mut Parts<'_>, fits: impl Fn(&RepositoryPart) -> bool) {
+    if parts.iter().any(|part| fits(part)) {
+        parts.retain(|part| fits(part));
+    }
 }

@@ -60,34 +60,30 @@ pub async fn run(client: &Client, switch: Switch, screen: &Screen) -> Result<(),
 async fn set(client: &Client, Order { partition, signed }: &Order, state: State, screen: &Screen) -> Result<(), Failure> {
     let partition = &repository::partition(client, partition.as_deref()).await?;
     let on = state == State::On;
-    order(client, &orders::SetRules { partition: partition.clone(), on: Some(on), await_file: false }, signed).await?.print(
-        screen,
-        |answer, screen| {
-            screen.say(&match &answer.after {
-                Some(after) if on => {
-                    let file = format!("{FILE} of commit {}", after.commit_sha.get(..8).unwrap_or(&after.commit_sha));
-                    result(
-                        answer.outcome,
-                        format!(
-                            "Rules are on for `{partition}`, from {file}. `muster rules show{}` lists them.",
-                            partition_option(partition)
-                        ),
-                        format!("turn rules on for `{partition}`, from {file}."),
-                        format!("Rules are already on for `{partition}`, from {file}."),
-                    )
-                }
-                _ => result(
+    let mut answered = order(client, &orders::SetRules { partition: partition.clone(), on: Some(on), await_file: false }, signed).await?;
+    repository::name_in_order(client, partition, &mut answered.json, screen).await;
+    answered.print(screen, |answer, screen| {
+        screen.say(&match &answer.after {
+            Some(after) if on => {
+                let file = format!("{FILE} of commit {}", after.commit_sha.get(..8).unwrap_or(&after.commit_sha));
+                result(
                     answer.outcome,
-                    format!("Rules are off for `{partition}`. Each caller may now ask for everything, without approval."),
-                    format!("turn rules off for `{partition}`, and end its open proposals."),
-                    format!("Rules are already off for `{partition}`."),
-                ),
-            });
-            ended_proposals(answer.more.ended_proposals.as_deref().unwrap_or_default(), answer.outcome, screen);
-            sentences("Warning", &answer.more.warnings, screen);
-            sentences("Note", &answer.more.notes, screen);
-        },
-    );
+                    format!("Rules are on for `{partition}`, from {file}. `muster rules show{}` lists them.", partition_option(partition)),
+                    format!("turn rules on for `{partition}`, from {file}."),
+                    format!("Rules are already on for `{partition}`, from {file}."),
+                )
+            }
+            _ => result(
+                answer.outcome,
+                format!("Rules are off for `{partition}`. Each caller may now ask for everything, without approval."),
+                format!("turn rules off for `{partition}`, and end its open proposals."),
+                format!("Rules are already off for `{partition}`."),
+            ),
+        });
+        ended_proposals(answer.more.ended_proposals.as_deref().unwrap_or_default(), answer.outcome, screen);
+        sentences("Warning", &answer.more.warnings, screen);
+        sentences("Note", &answer.more.notes, screen);
+    });
     Ok(())
 }
 

@@ -155,7 +155,7 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
         if options.separate || changes.keys().any(|name| !OF_TOKEN.contains(name)) {
             let why = format!("nothing was done, because this repository has joined the Muster in {}", installation.folder.display());
             return Err(wrong(why).then(&format!(
-                "Change its settings in the checkout of its first repository. To leave it, close this repository's partition, and delete {}.",
+                "Change its settings in the checkout of its first repository. To leave it, run `muster partition remove`, and delete {}.",
                 installation.name_file(&remote).display()
             )));
         }

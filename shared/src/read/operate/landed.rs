@@ -16,10 +16,12 @@ pub struct Landed {
 
 /// Reads by PRIMARY from the newest batch down, so the length of the history does not matter. Leaves out batches without a commit, because
 /// their changes were already on the branch. Leaves out FAILED batches with a due effect: before their branch is deleted, Muster asks Git
-/// once more, and may find a late merge.
+/// once more, and may find a late merge. Leaves out the batches from before the removal of their partition.
 const LIST_LANDED_BATCHES: &str = sql!(
     "/* landed.list_landed_batches */ \
     SELECT b.id, b.status = {BatchStatus::Succeeded} OR b.late_merged_at IS NOT NULL FROM merge_batch b FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = b.partition_key \
+        AND (settings.removed_at IS NULL OR b.created_at > settings.removed_at) \
     WHERE b.id < ? AND b.status IN ({BatchStatus::Succeeded}, {BatchStatus::Failed}) AND b.start_sha IS NOT NULL \
         AND b.head_sha IS NOT NULL AND NOT (b.code <=> 'already_applied') \
       AND (b.status = {BatchStatus::Succeeded} OR NOT EXISTS (SELECT 1 FROM outbox e FORCE INDEX (idx_batch) \

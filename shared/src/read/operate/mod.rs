@@ -8,6 +8,7 @@ pub mod hot_rows;
 pub mod landed;
 pub mod ops_show;
 pub mod queue;
+pub mod removal;
 pub mod status;
 pub mod waits;
 pub mod why;

@@ -47,7 +47,7 @@ const READ_PARTITIONS: &str = sql!(
     "/* status.read_partitions */ SELECT JSON_OBJECT('partition', partition_key, 'project', project, 'target_branch', target_branch, \
         'closed_at', DATE_FORMAT(closed_at, {RFC_3339})), ",
     pause_and_freeze!(),
-    " FROM merge_partition ORDER BY partition_key"
+    " FROM merge_partition WHERE is_removed = 0 ORDER BY partition_key"
 );
 
 /// Reads only the waiting set, not the rows that were claimed before.

@@ -107,6 +107,13 @@ const INSERT_RECORDS: &str = "/* adopt.insert_records */ \
 
 const INSERT_TARGETS: &str = "/* adopt.insert_unknown_targets */ INSERT INTO target (target_key, partition_key) VALUES (?, ?)";
 
+/// The targets of a removed partition are free.
+const TAKE_FREE_TARGET: &str = "/* adopt.take_free_target */ \
+    UPDATE target SET partition_key = ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE target_key = ? AND partition_key = ?";
+
+const READ_REMOVED_PARTITION: &str =
+    "/* adopt.read_removed_partition */ SELECT version FROM merge_partition WHERE partition_key = ? AND is_removed = 1";
+
 /// The accesses exist already, so their seats are counted even if the target has no free ones.
 const TAKE_SEATS: &str = "/* adopt.take_seats */ \
     UPDATE target SET used = used + ?, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
@@ -119,8 +126,13 @@ const PIN_UNCOUNTED_TARGET: &str = sql!(
     " FROM target FORCE INDEX (PRIMARY) WHERE target_key = ? LOCK IN SHARE MODE"
 );
 
-/// By target: whether its seats are counted.
-type Targets = BTreeMap<TargetKey, bool>;
+struct Target {
+    is_counted: bool,
+    /// The removed partition that still has it, and its version.
+    left_by: Option<(PartitionKey, u64)>,
+}
+
+type Targets = BTreeMap<TargetKey, Target>;
 
 impl Guarded for Adopt {
     const NAME: &'static str = "adopt";
@@ -141,10 +153,14 @@ impl Guarded for Adopt {
         let stored = first_of(&typed(READ_STORED, answers.next().unwrap_or_default())?);
         let mut targets = Targets::new();
         for (key, partition, is_counted) in typed::<(TargetKey, PartitionKey, bool)>(READ_TARGETS, answers.next().unwrap_or_default())? {
+            let mut left_by = None;
             if partition != self.partition {
-                return refuse(AdoptOutcome::OtherPartition { target: key, partition });
+                let Some(version) = tx.look_one::<u64>(READ_REMOVED_PARTITION, (&partition,)).await?.pop() else {
+                    return refuse(AdoptOutcome::OtherPartition { target: key, partition });
+                };
+                left_by = Some((partition, version));
             }
-            targets.insert(key, is_counted);
+            targets.insert(key, Target { is_counted, left_by });
         }
         match tx.end(self.rows(&targets, &stored)?).await? {
             Ended::Committed => commit(AdoptOutcome::Adopted),
@@ -220,11 +236,15 @@ impl Adopt {
         let mut rows = Vec::new();
         let mut unknown = Vec::new();
         for (target, seats) in taken {
-            let Some(is_counted) = targets.get(target) else {
+            let Some(Target { is_counted, left_by }) = targets.get(target) else {
                 unknown.push((target, &self.partition).into());
                 continue;
             };
             rows.extend(insert(INSERT_TARGETS, std::mem::take(&mut unknown)));
+            if let Some((removed, version)) = left_by {
+                rows.extend(guarded(TAKE_FREE_TARGET, (&self.partition, target, removed)));
+                rows.push((EXPECT_READ_PARTITION, (removed, version).into()));
+            }
             if *is_counted {
                 rows.extend(guarded(TAKE_SEATS, (seats, target, &self.partition)));
             } else {

@@ -2,6 +2,7 @@
 
 pub mod adopt;
 pub mod bind;
+pub mod drop_accesses;
 pub mod end_absent;
 pub mod forget;
 pub mod names;

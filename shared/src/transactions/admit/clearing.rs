@@ -38,6 +38,9 @@ pub(super) fn clear(member: &Member, state: &StoredState, now: Moment) -> Result
             _ => Ok(Clearing::Enters(Cleared { requester, clearance: None })),
         };
     };
+    if state.partitions.get(&set.partition).is_some_and(|partition| partition.is_closed) {
+        return Err(AdmitOutcome::PartitionClosed { partition: set.partition.clone() });
+    }
     if set.is_awaited() {
         let reason = format!(
             "the partition {} has no rules yet, and accepts no request until its branch has a valid {}",

@@ -62,7 +62,8 @@ pub enum PauseRefusal {
     UntilInThePast { until: Moment },
 }
 
-const LOCK_PARTITION: &str = select_partition!("pause.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE");
+const LOCK_PARTITION: &str =
+    select_partition!("pause.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? AND is_removed = 0 FOR UPDATE");
 
 const READ_WRITTEN_PARTITION: &str = select_partition!("pause.read_written", "WHERE partition_key = ?");
 

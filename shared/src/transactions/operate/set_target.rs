@@ -51,7 +51,8 @@ const LOCK_TARGET: &str = select_target!("set_target.lock", "FORCE INDEX (PRIMAR
 
 const READ_WRITTEN_TARGET: &str = select_target!("set_target.read_written", "WHERE target_key = ?");
 
-const READ_PARTITION: &str = "/* set_target.read_partition */ SELECT closed_at IS NOT NULL FROM merge_partition WHERE partition_key = ?";
+const READ_PARTITION: &str =
+    "/* set_target.read_partition */ SELECT closed_at IS NOT NULL FROM merge_partition WHERE partition_key = ? AND is_removed = 0";
 
 /// Each transaction that changes seats locks the target until it ends, so the count is exact under this lock.
 const COUNT_SEATS: &str = sql!(

@@ -71,7 +71,7 @@ const REPLACE_READ_RULES: &str = "/* store_rules.replace_read_rules */ \
 
 const DELETE_READ_RULES: &str = "/* store_rules.delete_read_rules */ DELETE FROM rule_set WHERE partition_key = ? AND version = ?";
 
-const DELETE_OWNERS: &str = "/* store_rules.delete_owners */ DELETE FROM owner WHERE partition_key = ?";
+pub(super) const DELETE_OWNERS: &str = "/* store_rules.delete_owners */ DELETE FROM owner WHERE partition_key = ?";
 
 const INSERT_OWNERS: &str = sql!(
     "/* store_rules.insert_owners */ \
@@ -97,7 +97,7 @@ impl Guarded for StoreRules {
             return refuse(CommandOutcome::Refused(ReadIsOld));
         }
         let mut is_changed = false;
-        for one in &branch {
+        for one in branch.iter().filter(|one| !one.is_removed) {
             let (blob_id, version) =
                 tx.first::<(String, String, u64)>(LOCK_RULES, (&one.key,)).await?.map(|(_, blob, at)| (blob, at)).unzip();
             // Only an operator turns rules on. An older version may have left them off in a sibling.

@@ -15,6 +15,7 @@ use model::state::OperationStatus;
 use muster_tests::*;
 use shared::read::access::accesses;
 use shared::transactions::access::adopt::{Adopt, AdoptOutcome, Present};
+use shared::transactions::access::drop_accesses::DropAccesses;
 use shared::transactions::access::end_absent::{Absent, EndAbsent, EndAbsentOutcome};
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::claim::{Claim, ClaimOutcome};
@@ -191,6 +192,7 @@ impl Scene<'_> {
                 self.admit(admit(request(&body))).await;
             }
             (Step::Adopt, ..) => self.adopt(&target).await,
+            (Step::DropAccess, ..) => self.drop_access().await,
             (Step::EndAbsent, Some(grant), _) => self.end_absent(&target, grant).await,
             (Step::RevokeExpired, ..) => {
                 let request = Request::expiry_revoke(subject("alice"), muster_tests::target(&target));
@@ -274,6 +276,15 @@ impl Scene<'_> {
         if let EndAbsentOutcome::Ended { mut revokes } = self.run(&transaction).await {
             self.operation = revokes.pop().or(self.operation.take());
         }
+    }
+
+    async fn drop_access(&mut self) {
+        let partition = partition_key(&format!("p{}", self.number));
+        self.walker.world.sql("UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6) WHERE partition_key = ?", (&partition,)).await;
+        let operation = OperationId::new();
+        let command = shared::transactions::command::Command::new("remove_partition", principal(OPERATOR), "gone");
+        let _ = self.run(&DropAccesses { partition, operations: vec![operation.clone()], command }).await;
+        self.operation = Some(operation);
     }
 
     /// An operator's recovery, as if Git had just confirmed it.

@@ -24,6 +24,7 @@ pub enum Step {
     Adopt,
     /// An operator ends an access that the branch does not have.
     EndAbsent,
+    DropAccess,
     /// By Muster itself, because the access has expired.
     RevokeExpired,
     Withdraw,
@@ -82,6 +83,7 @@ pub fn courses_of_two_requests() -> Vec<Vec<Step>> {
         vec![Set, Claim, BeginFail(FailCause::Content), Fail, Set, ReconcileLateMerge],
     ]);
     all.push(vec![Grant, Claim, Succeed, Step::EndAbsent, Grant]);
+    all.push(vec![Grant, Claim, Succeed, Step::DropAccess]);
     all.extend([vec![Grant, Revoke], vec![Grant, Claim, Revoke, Succeed], vec![Grant, Claim, Revoke, Withdraw, Succeed]]);
     for cause in [FailCause::Content, FailCause::Infrastructure, FailCause::Rejected] {
         all.push(vec![Grant, Claim, Revoke, BeginFail(cause), Fail, ReconcileLateMerge]);

@@ -33,7 +33,7 @@ fn switch(on: bool) -> Value {
     json!({ "partition": "default", "on": on })
 }
 
-async fn with_rules(approvers: &str) -> Journey {
+pub(super) async fn with_rules(approvers: &str) -> Journey {
     let journey = Journey::new().await;
     set_fence(&journey.world, Fence::On).await;
     push(&journey, "main", FILE, Some(&rules(approvers))).await;

@@ -105,7 +105,11 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
             // A split holds the gates of both partitions, and moves the paths after their requests.
             _ if command == Command::SplitPartition => tables.retain(|table| !["request_path", "audit_record"].contains(table)),
             // An operator's command writes its audit record last.
-            _ if matches!(command, Command::SetPartition | Command::SetTarget | Command::RecoverClosing | Command::RecoverMerging) => {
+            _ if matches!(
+                command,
+                Command::SetPartition | Command::FinishRemoval | Command::SetTarget | Command::RecoverClosing | Command::RecoverMerging
+            ) =>
+            {
                 assert_eq!(tables.pop(), Some("audit_record"), "{command:?}");
             }
             _ => {}
@@ -138,6 +142,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             | "rearm"
             | "pause"
             | "store_rules"
+            | "remove_partition"
             | "split_partition"
             | "set_partition" => {
                 assert_eq!(tables[0], "merge_partition", "{command:?}: {seen:?}");

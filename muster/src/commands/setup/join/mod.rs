@@ -42,7 +42,7 @@ impl Join<'_> {
     /// `remember` lets later commands find the server. It runs when the server has the repository. A second run continues an interrupted one.
     pub async fn run(&self, remember: impl FnOnce() -> Result<(), Failure>) -> Result<(), Failure> {
         let Self { client, options, remote, screen, .. } = *self;
-        let PartitionList { partitions: all, forge_url } = ask(client, &ListPartitions {}).await?.typed;
+        let PartitionList { partitions: all, forge_url, .. } = ask(client, &ListPartitions {}).await?.typed;
         let known = self.known(&all).await?;
         let name = known.map_or_else(|| free_name(&self.project.path, &all), |known| known.partition.clone());
         let mut plan = None;

@@ -9,6 +9,7 @@ use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::partitions::{Partition, Row, partition_from};
 use crate::read::siblings::READ_KEYS;
+use crate::transactions::operate::store_rules::DELETE_OWNERS;
 use crate::tx::Tx;
 
 const FIND_ON_BRANCH: &str = "/* set_partition.find_on_branch */ SELECT partition_key FROM merge_partition \
@@ -21,6 +22,10 @@ const COPY_RULES: &str = "/* set_partition.copy_rules */ \
 
 const COPY_OWNERS: &str = "/* set_partition.copy_owners */ \
     INSERT INTO owner (partition_key, rule_name, person) SELECT ?, rule_name, person FROM owner WHERE partition_key = ?";
+
+const DELETE_RULES: &str = "/* set_partition.delete_rules */ DELETE FROM rule_set WHERE partition_key = ?";
+
+const STORE_FORMER_PROJECTS: &str = "/* set_partition.store_former_projects */ UPDATE merge_partition SET former_projects = ?, version = version + 1 WHERE partition_key = ?";
 
 const READ_NUMBERED_BATCHES: &str =
     "/* set_partition.read_numbered_batches */ SELECT id FROM merge_batch WHERE partition_key = ? AND mr_iid IS NOT NULL ORDER BY id";
@@ -63,6 +68,31 @@ pub(super) async fn lock_siblings(tx: &mut Tx<'_>, key: &PartitionKey, settings:
 pub(super) async fn copy_rules(tx: &mut Tx<'_>, from: &PartitionKey, to: &PartitionKey) -> Result<(), StoreError> {
     tx.write(COPY_RULES, (to, from)).await?;
     tx.write(COPY_OWNERS, (to, from)).await.map(drop)
+}
+
+pub(super) async fn delete_rules(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<(), StoreError> {
+    tx.write(DELETE_RULES, (key,)).await?;
+    tx.write(DELETE_OWNERS, (key,)).await.map(drop)
+}
+
+/// Whether the project has only got another path.
+pub fn is_renamed_project(now: &Settings, settings: &Settings) -> bool {
+    now.project_id.is_some() && now.project_id == settings.project_id && now.project != settings.project
+}
+
+/// Jobs still name a renamed project by its old path. Another project does not inherit the old paths.
+pub(super) async fn keep_former_projects(tx: &mut Tx<'_>, now: &Partition, settings: &Settings) -> Result<(), StoreError> {
+    let mut former = now.former_projects.clone();
+    if is_renamed_project(&now.settings, settings) {
+        former.push(now.settings.project.clone());
+        former.retain(|path| !path.eq_ignore_ascii_case(&settings.project));
+    } else if now.settings.project != settings.project || is_another_project(&now.settings, settings) {
+        former.clear();
+    }
+    if former != now.former_projects {
+        tx.write_exactly(1, STORE_FORMER_PROJECTS, (json!(former).to_string(), &now.key)).await?;
+    }
+    Ok(())
 }
 
 /// Whether the partition gets another project or another branch.

@@ -9,6 +9,7 @@ mod branch;
 mod closing;
 mod folders;
 mod left;
+mod remove;
 mod split;
 
 use std::collections::BTreeSet;
@@ -22,12 +23,14 @@ use mysql_async::Value as Column;
 use serde_json::{Value, json};
 
 pub(crate) use self::branch::lock_branch;
-pub use self::branch::moves;
-use self::branch::{copy_rules, forget_numbers, is_another_project, is_same_branch, lock_siblings};
+use self::branch::{copy_rules, delete_rules, forget_numbers, is_another_project, is_same_branch, keep_former_projects, lock_siblings};
+pub use self::branch::{is_renamed_project, moves};
+pub use self::remove::{RemovalRefusal, RemovalStep, RemovePartition};
 pub use self::split::SplitPartition;
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::partitions::{self, Partition, Position, partition_from, select_partition};
+use crate::read::siblings::have_one_branch;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::transactions::operate::store_rules::await_rules;
@@ -112,7 +115,9 @@ impl Guarded for SetPartition {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SetPartitionOutcome> {
         let old_branch = lock_branch(tx, &self.partition).await?;
-        let current = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?;
+        let stored = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?;
+        // A new partition takes the row of a removed one with its name.
+        let current = stored.clone().filter(|now| !now.is_removed);
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
@@ -125,7 +130,17 @@ impl Guarded for SetPartition {
         {
             return refuse(CommandOutcome::Already { state: now.to_json() });
         }
-        let siblings = lock_siblings(tx, &self.partition, &settings).await?;
+        let mut siblings = lock_siblings(tx, &self.partition, &settings).await?;
+        let position = position(stored.as_ref(), &settings, &siblings);
+        siblings.retain(|one| !one.is_removed);
+        if let Some(removed) = stored.as_ref().filter(|now| now.is_removed) {
+            if let Some(refusal) = against_reuse(removed, &settings, &old_branch) {
+                return refuse(CommandOutcome::Refused(refusal));
+            }
+            reuse(tx, removed, &settings, &siblings).await?;
+            // Its old requests keep their secrets.
+            settings.secrets = settings.secrets.joined(&removed.settings.secrets);
+        }
         if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings, &siblings).await? {
             return refuse(CommandOutcome::Refused(refusal));
         }
@@ -136,8 +151,6 @@ impl Guarded for SetPartition {
             tx.write(UNCONFIRM_RULES, (&self.partition,)).await?;
         }
         let staying = current.as_ref().filter(|now| !moves(&now.settings, &settings));
-        let joining = Position::after(&siblings, current.as_ref().and_then(|now| now.position.split_from.clone()));
-        let position = staying.map_or(joining, |now| now.position.clone());
         if let (None, Some(sibling)) = (staying, siblings.first()) {
             settings.secrets = settings.secrets.joined(&sibling.settings.secrets);
         }
@@ -145,15 +158,18 @@ impl Guarded for SetPartition {
         if has_new_patterns && !share_patterns(tx, &settings.secrets, &siblings).await? {
             return rerun(CommandOutcome::Preempted);
         }
-        if !write(tx, &self.partition, &settings, &position, current.as_ref().map(|now| now.version)).await? {
+        if !write(tx, &self.partition, &settings, &position, stored.as_ref().map(|now| now.version)).await? {
             return rerun(CommandOutcome::Preempted);
+        }
+        if let Some(now) = &stored {
+            keep_former_projects(tx, now, &settings).await?;
         }
         if let Some(sibling) = siblings.first()
             && !tx.exists(FIND_RULES, (&self.partition,)).await?
         {
             copy_rules(tx, &sibling.key, &self.partition).await?;
         }
-        if self.awaits_rules(current.as_ref(), &siblings) {
+        if self.awaits_rules(current.as_ref(), &siblings) && !tx.exists(FIND_RULES, (&self.partition,)).await? {
             await_rules(tx, &self.partition, &self.command).await?;
         }
         if let Some(now) = current.as_ref().filter(|now| moves(&now.settings, &settings)) {
@@ -223,7 +239,8 @@ impl SetPartition {
             let why = "the partitions of the new branch have no rules, and this one has; turn their rules on first";
             return Ok(Some(PartitionRefusal::Sibling(why.into())));
         }
-        let is_renamed = self.wish.renamed_from.as_ref() == Some(&now.target_branch) && !is_another_project(now, settings);
+        let is_renamed = self.wish.renamed_from.as_ref() == Some(&now.target_branch) && !is_another_project(now, settings)
+            || is_renamed_project(now, settings) && now.target_branch == settings.target_branch;
         if moves(now, settings)
             && !is_renamed
             && let Some((batch,)) = tx.first::<(u64,)>(READ_ACTIVE_BATCH, (&self.partition,)).await?
@@ -246,6 +263,42 @@ async fn share_patterns(tx: &mut Tx<'_>, patterns: &Patterns, siblings: &[Partit
         }
     }
     Ok(true)
+}
+
+/// A partition keeps its position while it stays on its branch, because the target of changes without a target depends on it.
+fn position(stored: Option<&Partition>, settings: &Settings, siblings: &[Partition]) -> Position {
+    let is_free = |now: &Partition| siblings.iter().all(|one| one.position.number != now.position.number);
+    match stored {
+        Some(now) if !moves(&now.settings, settings) || is_same_branch(&now.settings, settings, None) && is_free(now) => {
+            now.position.clone()
+        }
+        _ => Position::after(siblings, stored.and_then(|now| now.position.split_from.clone())),
+    }
+}
+
+/// The targets of a removed partition still lead changes to the other partitions of its branch. They must not lead to another branch.
+fn against_reuse(removed: &Partition, settings: &Settings, old_branch: &[Partition]) -> Option<PartitionRefusal> {
+    if settings.closed {
+        return Some(PartitionRefusal::Invalid(vec!["closed: this partition is removed".into()]));
+    }
+    let other = &old_branch.iter().find(|one| !one.is_removed && !have_one_branch(&one.settings, settings))?.key;
+    Some(PartitionRefusal::Sibling(format!(
+        "the removed partition {} shared its branch with {other}, whose jobs may use its targets; choose another name",
+        removed.key
+    )))
+}
+
+/// Prepares the row of a removed partition for a new one. Rules stay on, because they protect the old records, unless the branch decides.
+async fn reuse(tx: &mut Tx<'_>, removed: &Partition, settings: &Settings, siblings: &[Partition]) -> Result<(), StoreError> {
+    if siblings.is_empty() {
+        tx.write(UNCONFIRM_RULES, (&removed.key,)).await?;
+    } else {
+        delete_rules(tx, &removed.key).await?;
+    }
+    if !is_same_branch(&removed.settings, settings, None) {
+        forget_numbers(tx, &removed.key).await?;
+    }
+    Ok(())
 }
 
 /// Creates the partition, or changes it in the version read. `false`: another command has created it or taken its position meanwhile.

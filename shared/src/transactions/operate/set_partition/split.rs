@@ -44,6 +44,9 @@ impl Guarded for SplitPartition {
         }
         let Some(parent) = branch.iter().find(|one| one.key == *from) else { return refused(unknown_partition(from)) };
         if let Some(known) = tx.first::<Row>(READ_PARTITION, (key,)).await?.map(partition_from).transpose()? {
+            if known.is_removed {
+                return refused(format!("a removed partition had the name {key}; choose another name for a split"));
+            }
             let has_folders = self.folders.iter().all(|folder| paths::is_allowed(folder, &known.settings.allowed_prefixes));
             if has_folders && !known.settings.closed && known.position.split_from.as_ref() == Some(from) {
                 return refuse(CommandOutcome::Already { state: known.to_json() });
