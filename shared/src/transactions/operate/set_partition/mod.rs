@@ -139,7 +139,7 @@ impl Guarded for SetPartition {
             }
             reuse(tx, removed, &settings, &siblings).await?;
             // Its old requests keep their secrets.
-            settings.secrets = settings.secrets.joined(&removed.settings.secrets);
+            settings.secrets = settings.secrets.joined(&Patterns { plain: Vec::new(), ..removed.settings.secrets.clone() });
         }
         if let Some(refusal) = self.in_the_way(tx, current.as_ref(), &settings, &siblings).await? {
             return refuse(CommandOutcome::Refused(refusal));
