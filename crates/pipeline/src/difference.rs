@@ -9,7 +9,7 @@ const SUBFOLDERS_MAX: usize = 4;
 
 /// The entries of a path in two commits. `None`: there is nothing, or a folder.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Differing {
+pub struct Differing {
     pub before: Option<FolderEntry>,
     pub after: Option<FolderEntry>,
 }
@@ -22,7 +22,7 @@ async fn entries(at: At<'_>, folder: &str, depth: Depth) -> ForgeResult<Entries>
 }
 
 /// The files, links and submodules that differ in content, kind or mode.
-pub(crate) async fn between(before: At<'_>, after: At<'_>) -> ForgeResult<BTreeMap<String, Differing>> {
+pub async fn between(before: At<'_>, after: At<'_>) -> ForgeResult<BTreeMap<String, Differing>> {
     let mut differing = BTreeMap::new();
     let mut unread = vec![(String::new(), Depth::One)];
     while let Some((folder, depth)) = unread.pop() {

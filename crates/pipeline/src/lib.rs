@@ -7,7 +7,7 @@ pub mod apply;
 pub mod branch;
 pub mod contents;
 pub mod deadline;
-mod difference;
+pub mod difference;
 pub mod forge;
 mod history;
 pub mod known_targets;

@@ -1,6 +1,7 @@
 //! What the pipeline needs of every forge. Each rule runs on the stand-ins for GitLab and GitHub, and on a real Gitea.
 
 mod apply;
+mod changes;
 mod conventions;
 mod gitea_only;
 mod jobs;
@@ -15,6 +16,7 @@ use adapters::forge::{
     Mergeability, MrState, PathQuery, PipelineState, ProjectRef, Rerun, TargetHealth,
 };
 use apply::each_check_of_a_commit_on_the_target_has_its_newest_result;
+use changes::all_changed_files_are_listed_and_one_costs_few_calls;
 use conventions::{
     a_batch_gets_its_labels_and_reviewers_and_unknown_ones_stop_nothing, a_second_attempt_asks_the_reviewers_and_keeps_an_approval,
     the_trailers_of_a_template_end_the_commit_and_the_merge,
@@ -57,6 +59,7 @@ macro_rules! on_every_forge {
 on_every_forge! {
     files_are_read_completely_and_exactly,
     many_files_are_read_in_one_call_and_none_is_lost_or_changed,
+    all_changed_files_are_listed_and_one_costs_few_calls,
     a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized,
     a_branch_begins_with_its_commit_and_only_at_its_start,
     a_branch_has_one_merge_request_in_any_state,

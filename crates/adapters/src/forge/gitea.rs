@@ -35,9 +35,9 @@ use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
-    Features, FileContent, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput,
-    MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth,
-    TokenTerm, Update,
+    Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
+    Rerun, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -219,6 +219,17 @@ impl Forge for Gitea {
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
         self.repository(project).await?.range(start, head).await
+    }
+
+    async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {
+        match self.repository(project).await?.fetch_differences(before, after).await {
+            Some(files) => Ok(files),
+            None => differences::of_folders(project.at(self, before), project.at(self, after)).await,
+        }
+    }
+
+    async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
+        self.repository(project).await?.commits_of_file(head, path, most).await
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {

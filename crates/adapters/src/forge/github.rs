@@ -34,9 +34,9 @@ use super::http::client::Client;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
-    Features, FileContent, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords, JobFailure, JobOutput,
-    MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight, ProjectRef, Rerun,
-    TargetHealth, TokenTerm, Update,
+    Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
+    ProjectRef, Rerun, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -206,6 +206,15 @@ impl Forge for GitHub {
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
         self.repository(project).await?.range(start, head, super::LISTED_COMMITS_MAX).await
+    }
+
+    async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {
+        let named = self.repository(project).await?.compared_paths(before, after).await;
+        differences::of_comparison(project.at(self, before), project.at(self, after), named).await
+    }
+
+    async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> ForgeResult<Vec<git::Commit>> {
+        self.repository(project).await?.commits_of_file(head, path, most).await
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {

@@ -6,6 +6,7 @@
 mod approvals;
 mod arming;
 mod branches;
+mod changes;
 mod comments;
 mod commits;
 mod contains;
@@ -42,8 +43,8 @@ use super::http::{Api, client, reply};
 use super::kept::Kept;
 use super::{
     ArmAnswer, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
-    FolderEntry, Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef,
-    MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update,
+    FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
+    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update, differences,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -191,6 +192,15 @@ impl Forge for GitLab {
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> Result<Vec<git::Commit>, ForgeError> {
         self.repository(project).range(start, head).await
+    }
+
+    async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> Result<Vec<FileDifference>, ForgeError> {
+        let named = self.repository(project).compared_paths(before, after).await;
+        differences::of_comparison(project.at(self, before), project.at(self, after), named).await
+    }
+
+    async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> Result<Vec<git::Commit>, ForgeError> {
+        self.repository(project).commits_of_file(head, path, most).await
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> Result<bool, ForgeError> {

@@ -1,6 +1,7 @@
 //! The forges that Muster works with. Each has one folder with its client and its webhook reader.
 
 mod checks;
+mod differences;
 mod git;
 pub mod gitea;
 pub mod github;

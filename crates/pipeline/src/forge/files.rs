@@ -47,6 +47,14 @@ impl FolderEntry {
     }
 }
 
+/// A file that differs between two commits, with the ids of its contents. `None`: that commit has no file there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FileDifference {
+    pub path: String,
+    pub before: Option<String>,
+    pub after: Option<String>,
+}
+
 /// Largest file that is read for an edit, in bytes.
 pub const EDITED_BYTES_MAX: usize = 4 * 1024 * 1024;
 

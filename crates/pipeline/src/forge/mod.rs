@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use async_trait::async_trait;
 pub use error::ForgeError;
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun};
-pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FolderEntry, PathQuery};
+pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FileDifference, FolderEntry, PathQuery};
 pub use merging::{
     ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
     Update,
@@ -230,6 +230,13 @@ pub trait Forge: Send + Sync {
 
     /// The newest commits of `head` that `start` does not contain, without diffs; up to about [`LISTED_COMMITS_MAX`].
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<Commit>>;
+
+    /// All files that differ between two commits, by path. Neither must contain the other. A moved file is listed under both paths.
+    /// Up to three calls for a few files. [`ForgeError::NotFound`]: the forge has lost one of the commits.
+    async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>>;
+
+    /// The newest commits of `head` that have changed this path, also those of merged branches; one call.
+    async fn commits_of_file(&self, project: &ProjectRef, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>>;
 
     /// Result of the target branch's own last finished pipeline at or before `commit`, and of the newest one.
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth>;

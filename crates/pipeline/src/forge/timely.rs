@@ -82,6 +82,8 @@ pass_on! {
     merge_base(project: &ProjectRef, head_sha: &str, compared_sha: &str) -> Option<String>;
     target_contains(project: &ProjectRef, carried: &Carried) -> Containment;
     commits_between(project: &ProjectRef, start: &str, head: &str) -> Vec<Commit>;
+    changed_files(project: &ProjectRef, before: &str, after: &str) -> Vec<FileDifference>;
+    commits_of_file(project: &ProjectRef, head: &str, path: &str, most: usize) -> Vec<Commit>;
     is_on_target(project: &ProjectRef, commit: &str) -> bool;
     target_health(project: &ProjectRef, commit: &str) -> TargetHealth;
     branch_checks(project: &ProjectRef, commit: &str) -> Vec<BranchCheck>;

@@ -11,6 +11,7 @@ use crate::gitlab::tree::{Entry, Files};
 
 /// GitHub has no fixed limit. Its users report time-outs from this size on.
 const NEW_ENTRIES_MAX: usize = 200;
+const COMPARED_FILES_MAX: usize = 300;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Listing {
@@ -116,8 +117,29 @@ impl World {
         let size = number("per_page", 30).min(100);
         let skip = format!("--skip={}", (number("page", 1) - 1) * size);
         let tip = call.query.get("sha").map_or("main", String::as_str);
-        let listed = self.commits(&[&format!("-{size}"), &skip, "--end-of-options", tip]).await;
+        let size = format!("-{size}");
+        let mut args = vec![size.as_str(), &skip, "--end-of-options", tip, "--"];
+        args.extend(call.query.get("path").map(String::as_str));
+        let listed = self.commits(&args).await;
         listed.map_or_else(|_| not_found(), |commits| (200, json!(commits)))
+    }
+
+    /// Without the id of its content and the numbers of its lines.
+    fn compared_file(&self, (letter, old, new): &(char, String, String)) -> Value {
+        let status = match letter {
+            'A' => "added",
+            'D' => "removed",
+            'R' => "renamed",
+            _ => "modified",
+        };
+        let mut file = json!({
+            "sha": "", "filename": new, "status": status, "additions": 0, "deletions": 0, "changes": 0, "blob_url": self.url,
+            "raw_url": self.url, "contents_url": self.url,
+        });
+        if old != new {
+            file["previous_filename"] = json!(old);
+        }
+        file
     }
 
     pub(super) async fn compare(&self, range: &str, call: &Call) -> Result<StatusAndBody> {
@@ -136,10 +158,12 @@ impl World {
         let page = ahead.chunks(number("per_page", 250)).nth(number("page", 1) - 1).unwrap_or_default();
         let base_commit = self.commits(&["-1", base]).await?.pop();
         let merge_base = self.commits(&["-1", &common]).await?.pop();
+        let files: Vec<Value> =
+            self.repo.differences(&common, head).await?.iter().take(COMPARED_FILES_MAX).map(|one| self.compared_file(one)).collect();
         let comparison = json!({
             "url": url, "html_url": url, "permalink_url": url, "diff_url": url, "patch_url": url, "base_commit": base_commit,
             "merge_base_commit": merge_base, "status": status, "ahead_by": ahead.len(), "behind_by": behind, "total_commits": ahead.len(),
-            "commits": page,
+            "commits": page, "files": files,
         });
         Ok((200, comparison))
     }

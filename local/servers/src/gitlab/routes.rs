@@ -50,6 +50,7 @@ fn project_routes() -> Router<Arc<App>> {
         .route("/repository/commits", get(commits::list).post(commits::create))
         .route("/repository/commits/{sha}", get(commits::get))
         .route("/repository/commits/{sha}/statuses", get(commits::statuses))
+        .route("/repository/compare", get(repository::compare))
         .route("/repository/merge_base", get(repository::merge_base))
         .route("/repository/tree", get(repository::tree))
         .route("/repository/files/{path}/raw", get(repository::raw_file))

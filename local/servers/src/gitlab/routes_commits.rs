@@ -156,7 +156,8 @@ pub(crate) async fn list(call: Call) -> ApiResult<Response> {
     let reference = call.params.filled("ref_name").unwrap_or_else(|| call.app.project.target_branch.clone());
     // GitLab answers an empty list for an unknown ref.
     let Some(revisions) = revisions(&call.app, &reference).await? else { return Ok(paged(&call, &[])) };
-    let args: Vec<&str> = revisions.iter().map(String::as_str).chain(["--"]).collect();
+    let path = call.params.filled("path");
+    let args: Vec<&str> = revisions.iter().map(String::as_str).chain(["--"]).chain(path.as_deref()).collect();
     let commits = commit_view::log(&call.app, &args).await?;
     Ok(paged(&call, &commits))
 }

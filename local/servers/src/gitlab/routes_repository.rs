@@ -84,6 +84,24 @@ pub(crate) async fn merge_base(call: Call) -> ApiResult {
     }
 }
 
+/// `GET repository/compare?from=&to=&straight=`, without the commits and the texts of the diffs.
+pub(crate) async fn compare(call: Call) -> ApiResult {
+    /// An administrator can set this limit.
+    const FILES_MAX: usize = 300;
+    call.params.require(&["from", "to"])?;
+    let repo = &call.app.repo;
+    let unknown = || ApiError::not_found("Ref");
+    let mut from = repo.commit_of(&call.params.filled("from").unwrap_or_default()).await?.ok_or_else(unknown)?;
+    let to = repo.commit_of(&call.params.filled("to").unwrap_or_default()).await?.ok_or_else(unknown)?;
+    if !call.params.flag("straight") {
+        from = repo.merge_base(&[&from, &to]).await?.ok_or_else(unknown)?;
+    }
+    let files = repo.differences(&from, &to).await?;
+    let diff = |(letter, old, new): &(char, String, String)| json!({ "old_path": old, "new_path": new, "new_file": *letter == 'A', "renamed_file": *letter == 'R', "deleted_file": *letter == 'D' });
+    let diffs: Vec<Value> = files.iter().take(FILES_MAX).map(diff).collect();
+    Ok(ok(json!({ "diffs": diffs, "compare_timeout": files.len() > FILES_MAX, "compare_same_ref": from == to })))
+}
+
 /// `GET repository/tree?ref=&path=&recursive=`
 pub(crate) async fn tree(call: Call) -> ApiResult {
     let app = &call.app;

@@ -89,6 +89,20 @@ impl Repo {
         Ok(entries)
     }
 
+    /// Git's letter, the old path and the new path of each file that differs. A renamed file has one entry.
+    pub async fn differences(&self, before: &str, after: &str) -> Result<Vec<(char, String, String)>> {
+        let list = self.run(&["diff-tree", "-r", "-z", "-M", "--name-status", before, after]).await?;
+        let list = String::from_utf8_lossy(&list);
+        let mut words = list.split('\0');
+        let mut files = Vec::new();
+        while let Some(letter) = words.next().and_then(|status| status.chars().next()) {
+            let old = words.next().context("git diff-tree wrote no path")?;
+            let new = if letter == 'R' { words.next().context("git diff-tree wrote no new path")? } else { old };
+            files.push((letter, old.to_owned(), new.to_owned()));
+        }
+        Ok(files)
+    }
+
     /// Contents of blobs by id. All ids must exist.
     pub async fn blobs(&self, ids: &[String]) -> Result<HashMap<String, Vec<u8>>> {
         let request = ids.join("\n") + "\n";

@@ -69,6 +69,13 @@ impl Repository<'_> {
         newest_commits(self, start, self.commits(&query).await?).await
     }
 
+    pub async fn commits_of_file(&self, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>> {
+        let reply =
+            self.get("list commits", &format!("commits?sha={head}&path={}&limit={most}&files=false&{BRIEF}", encoded(path))).await?;
+        // With a path, Gitea ignores the limit, and answers 404 in place of an empty list.
+        Ok(parsed::<Vec<ListedCommit>>(&reply)?.into_iter().flatten().take(most).map(Commit::from).collect())
+    }
+
     /// One page of commits, and the query of the next page.
     async fn commits(&self, query: &str) -> ForgeResult<(Vec<Commit>, Option<String>)> {
         let reply = self.get("list commits", &format!("commits?{query}")).await?;

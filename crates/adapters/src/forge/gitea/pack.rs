@@ -11,10 +11,11 @@ use flate2::bufread::ZlibDecoder;
 use super::repository::Repository;
 use crate::forge::git::object_id;
 use crate::forge::http::encoding::encoded_path;
-use crate::forge::{Depth, FolderEntry, ForgeResult, Kind};
+use crate::forge::{Depth, FileDifference, FolderEntry, ForgeResult, Kind, differences};
 
 /// Most bytes of the objects of one call. The later objects are left out.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
+const ONLY_TREES: &[&str] = &["deepen 1", "filter blob:none"];
 const ID_BYTES: usize = 20;
 /// A few trees that repeat one another can have any number of entries.
 const ENTRIES_MAX: usize = 1_000_000;
@@ -33,7 +34,12 @@ impl Repository<'_> {
 
     /// The trees below a tree or a commit, without history and files.
     pub async fn fetch_trees(&self, id: &str) -> ForgeResult<Objects> {
-        self.fetch(BTreeSet::from([id]), &["deepen 1", "filter blob:none"]).await
+        self.fetch(BTreeSet::from([id]), ONLY_TREES).await
+    }
+
+    /// `None`: the trees cannot be fetched.
+    pub async fn fetch_differences(&self, before: &str, after: &str) -> Option<Vec<FileDifference>> {
+        self.fetch(BTreeSet::from([before, after]), ONLY_TREES).await.ok()?.differences(before, after)
     }
 
     async fn fetch(&self, ids: BTreeSet<&str>, options: &[&str]) -> ForgeResult<Objects> {
@@ -110,6 +116,28 @@ impl Objects {
             }
         }
         Some(all)
+    }
+
+    /// Opens only the trees whose ids differ. `None`: as for [`Self::list`].
+    fn differences(&self, before: &str, after: &str) -> Option<Vec<FileDifference>> {
+        let mut files = Vec::new();
+        let mut entries = 0;
+        let mut path_bytes = 0;
+        let mut unread = vec![(String::new(), Some(before.to_owned()), Some(after.to_owned()))];
+        while let Some((prefix, before, after)) = unread.pop() {
+            let list = |id: Option<String>| id.map_or(Some(Vec::new()), |id| self.list(&id, &prefix, Depth::One));
+            let old = list(before)?;
+            let new = list(after)?;
+            entries += old.len() + new.len();
+            path_bytes += old.iter().chain(&new).map(|entry| entry.path.len()).sum::<usize>();
+            if entries > ENTRIES_MAX || path_bytes > PATH_BYTES_MAX {
+                return None;
+            }
+            files.extend(differences::of_lists(Kind::File, &old, &new));
+            unread.extend(differences::of_lists(Kind::Folder, &old, &new).into_iter().map(|one| (one.path + "/", one.before, one.after)));
+        }
+        files.sort_by(|one, other| one.path.cmp(&other.path));
+        Some(files)
     }
 
     /// The id of a commit's tree. Any other id stays as it is.

@@ -1,14 +1,17 @@
 //! Reads commits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
 use super::repository::Repository;
 use crate::forge::git::{Commit, CommitText, Git, ListedCommit, Object, SEARCHED_MAX};
+use crate::forge::http::encoding::encoded;
 use crate::forge::{ExistingFile, ForgeResult, PathQuery};
 
 const PAGE_SIZE: usize = 100;
+/// A comparison lists no more files.
+const COMPARED_FILES_MAX: usize = 300;
 
 #[derive(Deserialize)]
 pub(super) struct GitCommit {
@@ -24,6 +27,13 @@ struct Comparison {
     status: String,
     /// The oldest first.
     commits: Vec<ListedCommit>,
+    files: Option<Vec<ComparedFile>>,
+}
+
+#[derive(Deserialize)]
+struct ComparedFile {
+    filename: String,
+    previous_filename: Option<String>,
 }
 
 impl Git for Repository<'_> {
@@ -66,6 +76,20 @@ impl Repository<'_> {
         // In this direction the answer has no diff if the target contains the commit.
         let found: Option<Comparison> = self.find("compare commits", &format!("compare/{head}...{id}?per_page=1")).await?;
         Ok(found.is_some_and(|found| ["behind", "identical"].contains(&found.status.as_str())))
+    }
+
+    /// `None`: the list may lack files. GitHub compares with the merge base, so `after` must contain `before`.
+    pub async fn compared_paths(&self, before: &str, after: &str) -> ForgeResult<Option<BTreeSet<String>>> {
+        let found: Option<Comparison> = self.find("compare commits", &format!("compare/{before}...{after}?per_page=1")).await?;
+        let files = found.filter(|found| found.status == "ahead").and_then(|found| found.files);
+        let files = files.filter(|files| (1..COMPARED_FILES_MAX).contains(&files.len()));
+        Ok(files.map(|files| files.into_iter().flat_map(|file| file.previous_filename.into_iter().chain([file.filename])).collect()))
+    }
+
+    pub async fn commits_of_file(&self, head: &str, path: &str, most: usize) -> ForgeResult<Vec<Commit>> {
+        let listed: Vec<ListedCommit> =
+            self.get("list commits", &format!("commits?sha={head}&path={}&per_page={most}", encoded(path))).await?;
+        Ok(listed.into_iter().map(Commit::from).collect())
     }
 
     pub async fn git_commit(&self, id: &str) -> ForgeResult<GitCommit> {
