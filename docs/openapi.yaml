@@ -566,7 +566,7 @@ paths:
   /values:
     get:
       operationId: listValues
-      summary: The present value of each key that Muster has changed
+      summary: The present value of each key that Muster has changed or found
       description: With rules, a caller sees the files whose changes it may ask for or approve. Readers and operators see all.
       parameters:
         - { name: search, in: query, description: A part of the file or the key., schema: { type: string } }
@@ -1076,6 +1076,7 @@ paths:
                   type: [array, string, "null"]
                   maxItems: 100
                   items: { type: string, minLength: 1, maxLength: 500 }
+                only_values: { type: [boolean, "null"], description: "For `adopt`: records image tags and chart versions, and no accesses." }
                 is_one_person: { type: [boolean, "null"], description: "For `link`: confirms names that look like two persons." }
                 other_persons:
                   description: "For `offboard`: the probable logins that belong to somebody else."
@@ -1570,6 +1571,7 @@ components:
         action: { type: string }
         outcome: { enum: [done, already, refused, dry_run] }
         reason: { type: string, description: Why the order was refused. }
+        new_values: { type: integer, description: "Of `adopt` with `only_values`: the keys that have got their first value." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
       additionalProperties: true
     Health:

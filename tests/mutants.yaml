@@ -1828,10 +1828,73 @@
 
 - id: R-commits-after-unsettled
   what: "a commit that undoes a merge before its settlement is seen"
-  file: crates/pipeline/src/branch/changed.rs
-  text: "may_be_own(moved, older)"
+  file: crates/pipeline/src/branch/spans.rs
+  text: "token_of(&commit.message).is_some() || commit.parents.iter().skip(1).any(|parent| moved.own.contains(parent))"
   replacement: "false"
   killers: [values::recording::commits::a_commit_follows_a_merge_that_is_not_settled_yet]
+
+- id: S-files-begun
+  what: "the position stays while a read of another head records files"
+  statement: advance_branch.move_read_position
+  text: "begun_heads IN (?, ?)"
+  replacement: "(begun_heads IN (?, ?) OR TRUE)"
+  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+
+- id: S-files-begin
+  what: "a read begins only at the stored position"
+  statement: note_branch.begin_at_read_position
+  text: "last_number = ?"
+  replacement: "(last_number = ? OR TRUE)"
+  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+
+- id: S-files-part
+  what: "a part is noted only at the stored position"
+  statement: note_branch.store_part_at_read_position
+  text: "last_number = ?"
+  replacement: "(last_number = ? OR TRUE)"
+  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+
+- id: R-files-again
+  what: "a file that has changed after its part is read again"
+  file: crates/pipeline/src/branch/changed.rs
+  text: "!covered.contains(file.commit.as_str())"
+  replacement: "false"
+  killers: [values::recording::moved_files::the_next_read_goes_on_with_a_large_commit_and_looks_again_at_what_has_changed]
+
+- id: R-move-position
+  what: "a slow read moves no hold"
+  file: shared/src/transactions/values/move_files.rs
+  text: "!tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await?"
+  replacement: "tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await.is_err()"
+  killers: [values::recording::moved_files::a_slow_read_does_not_repeat_a_move_that_was_taken_back]
+
+- id: R-move-unsettled
+  what: "a hold moves although its merge is not settled"
+  file: shared/src/transactions/values/move_files.rs
+  text: "self.merged.contains(&batch)"
+  replacement: "false"
+  killers: [values::recording::moved_files::a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_stays]
+
+- id: R-found-once
+  what: "two readers record earlier values once"
+  file: shared/src/transactions/values/record_found.rs
+  text: "!new.is_empty()"
+  replacement: "false"
+  killers: [values::recording::first::earlier_values_come_from_the_branch_itself_and_are_recorded_once]
+
+- id: R-commits-unreadable
+  what: "a version that cannot be read is passed over"
+  file: crates/pipeline/src/branch/values/file.rs
+  text: "self.is_unreadable(&commit.id, contents)"
+  replacement: "false"
+  killers: [values::recording::commits::a_copied_trailer_a_broken_version_and_a_short_absence_leave_a_true_history]
+
+- id: R-order-forced-back
+  what: "a force-push back to the value at the admission rejects a change"
+  file: crates/pipeline/src/relay/order.rs
+  text: "has_lost_value(mark, removed)"
+  replacement: "false"
+  killers: [values::reverts::a_force_push_back_to_the_value_at_the_admission_rejects_only_the_builds_before_it]
 
 - id: S-left-history
   what: "a history stays on its branch"
@@ -4309,8 +4372,8 @@
 
 - id: R-since-unfinished-read
   what: "a commit that an unfinished read has recorded is compared with the next one"
-  file: crates/pipeline/src/branch/changed.rs
-  text: "moved.commits.len() > 1"
+  file: crates/pipeline/src/branch/spans.rs
+  text: "self.position.begun_heads.contains(&commit.id)"
   replacement: "false"
   killers: [values::reverts::the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded]
 

@@ -69,6 +69,7 @@ GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muste
 
 -- Each of them follows the target branches.
 GRANT INSERT, UPDATE ON muster.branch_position TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (path, first_path, partition_key, target_key), DELETE ON muster.value_change TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- A round sends a replaced value again if its replacement does not land.
@@ -99,7 +100,7 @@ GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'm
 -- ops replaces a person's name by a pseudonym.
 GRANT UPDATE (actor, person, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';
-GRANT UPDATE (path, key_name, place, old_value, new_value, author) ON muster.value_change TO 'muster_ops'@'%';
+GRANT UPDATE (key_name, place, old_value, new_value, author) ON muster.value_change TO 'muster_ops'@'%';
 GRANT UPDATE (folded_subject, reviewer, comment) ON muster.review TO 'muster_ops'@'%';
 GRANT UPDATE (role) ON muster.grant_role TO 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.spelling TO 'muster_ops'@'%';
@@ -125,13 +126,13 @@ GRANT INSERT, UPDATE, DELETE ON muster.merge_tally TO 'muster_sweep'@'%';
 GRANT INSERT, UPDATE ON muster.tally_position TO 'muster_sweep'@'%';
 
 -- ops sets up partitions. One that moves leaves the history of values on its branch.
-GRANT UPDATE (partition_key, left_on) ON muster.value_change TO 'muster_ops'@'%';
+GRANT UPDATE (left_on) ON muster.value_change TO 'muster_ops'@'%';
 GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';
 
 -- sweep and ops purge rows that are no longer needed. They need UPDATE on tables whose rows they lock before they delete them.
 GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT UPDATE (recorded_at), DELETE ON muster.value_change TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (recorded_at) ON muster.value_change TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT ON muster.grant_role TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.outbox TO 'muster_sweep'@'%', 'muster_ops'@'%';

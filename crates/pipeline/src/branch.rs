@@ -5,12 +5,15 @@
 
 mod changed;
 mod file;
+mod line;
 pub mod lost_batches;
 mod moved;
+mod moves;
 mod notes;
 mod read;
 pub mod rewrites;
-mod values;
+mod spans;
+pub mod values;
 
 use model::ids::PartitionKey;
 use shared::read::partitions::{Partition, partition, partitions};

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::decide::render::{Expelled, Members};
+use model::decide::values::changed::{Landed, path_at};
 use model::decide::values::rollback::is_from_history;
 use model::ids::PartitionKey;
 use model::request::{Change, EarlierFile};
@@ -24,10 +25,9 @@ pub async fn prepare(
         if !change.is_rollback() {
             continue;
         }
-        let keys = change.written_in().iter().map(|one| (one.path.as_str(), one.key.as_str())).collect();
-        let history = rollbacks::history(&relay.store, partition, &keys).await?;
+        let history = history_of(relay, partition, change).await?;
         if is_from_history(change, &history) {
-            read_files(relay, project, change).await?;
+            read_files(relay, project, &history, change).await?;
         } else {
             let reason = "the history of these keys does not have a commit or a value of this rollback; roll back again".to_owned();
             refused.push(Expelled { operation: operation.clone(), code: "edit_refused", reason });
@@ -37,21 +37,34 @@ pub async fn prepare(
 }
 
 /// Prepares members that were rendered before.
-pub(crate) async fn prepare_again(relay: &Relay, project: &ProjectRef, members: &mut Members) -> ForgeResult<()> {
+pub(crate) async fn prepare_again(
+    relay: &Relay,
+    partition: &PartitionKey,
+    project: &ProjectRef,
+    members: &mut Members,
+) -> Result<(), EffectError> {
     for (_, change) in members {
-        read_files(relay, project, change).await?;
+        if change.is_rollback() {
+            let history = history_of(relay, partition, change).await?;
+            read_files(relay, project, &history, change).await?;
+        }
     }
     Ok(())
 }
 
-async fn read_files(relay: &Relay, project: &ProjectRef, change: &mut Change) -> ForgeResult<()> {
+async fn history_of(relay: &Relay, partition: &PartitionKey, change: &Change) -> Result<Vec<Landed>, EffectError> {
+    let keys = change.written_in().iter().map(|one| (one.path.as_str(), one.key.as_str())).collect();
+    Ok(rollbacks::history(&relay.store, partition, &keys).await?)
+}
+
+async fn read_files(relay: &Relay, project: &ProjectRef, history: &[Landed], change: &mut Change) -> ForgeResult<()> {
     let Change::Value(change) = change else { return Ok(()) };
     let mut read = BTreeMap::<(String, String), EarlierFile>::new();
     for one in &mut change.written_in {
         let name = (one.commit.clone(), one.path.clone());
         one.file = match read.get(&name) {
             Some(known) => known.clone(),
-            None => read_file(project.at(&*relay.forge, &one.commit), &one.path).await?,
+            None => read_file(project.at(&*relay.forge, &one.commit), path_at(history, &one.path, &one.commit)).await?,
         };
         read.insert(name, one.file.clone());
     }

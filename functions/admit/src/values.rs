@@ -1,4 +1,4 @@
-//! `GET /values`: the present value of each key that Muster has changed.
+//! `GET /values`: the present value of each key with a history.
 
 mod file;
 pub(crate) mod history;
@@ -171,7 +171,7 @@ impl Open {
             operation_id: landed.operation_id.as_ref().map(ToString::to_string).unwrap_or_default(),
             commit: if landed.operation_id.is_none() { landed.merge_sha.clone() } else { None },
             since: landed.merged_at.to_rfc3339(),
-            by: if landed.new.is_known() && landed.old == landed.new { None } else { landed.by() },
+            by: if landed.operation_id.is_some() && landed.changes_nothing() { None } else { landed.by() },
             waiting: self.waiting.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
             failed: self.failed.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),

@@ -48,6 +48,9 @@ struct Done {
 }
 
 pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
+    if fields.flag("only_values") == Some(true) {
+        return Box::pin(crate::adopt_values::adopt(relay, fields, stop_at)).await;
+    }
     let command = fields.command("adopt");
     let wanted = Wanted::taken(&mut fields);
     let from = branch::after::<Position>(&mut fields);

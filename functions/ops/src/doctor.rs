@@ -1,5 +1,6 @@
 //! doctor: checks on the live database, queue and forge everything that Muster depends on, and finds stalled work. Writes nothing.
 
+mod holds;
 mod lost;
 mod persons;
 mod rules;
@@ -128,6 +129,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
         checks.extend(persons::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
+            checks.extend(holds::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }

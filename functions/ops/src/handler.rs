@@ -6,6 +6,7 @@
 mod absent;
 mod accept;
 mod adopt;
+mod adopt_values;
 mod adoption;
 mod answer;
 mod audit;

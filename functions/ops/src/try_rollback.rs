@@ -3,8 +3,9 @@
 use api::deploys::TriedRollback;
 use model::ids::{OperationId, TargetKey};
 use model::paths::check_path;
-use model::request::{Change, Request, exact_json};
+use model::request::{Change, Request, exact_json, place_of};
 use model::rules::Identity;
+use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::contents::first_rendering;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
@@ -23,14 +24,18 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
     let target = fields.needed_id("target_key", TargetKey::parse);
     let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));
     let change = fields.parsed("change", planned_change);
+    let has_key = fields.text("key").is_some();
+    let place = fields.parsed("place", |text| serde_json::from_str::<edits::Edit>(text));
+    let place = place.map(|edit| place_of(edits::Edit { action: edits::Action::Unset, ..edit }));
     let target = fields.checked(target)?;
-    let mut places = Vec::from_iter(path.as_deref().map(|path| (path, None)));
+    let mut places = Vec::from_iter(path.as_deref().map(|path| (path, place.as_ref())));
     places.extend(change.iter().flat_map(Change::edits).map(|file| (file.path.as_str(), Some(&file.edit))));
     let partition = match readable_partition(&relay.store, caller, &target, &places).await? {
         Ok(partition) => partition,
         Err(refusal) => return Ok(refusal),
     };
-    match Box::pin(rejection(relay, &partition, change)).await {
+    let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
+    match Box::pin(rejection(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
         Ok(rejection) => Ok(OpsAnswer::done(&TriedRollback { rejection })),
         Err(EffectError::Forge(error)) => Err(Halt::refused(error)),
         Err(EffectError::Store(error)) => Err(error.into()),
@@ -44,9 +49,17 @@ fn planned_change(text: &str) -> Result<Change, String> {
     change.filter(Change::is_rollback).ok_or_else(|| "send the change as GET /values/rollback gives it".to_owned())
 }
 
-async fn rejection(relay: &Relay, partition: &Partition, change: Option<Change>) -> Result<Option<String>, EffectError> {
+async fn rejection(
+    relay: &Relay,
+    partition: &Partition,
+    file: Option<(&str, Wanted<'_>)>,
+    change: Option<Change>,
+) -> Result<Option<String>, EffectError> {
     let project = ProjectRef::of(&partition.settings);
     let head = pipeline::branch::follow(relay, &project).await?;
+    if let Some((path, wanted)) = file {
+        Box::pin(earlier::record(relay, partition, &head, path, wanted)).await?;
+    }
     let Some(change) = change else { return Ok(None) };
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;

@@ -1,6 +1,7 @@
 //! Commands that compare accesses with the target branch.
 
 mod adopt;
+mod values;
 
 use api::ops::branch::{AccessName, Counted, DifferingAccess, DriftAnswer, DriftView};
 use api::ops::orders;
@@ -15,6 +16,7 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 pub use adopt::{Adopt, adopt, adopt_all, adoption_verdict, show_unadopted};
+pub use values::adopt_values;
 
 #[derive(Debug, Args)]
 pub struct WhichAccesses {

@@ -109,6 +109,20 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
 }
 
 #[tokio::test]
+async fn a_value_that_only_people_have_set_is_rolled_back_also_after_its_file_has_moved() {
+    const MOVED: &str = "access/apps/store.yaml";
+    let shop = Shop::new("imageTag: 'v1'\nreplicas: 2\n").await;
+    shop.push("imageTag: v2\nreplicas: 3\n").await;
+    shop.expect("olga", "rollback FILE replicas --yes --wait", 0, "FILE replicas 3 → 2").await;
+    let files = [(SHOP, None), (MOVED, Some("imageTag: v2\nreplicas: 2\n"))];
+    shop.journey.forge.push_as("dora", "main", &files, "Rename").await.expect("a push");
+    shop.expect("olga", &format!("rollback {MOVED} imageTag --yes --wait"), 0, "imageTag v2 → v1").await;
+    assert_eq!(shop.journey.file_on_main(MOVED).as_deref(), Some("imageTag: 'v1'\nreplicas: 2"));
+    shop.expect("job", &format!("set {MOVED} replicas:=3"), 8, "is held by olga@x.org").await;
+    shop.expect("olga", "rollback FILE --yes", 4, "FILE").await;
+}
+
+#[tokio::test]
 async fn a_release_is_rolled_back_as_a_whole_and_its_approver_reads_the_present_value() {
     let before = "tag: v1\nratio: 1.10\nreplicas: 2";
     let shop = Shop::new(&format!("{before}\n")).await;

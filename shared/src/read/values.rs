@@ -46,7 +46,7 @@ macro_rules! select_landed {
             "/* ",
             $name,
             " */ SELECT changed.batch_id, changed.operation_id AS entry, changed.number, request.operation_id, changed.path, \
-                changed.partition_key, changed.target_key, changed.key_name, changed.place, \
+                changed.partition_key, changed.target_key, changed.key_name, changed.place, changed.first_path, \
                 COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value, \
                 changed.is_hold, COALESCE(request.requester, request.requested_by, changed.author, '') AS asked_by, \
                 COALESCE(request.reason, request.approval_ref) AS reason, request.sequence, \
@@ -192,8 +192,10 @@ async fn landed(store: &Store, sql: &'static str, params: impl Into<Params> + Se
     let all = AllPatterns::for_rows(store, &rows).await?;
     for row in &mut rows {
         let patterns = all.of(row.partition_key.as_str());
-        row.old.hide_secret(&row.path, row.place.as_ref(), patterns);
-        row.new.hide_secret(&row.path, row.place.as_ref(), patterns);
+        for path in row.first_path.iter().chain([&row.path]) {
+            row.old.hide_secret(path, row.place.as_ref(), patterns);
+            row.new.hide_secret(path, row.place.as_ref(), patterns);
+        }
     }
     Ok(rows)
 }

@@ -19,6 +19,14 @@ const MARK_OUTDATED: &str = sql!(
     SET changed.is_outdated = 1"
 );
 
+pub(super) const DELETE_VALUES: &str = sql!(
+    "/* purge.delete_values */ \
+    DELETE changed FROM JSON_TABLE(?, '$[*]' COLUMNS (batch_id BIGINT UNSIGNED PATH '$.batch', operation_id {UUID} PATH '$.id', \
+        number INT UNSIGNED PATH '$.number')) AS listed \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) \
+        ON changed.batch_id = listed.batch_id AND changed.operation_id = listed.operation_id AND changed.number = listed.number"
+);
+
 pub(super) async fn read_current(tx: &mut Tx<'_>, paths: &BTreeSet<&str>) -> Result<Vec<CurrentRow>, StoreError> {
     if paths.is_empty() { Ok(Vec::new()) } else { tx.rows(READ_CURRENT, (json!(paths).to_string(),)).await }
 }

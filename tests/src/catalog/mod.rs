@@ -133,6 +133,8 @@ macro_rules! commands {
             ReleaseHold: "release_hold",
             NoteForge: "note_forge",
             RecordCommits: "record_commits",
+            RecordFound: "record_found",
+            MoveFiles: "move_files",
             ResetSequence: "reset_sequence",
             Pause: "pause",
             /// Closes the partition.

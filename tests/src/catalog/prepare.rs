@@ -151,7 +151,7 @@ impl Command {
                 assert!(matches!(proposed, AdmitOutcome::Proposed(_)), "{proposed:?}");
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
-            Self::RecordCommits => {
+            Self::RecordCommits | Self::RecordFound | Self::MoveFiles => {
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
                 // Only a rendered batch has values.
                 world.sql("UPDATE merge_batch SET start_sha = ?, step = 'rendered' WHERE id = ?", ("5".repeat(40), cast.batch)).await;

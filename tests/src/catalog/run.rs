@@ -55,8 +55,10 @@ use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::transactions::sweep::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::sweep::note_targets::NoteTargets;
 use shared::transactions::sweep::purge::{Purge, PurgeContents, PurgeDated};
+use shared::transactions::values::move_files::{MoveFiles, NewPath};
 use shared::transactions::values::note_head::NoteHead;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit, RecordCommits};
+use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 use shared::transactions::values::release_hold::ReleaseHold;
 use shared::transactions::values::reset_sequence::ResetSequence;
 use shared::{Guarded, Store, StoreError};
@@ -204,6 +206,32 @@ impl Command {
                 let commits = vec![FileCommit { path: "a.yaml".into(), sha: "d".repeat(40), author: None, after: batch, keys }];
                 let read_rows = [earlier].into();
                 spawned(store, RecordCommits { project: "acme/access".into(), branch: "main".into(), read_head: None, read_rows, commits })
+            }
+            Self::RecordFound => {
+                let place = serde_json::from_str(r#"{"at": ["tag"], "unset": true}"#).expect("a place");
+                let keys = vec![(place, Kept::Missing, Kept::Missing)];
+                let transaction = RecordFound {
+                    project: "acme/access".into(),
+                    branch: "main".into(),
+                    read_head: None,
+                    read_rows: [].into(),
+                    partition: partition_key("default"),
+                    target: target("default"),
+                    replaced: [].into(),
+                    commits: vec![FoundCommit { path: "found.yaml".into(), sha: "d".repeat(40), keys, ..FoundCommit::default() }],
+                };
+                spawned(store, transaction)
+            }
+            Self::MoveFiles => {
+                let transaction = MoveFiles {
+                    project: "acme/access".into(),
+                    branch: "main".into(),
+                    read_head: None,
+                    partition: partition_key("default"),
+                    files: [("a.yaml".into(), NewPath { path: "b.yaml".into(), owner: None })].into(),
+                    merged: [].into(),
+                };
+                spawned(store, transaction)
             }
             Self::ResetSequence => {
                 let path = format!("access/apps/{}.yaml", cast.subject("carol"));

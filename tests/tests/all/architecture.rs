@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 42] = [
+const STATELESS: [&str; 44] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -35,6 +35,7 @@ const STATELESS: [&str; 42] = [
     "forget_rows",
     "lease_deliveries",
     "link",
+    "move_files",
     "note_branch",
     "note_forge",
     "note_head",
@@ -52,6 +53,7 @@ const STATELESS: [&str; 42] = [
     "record_command",
     "record_commits",
     "record_deliveries",
+    "record_found",
     "record_merge_request",
     "release_hold",
     "remove_partition",

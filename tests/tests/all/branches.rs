@@ -37,7 +37,7 @@ async fn a_slow_reader_changes_nothing_after_a_quicker_one() {
     let world = World::new().await;
     let note = async |note| world.run(&NoteBranch { project: "acme/access".into(), branch: "main".into(), note }).await;
     for once in [BranchNote::Followed, BranchNote::Leased, BranchNote::Failed { read_failures: 0 }] {
-        assert_eq!((note(once).await, note(once).await), (true, false), "{once:?}");
+        assert_eq!((note(once.clone()).await, note(once.clone()).await), (true, false), "{once:?}");
     }
     let later = NoteBranch { project: "acme/access".into(), branch: "main".into(), note: BranchNote::Leased };
     assert!(world.store_in(16).await.run(&later).await.expect("an answer"), "the lease of a dead process ends");
@@ -51,6 +51,13 @@ async fn a_slow_reader_changes_nothing_after_a_quicker_one() {
     assert!(world.run(&to("b", vec![("b".into(), Vec::new())])).await);
     assert!(!world.run(&to("a", Vec::new())).await);
     assert_eq!(world.scalar::<String>("SELECT head_sha FROM branch_position", ()).await, "b");
+
+    let begun = |read_number| BranchNote::Begun { read_number, head: "d".into() };
+    let part = shared::read::sweep::branches::DonePart { head: "a".into(), is_deleted: false, path: "a".into() };
+    assert!(!note(begun(0)).await && !note(BranchNote::PartDone { read_number: 0, part }).await && note(begun(1)).await);
+    for (head, may_advance) in [("c", false), ("d", true)] {
+        assert_eq!(world.run(&AdvanceBranch { read_number: 1, ..to(head, Vec::new()) }).await, may_advance, "{head}");
+    }
 }
 
 #[tokio::test]

@@ -102,6 +102,15 @@ pub struct Adopted {
     pub accesses: Option<Vec<AccessName>>,
 }
 
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AdoptedValues {
+    /// The keys that have got their first value, or would get it.
+    pub new_values: usize,
+    /// The `after` of the next order.
+    pub next: Option<String>,
+}
+
 fn is_zero(count: &usize) -> bool {
     *count == 0
 }

@@ -61,6 +61,8 @@ orders! {
         end_at_most: usize,
         after: Option<String>,
     }
+    /// `only_values` must be true.
+    AdoptValues = "adopt" -> branch::AdoptedValues { partition: String, only_values: bool, after: Option<String> }
     /// Has either a partition or a target.
     Drift = "drift" -> branch::DriftAnswer { partition: Option<String>, target_key: Option<String>, after: Option<String> }
 

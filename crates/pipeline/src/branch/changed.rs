@@ -1,90 +1,126 @@
-//! Finds the files with a history that commits of others have changed. It compares the ids of their contents, and needs no diff.
+//! Lists the files that commits of others have changed, and gives them to the steps for values and for accesses, part by part.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use shared::read::admit::rewritten::{FOUND, is_recorded};
-use shared::read::sweep::branches::RecentBatch;
+use shared::read::sweep::branches::{DonePart, HalfMove};
 use shared::read::values::current;
+use shared::transactions::sweep::note_branch::BranchNote;
 
-use super::{Moved, values};
-use crate::forge::trailer::token_of;
-use crate::forge::{Commit, Forge, ForgeResult, PathQuery};
-use crate::relay::{EffectError, Relay};
+use super::line::Line;
+use super::moves::Moves;
+use super::spans::{Scope, Span, Spans};
+use super::{ChangedFile, note, values};
+use crate::contents::exist;
+use crate::forge::{ForgeError, Kind, PathQuery};
+use crate::relay::EffectError;
 
-/// If Muster's commits divide those of others into more ranges, all known files count as changed.
-const RANGES_MAX: usize = 10;
+/// Only the texts of so many files are in memory.
+pub(super) const PART_FILES: usize = 100;
+/// The columns for a path have this size.
+const PATH_BYTES_MAX: usize = 1_024;
 
-pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, recent: &[RecentBatch]) -> Result<(), EffectError> {
-    // If a merge and the force-push that removes it lie between two reads, no commit shows that the values have changed.
-    for batch in recent {
-        let is_unseen = !batch.is_followed && batch.merge_sha.as_ref().is_some_and(|merge| !moved.contains(merge));
-        if is_unseen && is_recorded(&relay.store, FOUND, batch.id).await? {
-            let rewritten = Moved { commits: moved.commits.clone(), own: moved.own.clone(), is_complete: false, ..*moved };
-            return record_changed(relay, &rewritten).await;
+/// Returns the half moves for the next position.
+pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMove>, EffectError> {
+    let Scope { relay, moved, position, .. } = scope;
+    let moves = Moves::find(scope, spans).await?;
+    let mut files = list(scope, spans, &moves).await?;
+    if let Some(done) = &position.done_part {
+        drop_done(scope, done, &mut files);
+    }
+    let read_number = position.last_number;
+    let head = moved.head.to_owned();
+    let mut progress = BranchNote::Begun { read_number, head: head.clone() };
+    for (number, part) in files.chunks(PART_FILES).enumerate() {
+        if !note(&relay.store, moved.project, progress).await? {
+            return Ok(moves.halves);
+        }
+        match Box::pin(follow_part(scope, spans, part)).await {
+            // A read that has made progress does not count as failed.
+            Err(EffectError::Forge(ForgeError::Unreachable { detail })) if number > 0 => {
+                let left = files.len() - number * PART_FILES;
+                return Err(ForgeError::Busy { detail: format!("{left} changed files are left for the next read: {detail}") }.into());
+            }
+            result => result?,
+        }
+        let (is_deleted, path) = part.last().map(rank).unwrap_or_default();
+        progress = BranchNote::PartDone { read_number, part: DonePart { head: head.clone(), is_deleted, path: path.to_owned() } };
+    }
+    Ok(moves.halves)
+}
+
+async fn follow_part(scope: Scope<'_>, spans: &Spans, files: &[ChangedFile]) -> Result<(), EffectError> {
+    values::record(scope, spans, files).await
+}
+
+fn rank(file: &ChangedFile) -> (bool, &str) {
+    (file.blob_id.is_none(), &file.path)
+}
+
+/// Leaves out the files that an earlier read has followed, unless they have changed since.
+fn drop_done(scope: Scope<'_>, done: &DonePart, files: &mut Vec<ChangedFile>) {
+    let line = Line::of(scope.moved);
+    let last = if scope.moved.is_complete { line.number_of(&done.head).unwrap_or(0) } else { 0 };
+    let covered: BTreeSet<&str> = (1..=last).map(|number| line.id(number)).chain([done.head.as_str()]).collect();
+    files.retain(|file| rank(file) > (done.is_deleted, done.path.as_str()) || !covered.contains(file.commit.as_str()));
+}
+
+async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<ChangedFile>, EffectError> {
+    let is_owned = |path: &str| scope.owner(path).is_some();
+    let doubtful = doubtful_files(scope, spans).await?;
+    let mut last_spans: BTreeMap<&str, Option<&Span>> = doubtful.iter().map(|path| (path.as_str(), None)).collect();
+    last_spans.extend(moves.earlier_paths.iter().map(|(path, (_, span))| (path.as_str(), Some(*span))));
+    for span in spans.of_others.iter().chain(&spans.of_line) {
+        last_spans.extend(span.files.iter().map(|file| (file.path.as_str(), Some(span))));
+    }
+    let earlier = |path: &str| moves.earlier_paths.get(path).map(|(paths, _)| paths.as_slice()).unwrap_or_default();
+    last_spans.retain(|path, _| path.len() <= PATH_BYTES_MAX && (is_owned(path) || earlier(path).iter().any(|old| is_owned(old))));
+    let wanted = last_spans.keys().flat_map(|path| earlier(path).iter().map(String::as_str).chain([*path])).collect();
+    let at_head = ids_at_head(scope, spans, wanted).await?;
+    let file = |(path, span): (&str, Option<&Span>)| ChangedFile {
+        path: path.to_owned(),
+        blob_id: at_head.get(path).cloned(),
+        // A path that has a file again keeps what it has. Otherwise a repeated read would move the state of that file, too.
+        moved_from: earlier(path).iter().filter(|old| at_head.contains_key(path) && !at_head.contains_key(*old)).cloned().collect(),
+        commit: span.map_or(scope.moved.head, |span| &span.after).to_owned(),
+        author: span.and_then(|span| span.author.clone()),
+    };
+    let mut files: Vec<ChangedFile> = last_spans.into_iter().map(file).collect();
+    let left: BTreeSet<String> = files.iter().flat_map(|file| file.moved_from.clone()).collect();
+    files.retain(|file| !left.contains(&file.path));
+    files.sort_by(|one, other| rank(one).cmp(&rank(other)));
+    Ok(files)
+}
+
+/// The files whose history may differ from the head, although no span lists them.
+async fn doubtful_files(scope: Scope<'_>, spans: &Spans) -> Result<BTreeSet<String>, EffectError> {
+    if spans.has_gap {
+        return Ok(values::known_files(scope.relay, scope.moved.project).await?);
+    }
+    // A commit that was found before the merge of a batch can follow that batch in the history.
+    let mut files = BTreeSet::new();
+    for batch in scope.recent {
+        if let (Some(merge), Some(ended_at)) = (&batch.merge_sha, batch.ended_at) {
+            let found_by = if scope.moved.own.contains(merge) { scope.position.now } else { ended_at };
+            files.extend(current::files_after_batch(&scope.relay.store, batch.id, found_by).await?);
         }
     }
-    record_changed(relay, moved).await
+    Ok(files)
 }
 
-async fn record_changed(relay: &Relay, moved: &Moved<'_>) -> Result<(), EffectError> {
-    let ranges = ranges_of_others(moved);
-    if ranges.as_ref().is_some_and(Vec::is_empty) {
-        return Ok(());
-    }
-    let mut files = values::known_files(relay, moved.project).await?;
-    if let Some(ranges) = ranges
-        && !files.is_empty()
-    {
-        let mut changed = differing(&*relay.forge, moved, &ranges, &files).await?;
-        // A read may have recorded a commit without moving the position. If the next commit undoes it, the ends of the range are equal.
-        if moved.commits.len() > 1 {
-            let rows = current::of_files(&relay.store, &files.difference(&changed).map(String::as_str).collect()).await?;
-            let new: BTreeSet<&String> = moved.commits.iter().map(|commit| &commit.id).collect();
-            changed.extend(rows.into_iter().filter(|row| row.commit_sha.as_ref().is_some_and(|id| new.contains(id))).map(|row| row.path));
-        }
-        files = changed;
-    }
-    if files.is_empty() { Ok(()) } else { Box::pin(values::record(relay, moved, &files)).await }
-}
-
-/// The commits before and after each series of commits of others. A comparison of the two heads would miss a person who undoes
-/// Muster's commit between two reads. `None`: they are unknown, or too many.
-fn ranges_of_others<'m>(moved: &'m Moved<'_>) -> Option<Vec<(&'m str, &'m str)>> {
-    if !moved.is_complete {
-        return None;
-    }
-    let line = moved.line();
-    // A person has merged the branch into an older commit, so the line does not pass the stored head.
-    if line.last().is_some_and(|oldest| oldest.parents.first().map(String::as_str) != moved.from) {
-        return None;
-    }
-    let mut ranges = Vec::new();
-    let of_others = line.split(|commit| moved.own.contains(&commit.id));
-    for series in of_others.flat_map(|series| series.chunk_by(|_, older| !may_be_own(moved, older))) {
-        if let (Some(&newest), Some(&oldest)) = (series.first(), series.last()) {
-            ranges.push((oldest.parents.first()?.as_str(), newest.id.as_str()));
+/// The ids of those files that the head has.
+async fn ids_at_head(scope: Scope<'_>, spans: &Spans, paths: BTreeSet<&str>) -> Result<BTreeMap<String, String>, EffectError> {
+    let of_line = if spans.reaches_head { spans.of_line.as_slice() } else { &[] };
+    let listed: BTreeMap<&str, &Option<String>> =
+        of_line.iter().chain(&spans.of_others).flat_map(|span| &span.files).map(|file| (file.path.as_str(), &file.after)).collect();
+    let mut ids = BTreeMap::new();
+    let mut queries = Vec::new();
+    for path in paths {
+        match listed.get(path) {
+            Some(&id) => ids.extend(id.clone().map(|id| (path.to_owned(), id))),
+            None => queries.push(PathQuery { path: path.to_owned(), hash: false }),
         }
     }
-    (ranges.len() <= RANGES_MAX).then_some(ranges)
-}
-
-/// Whether it may merge a batch that is not settled yet. Such a commit ends its series.
-fn may_be_own(moved: &Moved<'_>, commit: &Commit) -> bool {
-    token_of(&commit.message).is_some() || commit.parents.iter().skip(1).any(|parent| moved.own.contains(parent))
-}
-
-async fn differing(
-    forge: &dyn Forge,
-    moved: &Moved<'_>,
-    ranges: &[(&str, &str)],
-    known: &BTreeSet<String>,
-) -> ForgeResult<BTreeSet<String>> {
-    let queries: Vec<PathQuery> = known.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-    let mut differing = BTreeSet::new();
-    for (before, after) in ranges {
-        let before = forge.existing_paths(moved.project, before, &queries).await?;
-        let after = forge.existing_paths(moved.project, after, &queries).await?;
-        differing.extend(known.iter().filter(|path| before.get(*path) != after.get(*path)).cloned());
-    }
-    Ok(differing)
+    let found = exist(scope.moved.project.at(&*scope.relay.forge, scope.moved.head), &queries).await?;
+    ids.extend(found.into_iter().filter(|(_, file)| file.kind == Kind::File).map(|(path, file)| (path, file.blob_id)));
+    Ok(ids)
 }

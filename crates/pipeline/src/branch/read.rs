@@ -6,14 +6,15 @@ use std::time::Instant;
 use model::ids::Principal;
 use serde_json::json;
 use shared::StoreError;
-use shared::read::sweep::branches::{self, Position, RecentBatch, Unnoted};
+use shared::read::sweep::branches::{self, HalfMove, Position, RecentBatch, Unnoted};
 use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::BranchNote;
 
 use super::notes::Evidence;
-use super::{Moved, changed, lost_batches, note, position, rewrites};
+use super::spans::{Scope, Spans};
+use super::{Moved, changed, lost_batches, note, partitions_of, position, rewrites};
 use crate::forge::{ForgeError, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -73,13 +74,13 @@ struct Skipped {
 }
 
 impl Skipped {
-    fn if_failed(&mut self, step: &str, result: Result<(), EffectError>) -> Result<(), EffectError> {
+    fn if_failed<T>(&mut self, step: &str, result: Result<T, EffectError>) -> Result<Option<T>, EffectError> {
         match result {
             Err(EffectError::Forge(error)) if self.is_allowed && may_last(&error) => {
                 self.steps.push(format!("{step} ({error})"));
-                Ok(())
+                Ok(None)
             }
-            result => result,
+            result => result.map(Some),
         }
     }
 }
@@ -120,16 +121,18 @@ impl<'r> Reading<'r> {
         if has_search_failed {
             tracing::error!(event = "alarm", alarm = "merges_not_checked", project = project.path, branch = project.target_branch, head);
         }
-        skipped.if_failed("the changed values", changed::record(relay, &moved, &self.recent).await)?;
+        let half_moves = Box::pin(self.follow_files(&moved, &mut skipped)).await?;
         self.tell_of(&skipped.steps, head).await?;
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
-        if from == Some(head) && occasion == Occasion::Other && position.failures == 0 && !has_new_merge {
+        if from == Some(head) && occasion == Occasion::Other && position.failures == 0 && !has_new_merge && position.begun_heads.is_empty()
+        {
             return Ok(true);
         }
         let transaction = AdvanceBranch {
             project: project.path.clone(),
             branch: project.target_branch.clone(),
             read_number: position.last_number,
+            read_begun: position.begun_heads.clone(),
             head_sha: head.to_owned(),
             read_at: position.now,
             commits: moved.to_store(),
@@ -137,8 +140,18 @@ impl<'r> Reading<'r> {
             has_skipped: !skipped.steps.is_empty(),
             is_sweep: occasion == Occasion::Sweep,
             lost_after: if has_lost { start } else { None },
+            half_moves,
         };
         Ok(relay.store.run(&transaction).await?)
+    }
+
+    /// Returns the half moves for the next position.
+    async fn follow_files(&self, moved: &Moved<'_>, skipped: &mut Skipped) -> Result<Vec<HalfMove>, EffectError> {
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        let scope = Scope { relay: self.relay, moved, position: &self.position, recent: &self.recent, partitions: &partitions };
+        let spans = skipped.if_failed("the list of changed files", scope.spans().await)?;
+        let spans = spans.unwrap_or(Spans { has_gap: true, ..Spans::default() });
+        Ok(skipped.if_failed("the changed files", changed::follow(scope, &spans).await)?.unwrap_or_default())
     }
 
     async fn list(&self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {

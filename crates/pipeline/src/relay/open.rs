@@ -151,7 +151,7 @@ impl Relay {
         let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
             Some(start_sha) => {
-                Box::pin(crate::rollback::prepare_again(self, project, &mut members)).await?;
+                Box::pin(crate::rollback::prepare_again(self, &batch.partition, project, &mut members)).await?;
                 (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?)
             }
             None => {
@@ -172,6 +172,7 @@ impl Relay {
                 let values =
                     Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first, &batch.secrets)))
                         .await?;
+                Box::pin(branch::values::first::yield_to(&self.store, &batch.partition, &values)).await?;
                 let values = Box::pin(self.with_inner_keys(&batch.partition, &places, &first, values, &batch.secrets)).await?;
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction = RecordRender {

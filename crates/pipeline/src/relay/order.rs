@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use model::decide::order::verdict::{Split, Verdict, has_skipped, held_by, landed_run};
 use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
 use model::decide::render::{Expelled, Members};
+use model::decide::values::changed::Landed;
 use model::ids::{BatchId, OperationId};
 use model::request::{Base, Change, place_of};
 use model::state::Action;
 use shared::read::admit::rewritten::{MERGE_LOST, cure, is_lost};
 use shared::read::marks;
 use shared::read::sweep::branches;
+use shared::read::values::{Present, rollbacks};
 
 use super::{EffectError, Relay};
 use crate::forge::ProjectRef;
@@ -70,6 +72,7 @@ impl Relay {
             history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
             history.read_recorded(&self.store).await?;
         }
+        let removed = self.removed_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
         for (operation, change) in members {
@@ -79,7 +82,7 @@ impl Relay {
             }
         }
         for ((_, operation), (change, marks)) in oldest_first {
-            match judged(&mut history, &marks, &all, change).await? {
+            match judged(&mut history, &marks, &all, &removed, change).await? {
                 // The branch has an older value, so the job must not be told that a later one stays.
                 Err((LANDED_BEFORE, _)) if self.has_lost_run(&marks, &all).await? => {
                     ordered.refused.push(Expelled { operation, code: MERGE_LOST, reason: cure(Action::Change).to_owned() });
@@ -94,6 +97,27 @@ impl Relay {
             }
         }
         Ok(ordered)
+    }
+
+    /// The values that arrived while these changes waited, and that a force-push has removed. No commit of the branch shows them.
+    async fn removed_values(&self, project: &ProjectRef, own: &[&Mark]) -> Result<Vec<Landed>, EffectError> {
+        let Some(&oldest) = own.iter().min_by_key(|mark| mark.asked_at) else { return Ok(Vec::new()) };
+        let paths = own.iter().map(|mark| mark.path.as_str()).collect();
+        let mut removed = Vec::new();
+        for present in Present::in_files(&self.store, &oldest.partition_key, &paths).await? {
+            if present.operation_id.is_some() || present.merged_at <= oldest.asked_at {
+                continue;
+            }
+            let key = [(present.path.as_str(), present.key.as_str())].into();
+            if let Some(before) = rollbacks::history(&self.store, &oldest.partition_key, &key).await?.into_iter().nth(1)
+                && before.merged_at > oldest.asked_at
+                && let Some(commit) = &before.merge_sha
+                && !self.forge.is_on_target(project, commit).await?
+            {
+                removed.push(before);
+            }
+        }
+        Ok(removed)
     }
 
     /// Whether a force-push has removed an earlier run of this job.
@@ -119,6 +143,7 @@ async fn judged(
     history: &mut History<'_>,
     own: &[&Mark],
     all: &[Mark],
+    removed: &[Landed],
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
     if let Some(hold) = held_by(own, all) {
@@ -136,6 +161,7 @@ async fn judged(
         let Some(noted) = &mark.head_sha else { continue };
         let mut doubt = "";
         let by = match history.changer(noted, &mark.path, &rest).await? {
+            None if has_lost_value(mark, removed) && !history.has_values(&mark.path, &rest).await? => "a force-push".to_owned(),
             None => continue,
             Some(Changer::Commit { id, author, committed_at }) => {
                 if committed_at.is_some_and(|date| date.unix_s() < mark.asked_at.unix_s()) {
@@ -159,6 +185,11 @@ async fn judged(
         *change = rest;
     }
     Ok(Ok(skipping))
+}
+
+fn has_lost_value(mark: &Mark, removed: &[Landed]) -> bool {
+    let mut later = removed.iter().filter(|value| value.path == mark.path && value.merged_at > mark.asked_at);
+    later.any(|value| mark.each_place().any(|place| place.touches(ChangedPlace(value.place.as_ref()))))
 }
 
 /// The change with only these of its places.

@@ -53,7 +53,7 @@ pub(super) async fn compare(relay: &Relay, batch: &Batch, head_sha: &str) -> Res
     let start = project.at(&*relay.forge, &start_sha);
     let places = batch.layout.places();
     let mut members = batch::contents(&relay.store, batch.id).await?;
-    Box::pin(crate::rollback::prepare_again(relay, &project, &mut members)).await?;
+    Box::pin(crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members)).await?;
     let files = base(start, &places, &members).await?;
     let rendered = render_with_places(&places, &members, &files, &[String::new()], &batch.secrets);
     let differing = difference::between(start, At { commit: head_sha, ..start }).await?;

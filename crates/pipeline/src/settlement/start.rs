@@ -84,7 +84,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     let places = batch.layout.places();
     let at = |commit| project.at(forge, commit);
     if !has_same_files(&base_ids(at(compared), &places, &members).await?, &base_ids(at(head), &places, &members).await?) {
-        crate::rollback::prepare_again(relay, &project, &mut members).await?;
+        crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members).await?;
         let found = fit::compare(&places, &members, &base(at(start), &places, &members).await?, &base(at(head), &places, &members).await?);
         if found != Start::Fits {
             return Ok(found);

@@ -35,7 +35,14 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
     let branches = Branches::read(store).await.map_err(problems::store)?;
     // One more change shows whether there is a next page.
     let wanted = u32::try_from(skipped + limit + 1).unwrap_or(HISTORY_MAX).min(HISTORY_MAX);
-    let history = file.newest(store, &sight, &branches, wanted).await?;
+    let mut history = file.newest(store, &sight, &branches, wanted).await?;
+    if history.changes.len() == wanted as usize && history.changes.iter().any(Landed::is_first_value) {
+        history = file.newest(store, &sight, &branches, HISTORY_MAX).await?;
+    }
+    // A first value is no change. It is listed only if there is nothing else.
+    if !history.changes.iter().all(Landed::is_first_value) {
+        history.changes.retain(|change| !change.is_first_value());
+    }
     let mut page = whole_page(store, &sight, &branches, &history).await.map_err(problems::store)?;
     page.next_cursor = next_cursor(skipped + limit, page.changes.len());
     page.changes = page.changes.into_iter().skip(skipped).take(limit).collect();

@@ -32,6 +32,10 @@ pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen:
     let (order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
     label.tell(screen);
     let mut answered = adopt_all(client, &order, &signed, screen).await?;
+    let new_values = match &order.partition {
+        Some(partition) => super::adopt_values(client, partition, &signed, screen).await?,
+        None => 0,
+    };
     let absent = &answered.typed.more.absent;
     // If a place matches nothing, its files may have moved with all their accesses.
     let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty();
@@ -39,6 +43,9 @@ pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen:
         // The limit keeps the accesses that vanish after the question from adding to their number.
         let second = adopt_all(client, &orders::Adopt { end_at_most: absent.count, ..order }, &signed, screen).await?.typed;
         answered.update(|answer| add_second_pass(answer, second));
+    }
+    if new_values > 0 {
+        answered.json["new_values"] = new_values.into();
     }
     label.add_to(&mut answered.json);
     answered.print(screen, |answer, screen| show_adopted(answer, &signed, screen));

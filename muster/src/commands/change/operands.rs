@@ -21,7 +21,7 @@ pub struct FileAndKey {
 }
 
 // How the files of a command are read.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub struct Reading {
     /// The document of a YAML file with several: KIND/NAME, or its number from 0; for one file only, write FILE#DOCUMENT
     #[arg(long)]

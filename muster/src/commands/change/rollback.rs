@@ -13,7 +13,9 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::history::{Parameters, file_and_key};
-use super::{Options, addressed, show_dry_run, wrong};
+use super::location::Location;
+use super::operands::Reading;
+use super::{Options, addressed, assignment, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::ask::Sending;
@@ -106,11 +108,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
 
 /// The plan for the branch as it is now, and notes about it. A plan that a round would reject is an error.
 async fn checked_plan(client: &Client, rollback: &Rollback, query: Parameters) -> Result<(deploys::Rollback, Vec<String>), Failure> {
-    if let [("path", path), ("target", target), ..] = &query[..] {
-        // This only records the newest commits. If it fails, the plan or its trial says why.
-        let _ = tried(client, target, json!({ "path": path })).await;
-    }
-    let plan = read_plan(client, query.clone(), rollback.sending.key.as_ref()).await.map_err(with_next_step)?;
+    let plan = fresh_plan(client, rollback, &query).await.map_err(with_next_step)?;
     if plan.was_sent {
         return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
     }
@@ -129,6 +127,23 @@ async fn checked_plan(client: &Client, rollback: &Rollback, query: Parameters) -
         Err(failure) => notes.push(format!("Not checked: whether the target branch still has these values ({}).", failure.message())),
     }
     Ok((plan, notes))
+}
+
+/// Lets the server read the newest commits first, and older ones if the history has no earlier value.
+async fn fresh_plan(client: &Client, rollback: &Rollback, query: &Parameters) -> Result<deploys::Rollback, Failure> {
+    let plan = || read_plan(client, query.clone(), rollback.sending.key.as_ref());
+    let [("path", path), ("target", target), ..] = &query[..] else { return plan().await };
+    // If this fails, the plan or its trial says why.
+    let _ = tried(client, target, json!({ "path": path })).await;
+    match (plan().await, &rollback.only_key) {
+        (Err(failure), Some(key)) if failure.kind() == Kind::NotFound => {
+            let named = || Reading::default().edit(&Location::current()?, &rollback.named, assignment::place(key)?, edits::Action::Unset);
+            let Ok(file) = named() else { return Err(failure) };
+            let _ = tried(client, target, json!({ "path": path, "place": json!(file.edit).to_string() })).await;
+            plan().await
+        }
+        (plan, _) => plan,
+    }
 }
 
 async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedRollback, Failure> {

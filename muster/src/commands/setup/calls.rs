@@ -10,7 +10,7 @@ use super::partition::{Layout, Plan};
 use super::quoted;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::branch::{adopt_all, adoption_verdict, show_unadopted};
+use crate::commands::branch::{adopt_all, adopt_values, adoption_verdict, show_unadopted};
 use crate::commands::operate::checks;
 use crate::commands::operate::partitions::set_partition;
 use crate::commands::operate::send::ask;
@@ -74,7 +74,7 @@ fn wish(plan: &Plan) -> SetPartition {
 
 pub async fn adopt(client: &Client, plan: &Plan, screen: &Screen) -> Result<(), Failure> {
     if matches!(plan.layout, Layout::None) {
-        return Ok(());
+        return adopt_values(client, &plan.partition, &signed(), screen).await.map(drop);
     }
     adopt_in(client, &plan.partition, screen).await
 }
@@ -84,6 +84,7 @@ pub async fn adopt_in(client: &Client, partition: &str, screen: &Screen) -> Resu
     let answer = adopt_all(client, &order, &signed(), screen).await?.typed;
     screen.say(&format!("Recorded {} of the branch.", counted(answer.adopted() + answer.more.held, "access")));
     show_unadopted(&answer, screen);
+    adopt_values(client, partition, &signed(), screen).await?;
     adoption_verdict(&answer)
 }
 

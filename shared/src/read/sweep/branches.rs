@@ -3,6 +3,7 @@
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
 use mysql_async::prelude::FromRow;
+use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;
 use crate::sql::sql;
@@ -23,8 +24,33 @@ pub struct Position {
     pub failures: u32,
     pub skipped_at: Option<Moment>,
     pub lost_after: Option<String>,
+    /// The heads of unfinished reads that may have recorded files. A space follows each.
+    pub begun_heads: String,
+    #[mysql(json)]
+    pub done_part: Option<DonePart>,
+    /// The oldest first.
+    #[mysql(json)]
+    pub half_moves: Vec<HalfMove>,
     /// The database's clock.
     pub now: Moment,
+}
+
+/// The last file that an unfinished read has followed. A read takes the files by path, the deleted ones last.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct DonePart {
+    pub head: String,
+    pub is_deleted: bool,
+    pub path: String,
+}
+
+/// Between two commits, files were added or deleted. A later commit can make a move of that.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct HalfMove {
+    pub before: String,
+    pub after: String,
+    pub has_added: bool,
+    pub has_deleted: bool,
+    pub seen_unix_s: i64,
 }
 
 /// A batch that is active, or has ended lately.
@@ -53,7 +79,8 @@ const LIST_FOLLOWED: &str = "/* branches.list_followed */ SELECT project, MAX(pr
 
 const READ_POSITION: &str = "/* branches.read_position */ \
     SELECT head_sha, last_number, read_at, swept_at, COALESCE(leased_until > CURRENT_TIMESTAMP(6), 0) AS is_leased, failures, skipped_at, \
-        lost_after, CURRENT_TIMESTAMP(6) AS now \
+        lost_after, begun_heads, COALESCE(done_part, 'null') AS done_part, COALESCE(half_moves, '[]') AS half_moves, \
+        CURRENT_TIMESTAMP(6) AS now \
     FROM branch_position WHERE project = ? AND target_branch = ?";
 
 const FIND_COMMIT: &str = "/* branches.find_commit */ \

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::decide::values::Kept;
 use model::ids::{BatchId, ClaimToken, PartitionKey, TargetKey};
+use model::moment::Moment;
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
@@ -65,4 +66,12 @@ pub(crate) const READ_CURRENT: &str = sql!(
 /// On all branches.
 pub async fn of_files(store: &Store, paths: &BTreeSet<&str>) -> Result<Vec<CurrentRow>, StoreError> {
     store.rows(READ_CURRENT, (json!(paths).to_string(),)).await
+}
+
+const LIST_FILES_AFTER_BATCH: &str = "/* values.list_files_after_batch */ SELECT DISTINCT path FROM value_change FORCE INDEX (PRIMARY) \
+    WHERE batch_id = ? AND operation_id > 'outside' AND seen_at <= CAST(? AS DATETIME(6))";
+
+/// The files in which a commit follows this batch in the history, if Muster has found that commit by this time.
+pub async fn files_after_batch(store: &Store, batch: BatchId, found_by: Moment) -> Result<Vec<String>, StoreError> {
+    store.rows(LIST_FILES_AFTER_BATCH, (batch, found_by)).await
 }

@@ -1,11 +1,12 @@
 //! Moves the position of a target branch to a head, or confirms it, and stores the new commits.
 //!
-//! Guard: the position has not moved since it was read. Outcome: whether that is so. Locks: position, commits.
+//! Guard: the position has not moved since it was read, and no read of another head has begun to record files.
+//! Outcome: whether that is so. Locks: position, commits.
 
 use model::moment::Moment;
 use serde_json::{Value, json};
 
-use crate::read::sweep::branches::KEPT_COMMITS;
+use crate::read::sweep::branches::{HalfMove, KEPT_COMMITS};
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone, Default)]
@@ -14,6 +15,8 @@ pub struct AdvanceBranch {
     pub branch: String,
     /// `last_number` of the position that was read.
     pub read_number: u64,
+    /// Its `begun_heads`.
+    pub read_begun: String,
     pub head_sha: String,
     /// Just before the forge was asked for the head.
     pub read_at: Moment,
@@ -25,12 +28,14 @@ pub struct AdvanceBranch {
     pub is_sweep: bool,
     /// Batches that the database has lost follow this commit.
     pub lost_after: Option<String>,
+    pub half_moves: Vec<HalfMove>,
 }
 
 const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     UPDATE branch_position SET head_sha = ?, last_number = ?, read_at = ?, failures = 0, swept_at = COALESCE(?, swept_at), \
-        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), lost_after = COALESCE(?, lost_after), version = version + 1 \
-    WHERE project = ? AND target_branch = ? AND last_number = ?";
+        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), lost_after = COALESCE(?, lost_after), half_moves = ?, \
+        begun_heads = '', done_part = NULL, version = version + 1 \
+    WHERE project = ? AND target_branch = ? AND last_number = ? AND begun_heads IN (?, ?)";
 
 const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \
     INSERT INTO branch_commit (project, target_branch, number, commit_sha, parents) \
@@ -49,7 +54,11 @@ impl Guarded for AdvanceBranch {
         let Self { project, branch, read_number, head_sha, read_at, has_skipped, lost_after, .. } = self;
         let last_number = read_number + self.commits.len() as u64;
         let swept_at = self.is_sweep.then_some(*read_at);
-        let row = (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, project, branch, read_number);
+        let halves = json!(self.half_moves).to_string();
+        let begun = &self.read_begun;
+        let with_own = format!("{begun}{head_sha} ");
+        let row =
+            (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, halves, project, branch, read_number, begun, with_own);
         if tx.write(MOVE_READ_POSITION, row).await? == 0 {
             return refuse(false);
         }

@@ -1,8 +1,10 @@
 //! The values that changes set: their history, holds, numbers and checks.
 
 pub mod expect_apply;
+pub mod move_files;
 pub mod note_head;
 pub mod record_apply;
 pub mod record_commits;
+pub mod record_found;
 pub mod release_hold;
 pub mod reset_sequence;

@@ -13,7 +13,7 @@ use crate::packet::CHUNK;
 use crate::read::values::current::{CurrentRow, RowId};
 use crate::sql::sql;
 use crate::transactions::outdated_values;
-use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
 #[derive(Debug, Clone)]
 pub struct RecordCommits {
@@ -54,7 +54,7 @@ outcomes! {
     }
 }
 
-const LOCK_READ_POSITION: &str = "/* record_commits.lock_read_position */ \
+pub(super) const LOCK_READ_POSITION: &str = "/* record_commits.lock_read_position */ \
     SELECT 1 FROM branch_position WHERE project = ? AND target_branch = ? AND head_sha <=> ? FOR UPDATE";
 
 const READ_LAST_ENTRY: &str = "/* record_commits.read_last_entry */ \
@@ -94,7 +94,12 @@ impl Guarded for RecordCommits {
             let entry = format!("outside-{:010}", last + 1);
             let rows: Vec<Value> = keys.iter().enumerate().map(|(number, key)| row_of(number, key)).collect();
             for chunk in rows.chunks(CHUNK) {
-                tx.write(INSERT_VALUES, (*after, &entry, sha, author, json!(chunk).to_string())).await?;
+                // All branches share the counter of the batch 0.
+                if let Inserted::Duplicate(_) =
+                    tx.insert_new(INSERT_VALUES, (*after, &entry, sha, author, json!(chunk).to_string())).await?
+                {
+                    return rerun(RecordCommitsOutcome::Preempted);
+                }
             }
         }
         commit(RecordCommitsOutcome::Recorded)

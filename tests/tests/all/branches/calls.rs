@@ -1,5 +1,6 @@
 //! What the reader asks the forge.
 
+mod large;
 mod slow;
 
 use std::time::Duration;

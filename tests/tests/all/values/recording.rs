@@ -1,6 +1,8 @@
 //! The history of values: what it keeps, what it must not keep, and for how long.
 
 mod commits;
+mod first;
+mod moved_files;
 mod moving;
 mod secrets;
 mod slow;

@@ -34,6 +34,19 @@ async fn a_waiting_build_does_not_replace_a_revert() {
 }
 
 #[tokio::test]
+async fn a_force_push_back_to_the_value_at_the_admission_rejects_only_the_builds_before_it() {
+    let journey = shop().await;
+    assert_ends(&journey, &sent(&journey, job(41, &[("tag", "v41")])).await, "MERGED").await;
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    let waiting = sent(&journey, job(42, &[("tag", "v42")])).await;
+    by_hand(&journey, "main", &text("hotfix", "one")).await;
+    follow_all(&journey.relay).await;
+    journey.forge.git(&["update-ref", "refs/heads/main", &head]).expect("a force-push");
+    assert_ends(&journey, &waiting, "REJECTED changed_by_others: a force-push").await;
+    assert_ends(&journey, &sent(&journey, job(43, &[("tag", "v43")])).await, "MERGED").await;
+}
+
+#[tokio::test]
 async fn a_revert_counts_also_behind_the_merge_of_a_git_pull() {
     let journey = shop().await;
     journey.forge.push_as("ben", "local", &[("notes.txt", Some("x"))], "Add notes").await.expect("a push");

@@ -58,6 +58,8 @@ pub struct Landed {
     /// `None`: a commit of others.
     pub operation_id: Option<OperationId>,
     pub path: String,
+    /// The path in the commits of this change. `None`: the file has not moved since.
+    pub first_path: Option<String>,
     pub partition_key: PartitionKey,
     pub target_key: TargetKey,
     #[mysql(rename = "key_name")]
@@ -91,6 +93,15 @@ impl Landed {
         (self.batch_id, &self.entry)
     }
 
+    pub fn changes_nothing(&self) -> bool {
+        self.new.is_known() && self.old == self.new
+    }
+
+    /// It only says what the file had when Muster found the key.
+    pub fn is_first_value(&self) -> bool {
+        self.operation_id.is_none() && self.changes_nothing()
+    }
+
     /// The request or the commit, for a person.
     pub fn origin(&self) -> String {
         match &self.operation_id {
@@ -102,4 +113,13 @@ impl Landed {
     pub fn by(&self) -> Option<String> {
         (!self.asked_by.is_empty()).then(|| self.asked_by.clone())
     }
+}
+
+/// The path that a file had at a commit of its history.
+pub fn path_at<'h>(history: &'h [Landed], path: &'h str, commit: &str) -> &'h str {
+    let own = || history.iter().filter(|change| change.path == path);
+    // The first change after a move can name an older commit for its old value.
+    let made = own().find(|change| change.merge_sha.as_deref() == Some(commit));
+    let change = made.or_else(|| own().rfind(|change| change.old_sha.as_deref() == Some(commit)));
+    change.and_then(|change| change.first_path.as_deref()).unwrap_or(path)
 }

@@ -1,6 +1,7 @@
 //! The values that Muster keeps of a change, and those that it must not keep.
 
 pub mod changed;
+pub mod deployed;
 pub mod environments;
 pub mod recording;
 pub mod rollback;

@@ -13,7 +13,7 @@ use crate::request::place_of;
 use crate::secrets::Patterns;
 
 /// A longer key is not named. `forget` can make a key longer, and its column has 1,024 bytes.
-const KEY_BYTES_MAX: usize = 500;
+pub const KEY_BYTES_MAX: usize = 500;
 /// Longest edit without its value, as JSON.
 const PLACE_BYTES_MAX: usize = 4_000;
 

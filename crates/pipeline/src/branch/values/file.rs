@@ -11,7 +11,8 @@ use places::Places;
 use shared::read::values::current::CurrentRow;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit};
 
-use super::line::{Contents, Line, Step};
+use super::contents::Contents;
+use crate::branch::line::{Line, Step};
 use crate::forge::Commit;
 use crate::forge::trailer::carries;
 
@@ -23,6 +24,8 @@ pub(super) struct KnownFile<'f> {
     keys: Vec<&'f Landed>,
     /// The value of each key after the steps so far.
     values: Vec<Kept>,
+    /// For each key, a commit that has this value.
+    shas: Vec<Option<String>>,
     rows: Vec<&'f CurrentRow>,
     /// The batch that the last step follows.
     after: BatchId,
@@ -37,8 +40,9 @@ impl<'f> KnownFile<'f> {
             keys.extend(present.iter().find(|key| key.path == path && key.key.is_empty()));
         }
         let values = keys.iter().map(|key| key.new.clone()).collect();
+        let shas = keys.iter().map(|key| key.merge_sha.clone().or(key.old_sha.clone())).collect();
         let rows = rows.iter().filter(|row| row.path == path).collect();
-        Self { path, places, patterns, keys, values, rows, after: BatchId(0), may_be_outrun: false }
+        Self { path, places, patterns, keys, values, shas, rows, after: BatchId(0), may_be_outrun: false }
     }
 
     pub fn has_values(&self) -> bool {
@@ -59,6 +63,13 @@ impl<'f> KnownFile<'f> {
         }
     }
 
+    /// Whether the commit has the file with a syntax error, or not as a text.
+    fn is_unreadable(&self, commit: &str, contents: &Contents<'_>) -> bool {
+        let Some(place) = self.keys.iter().find_map(|key| key.place.as_ref()) else { return false };
+        let is_broken = |text| edits::documents_as_written(self.path, text, place.format).is_err();
+        contents.at(commit).contains_key(self.path) && contents.text(commit, self.path).is_none_or(is_broken)
+    }
+
     /// The newest row of the key that counts, and those of later batches.
     fn rows_of(&self, key: &Landed) -> Vec<&'f CurrentRow> {
         self.rows.iter().copied().filter(|row| row.key_name == key.key && row.position() >= key.position()).collect()
@@ -67,21 +78,30 @@ impl<'f> KnownFile<'f> {
     pub fn follow(&mut self, step: &Step, line: &Line<'_>, contents: &Contents<'_>) -> Option<FileCommit> {
         let commit = line.commit(step.after)?;
         let old_sha = line.id(step.before);
+        if self.is_unreadable(&commit.id, contents) {
+            return None;
+        }
+        // The history has passed over the version before, so the old values are its own.
+        let was_absent = !contents.at(old_sha).contains_key(self.path);
+        let was_unreadable = self.is_unreadable(old_sha, contents);
         let is_later =
             |row: &CurrentRow| [&row.commit_sha, &row.start_sha, &row.merge_sha].iter().any(|id| line.is_from(step, id.as_ref()));
         let mut keys = Vec::new();
         for (number, (old, new)) in self.read(old_sha, contents).into_iter().zip(self.read(&commit.id, contents)).enumerate() {
             let key = self.keys[number];
             let rows = self.rows_of(key);
+            let is_bridged = key.place.is_some() && (was_unreadable || was_absent && self.values[number] != Kept::Missing);
+            let old = if is_bridged { self.values[number].clone() } else { old };
             // A batch that leaves a value as it is can merge after a commit that changes it.
             let is_known = |row: &&CurrentRow| {
-                let is_idle = key.new.is_known() && key.old == key.new;
+                let is_idle = key.operation_id.is_some() && key.changes_nothing();
                 row.counts && if is_idle { line.is_from(step, row.start_sha.as_ref()) } else { is_later(row) }
             };
             if key.place.is_some() && old == new || rows.iter().any(is_known) {
                 continue;
             }
             let last = std::mem::replace(&mut self.values[number], new.clone());
+            let last_sha = self.shas[number].replace(commit.id.clone());
             if rows.iter().any(|row| row.new_value == new && is_merged_by(row, commit)) {
                 continue;
             }
@@ -89,7 +109,7 @@ impl<'f> KnownFile<'f> {
             // The forge may have merged a batch that is not settled yet.
             let earlier = rows.iter().filter(|row| !line.is_from(step, row.start_sha.as_ref()));
             self.after = earlier.map(|row| row.batch_id).fold(self.after.max(key.batch_id), BatchId::max);
-            keys.push(changed(key, Some(old_sha.to_owned()), old, new));
+            keys.push(changed(key, if is_bridged { last_sha } else { Some(old_sha.to_owned()) }, old, new));
         }
         if keys.is_empty() {
             return None;
@@ -104,6 +124,9 @@ impl<'f> KnownFile<'f> {
     /// The numbers of the keys whose values at the head are not those of the history, with these values. A value that is not kept may be
     /// a forgotten name, so it is not compared.
     pub fn differences(&self, head: &str, contents: &Contents<'_>) -> Vec<(usize, Kept)> {
+        if self.is_unreadable(head, contents) {
+            return Vec::new();
+        }
         let differs = |(number, found): &(usize, Kept)| {
             let key = self.keys[*number];
             key.new.is_known() && key.new != *found && !self.rows_of(key).iter().any(|row| row.is_underway && row.new_value == *found)
@@ -112,19 +135,24 @@ impl<'f> KnownFile<'f> {
     }
 
     /// Gives each difference to the last step that has changed its key. Without such a step, it goes to the head and has no author.
-    pub fn catch_up(&mut self, steps: &[Step], line: &Line<'_>, contents: &Contents<'_>) -> Vec<FileCommit> {
+    pub fn catch_up(
+        &self,
+        steps: &[Step],
+        line: &Line<'_>,
+        contents: &Contents<'_>,
+        may_be_merged: impl Fn(&CurrentRow) -> bool,
+    ) -> Vec<FileCommit> {
         let steps: Vec<&Step> = steps.iter().filter(|step| step.path == self.path).collect();
         let sides: Vec<_> = steps.iter().map(|step| [step.before, step.after].map(|number| self.read(line.id(number), contents))).collect();
         let mut after = self.rows.iter().filter(|row| row.counts).map(|row| row.batch_id).fold(self.after, BatchId::max);
         let mut by_step = BTreeMap::<Option<usize>, Vec<ChangedKey>>::new();
         for (number, found) in self.differences(line.head(), contents) {
             let key = self.keys[number];
-            // A batch that has found this value comes after it. Any other may be merged already.
-            let earlier = self.rows_of(key).into_iter().filter(|row| row.old_value != found);
+            // A batch that has found this value comes after it.
+            let earlier = self.rows_of(key).into_iter().filter(|row| row.old_value != found && may_be_merged(row));
             after = earlier.map(|row| row.batch_id).fold(after.max(key.batch_id), BatchId::max);
-            self.may_be_outrun |= key.old == found;
             let step = sides.iter().rposition(|[old, new]| old[number] != found && new[number] == found);
-            by_step.entry(step).or_default().push(changed(key, key.merge_sha.clone(), key.new.clone(), found));
+            by_step.entry(step).or_default().push(changed(key, self.shas[number].clone(), key.new.clone(), found));
         }
         let commit = |(step, keys): (Option<usize>, Vec<ChangedKey>)| {
             let step = step.map(|number| steps[number]);

@@ -44,6 +44,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V44__the_login_of_an_account.sql"),
     include_str!("../../../../../migrations/V45__groups_that_approve.sql"),
     include_str!("../../../../../migrations/V46__the_head_that_a_batch_fits.sql"),
+    include_str!("../../../../../migrations/V48__files_that_move.sql"),
     include_str!("../../../../../migrations/V49__removed_and_renamed_repositories.sql"),
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
 ];

@@ -111,12 +111,17 @@ pub(super) const TABLES: [Table; 13] = [
     },
     Table {
         name: "value_change",
-        columns: &[Text, Text, Json, Values, Values, Text],
-        first: "0",
+        columns: &[Text, Text, Json, Values, Values, Text, Text],
+        first: "-1",
         window: numbers_of!("value_change", "batch_id", "200"),
-        find: rows_of!("value_change", "path, key_name, place, old_value, new_value, author", "batch_id, operation_id, number", "batch_id"),
+        find: rows_of!(
+            "value_change",
+            "path, key_name, place, old_value, new_value, author, first_path",
+            "batch_id, operation_id, number",
+            "batch_id"
+        ),
         rewrite: "/* forget.rewrite_value */ \
-            UPDATE value_change SET path = ?, key_name = ?, place = ?, old_value = ?, new_value = ?, author = ? \
+            UPDATE value_change SET path = ?, key_name = ?, place = ?, old_value = ?, new_value = ?, author = ?, first_path = ? \
             WHERE batch_id = ? AND operation_id = ? AND number = ?",
     },
     Table {

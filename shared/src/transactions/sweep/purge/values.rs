@@ -9,7 +9,7 @@ use crate::error::StoreError;
 use crate::read::values::current::{CurrentRow, RowId};
 use crate::read::values::{Branches, READ_BRANCHES};
 use crate::sql::sql;
-use crate::transactions::outdated_values::{listed, newest_by, read_current};
+use crate::transactions::outdated_values::{DELETE_VALUES, listed, newest_by, read_current};
 use crate::tx::Tx;
 
 /// Rows in one transaction.
@@ -18,14 +18,6 @@ const ROWS_MAX: u32 = 100;
 const FIND_OLD_VALUES: &str = "/* purge.find_old_values */ \
     SELECT batch_id, operation_id, number, path FROM value_change FORCE INDEX (idx_value_recorded) \
     WHERE recorded_at < CURRENT_TIMESTAMP(6) - INTERVAL 400 DAY ORDER BY recorded_at LIMIT ?";
-
-const DELETE_VALUES: &str = sql!(
-    "/* purge.delete_values */ \
-    DELETE changed FROM JSON_TABLE(?, '$[*]' COLUMNS (batch_id BIGINT UNSIGNED PATH '$.batch', operation_id {UUID} PATH '$.id', \
-        number INT UNSIGNED PATH '$.number')) AS listed \
-    STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) \
-        ON changed.batch_id = listed.batch_id AND changed.operation_id = listed.operation_id AND changed.number = listed.number"
-);
 
 /// A kept row is found again after 30 days. Otherwise each purge would read all kept rows.
 const KEEP_VALUES: &str = sql!(

@@ -81,6 +81,53 @@ async fn the_history_follows_a_force_push_and_its_repair() {
 }
 
 #[tokio::test]
+async fn a_copied_trailer_a_broken_version_and_a_short_absence_leave_a_true_history() {
+    let journey = shop().await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    journey.sweep().await;
+    let message = git(&journey, &["log", "-1", "--format=%B", "main^2"]);
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    journey.forge.push_as("dora", "main", &[(SHOP, Some(text("v41", "one").as_str()))], &message).await.expect("a cherry-pick");
+    by_hand(&journey, "main", &text("v41", "two")).await;
+    assert_eq!(shown(&journey).await[0], "v41");
+
+    by_hand(&journey, "main", &text("[v42", "two")).await;
+    assert_eq!(shown(&journey).await[0], "v41");
+    by_hand(&journey, "main", &text("v42", "two")).await;
+    journey.forge.push_as("dora", "main", &[(SHOP, None)], "Remove").await.expect("a push");
+    by_hand(&journey, "main", &text("v43", "two")).await;
+    journey.sweep().await;
+    assert_eq!(history(&journey).await, ["tag v42 v43", "tag v41 v42", "tag v40 v41", "tag v41 v40", "tag v40 v41"]);
+}
+
+#[tokio::test]
+async fn the_head_decides_if_an_open_batch_merges_after_a_force_push_or_a_revert() {
+    for is_forced in [true, false] {
+        let journey = shop().await;
+        landed(&journey, job(41, &[("tag", "v41")])).await;
+        let before = git(&journey, &["rev-parse", "main"]);
+        by_hand(&journey, "main", &text("hot", "one")).await;
+        journey.forge.set_pipeline(local::gitlab::PipelinePlan::Hang);
+        let operation = sent(&journey, job(42, &[("tag", "v42")])).await;
+        journey.armed(journey.claimed().await).await;
+        if is_forced {
+            git(&journey, &["update-ref", "refs/heads/main", &before]);
+        } else {
+            by_hand(&journey, "main", &text("other", "one")).await;
+            pipeline::branch::follow_all(&journey.relay).await;
+            by_hand(&journey, "main", &text("hot", "one")).await;
+        }
+        pipeline::branch::follow_all(&journey.relay).await;
+        assert!(journey.forge.merge_as(2, "dora").await.expect("a merge"));
+        assert_ends(&journey, &operation, "MERGED").await;
+        assert_eq!(shown(&journey).await[0], "v42", "{is_forced}");
+        if is_forced {
+            assert_eq!(history(&journey).await[..3], ["tag hot v42", "tag v41 hot", "tag hot v41"]);
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_slower_reader_records_nothing() {
     let journey = shop().await;
     landed(&journey, job(41, &[("tag", "v41")])).await;

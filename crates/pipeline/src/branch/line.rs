@@ -1,0 +1,90 @@
+//! The new commits of a branch as one chain.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Moved;
+use crate::forge::Commit;
+
+/// A chain of commits up to the head. Its start has the number 0.
+pub(super) struct Line<'m> {
+    start: &'m str,
+    /// The oldest first.
+    commits: Vec<&'m Commit>,
+    own: &'m BTreeSet<String>,
+}
+
+/// A file differs between the commits with these numbers.
+pub(super) struct Step {
+    pub path: String,
+    pub before: usize,
+    pub after: usize,
+}
+
+impl<'m> Line<'m> {
+    pub fn of(moved: &'m Moved<'_>) -> Self {
+        if let Some(start) = moved.from
+            && let Some(commits) = chain(moved, start)
+        {
+            return Self { start, commits, own: &moved.own };
+        }
+        let commits: Vec<&Commit> = moved.line().into_iter().rev().filter(|commit| !commit.parents.is_empty()).collect();
+        Self { start: commits.first().map_or(moved.head, |&oldest| oldest.parents[0].as_str()), commits, own: &moved.own }
+    }
+
+    pub fn commit(&self, number: usize) -> Option<&'m Commit> {
+        self.commits.get(number.checked_sub(1)?).copied()
+    }
+
+    pub fn id(&self, number: usize) -> &'m str {
+        self.commit(number).map_or(self.start, |commit| commit.id.as_str())
+    }
+
+    pub fn head(&self) -> &'m str {
+        self.id(self.commits.len())
+    }
+
+    pub fn number_of(&self, id: &str) -> Option<usize> {
+        (0..=self.commits.len()).find(|number| self.id(*number) == id)
+    }
+
+    /// Whether this is the last commit of the step, or a later one.
+    pub fn is_from(&self, step: &Step, id: Option<&String>) -> bool {
+        self.commits[step.after - 1..].iter().any(|commit| Some(&commit.id) == id)
+    }
+
+    pub fn author(&self, step: &Step) -> Option<String> {
+        if step.before + 1 == step.after { self.commit(step.after).map(|commit| commit.author.clone()) } else { None }
+    }
+
+    /// The series of commits of others. A commit that the database may know stands alone, because the next commit may undo it.
+    pub fn ranges(&self, has_row: impl Fn(&Commit) -> bool) -> Vec<(usize, usize)> {
+        let mut ranges = Vec::new();
+        let mut start = 0;
+        for (before, commit) in self.commits.iter().enumerate() {
+            if self.own.contains(&commit.id) {
+                ranges.push((start, before));
+                start = before + 1;
+            } else if has_row(commit) {
+                ranges.extend([(start, before), (before, before + 1)]);
+                start = before + 1;
+            }
+        }
+        ranges.push((start, self.commits.len()));
+        ranges.retain(|(before, after)| before < after);
+        ranges
+    }
+}
+
+/// The commits after `start` up to the head. It prefers first parents, but after a `git pull` only a second parent leads there.
+fn chain<'m>(moved: &'m Moved<'_>, start: &str) -> Option<Vec<&'m Commit>> {
+    let mut unseen: BTreeMap<&str, &Commit> = moved.commits.iter().map(|commit| (commit.id.as_str(), commit)).collect();
+    let mut chain = vec![unseen.remove(moved.head)?];
+    while let Some(&last) = chain.last() {
+        match last.parents.iter().find(|parent| *parent == start || unseen.contains_key(parent.as_str())) {
+            Some(parent) if parent == start => return Some(chain.into_iter().rev().collect()),
+            Some(parent) => chain.extend(unseen.remove(parent.as_str())),
+            None => chain.truncate(chain.len() - 1),
+        }
+    }
+    None
+}

@@ -1,0 +1,230 @@
+//! Records the image tags and chart versions that have no history yet.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
+
+use edits::Edit;
+use model::decide::order::ChangedPlace;
+use model::decide::route::{NO_TARGET, no_target_in};
+use model::decide::values::changed::Landed;
+use model::decide::values::recording::{KEY_BYTES_MAX, ValueChange};
+use model::decide::values::{Kept, deployed, found};
+use model::ids::{PartitionKey, TargetKey};
+use model::paths::{included, is_allowed};
+use shared::StoreError;
+use shared::read::partitions::{Partition, partition};
+use shared::read::values::current::RowId;
+use shared::read::values::{HISTORY_MAX, Present, rollbacks};
+use shared::read::{siblings, targets};
+use shared::store::Store;
+use shared::transactions::values::record_commits::RecordCommitsOutcome;
+use shared::transactions::values::record_found::{FoundCommit, RecordFound};
+
+use super::contents::Contents;
+use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, outrun};
+use crate::branch::changed::PART_FILES;
+use crate::branch::{ChangedFile, Moved, follow, position};
+use crate::forge::{At, Depth, Kind, ProjectRef};
+use crate::relay::{EffectError, Relay};
+
+/// Reads the deploy files of a partition, part by part. It also corrects the values that the history has.
+#[derive(Debug, Default)]
+pub struct Inventory {
+    pub is_dry_run: bool,
+    /// The last file that is done.
+    pub after: String,
+    pub is_finished: bool,
+    /// The keys that have got a first value.
+    pub values: usize,
+}
+
+impl Inventory {
+    /// Does one part, and more until `stop_at` or until the branch moves.
+    ///
+    /// # Errors
+    /// If the database or the forge does not answer. The parts before stay done.
+    pub async fn go_on(&mut self, relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<(), EffectError> {
+        let project = &ProjectRef::of(&partition.settings);
+        let (begun_at, head) = if self.is_dry_run {
+            (Default::default(), relay.forge.target_head(project).await?)
+        } else {
+            (position(&relay.store, project).await?.now, follow(relay, project).await?)
+        };
+        let moved = Moved { project, from: Some(&head), head: &head, commits: Vec::new(), own: BTreeSet::new(), is_complete: true };
+        let mut files = deploy_files(relay, project.at(&*relay.forge, &head), partition).await?;
+        files.retain(|(path, _)| *path > self.after);
+        for (number, part) in files.chunks(PART_FILES).enumerate() {
+            if number > 0 && Instant::now() >= stop_at {
+                return Ok(());
+            }
+            let mut contents = Contents::new(&*relay.forge, project);
+            part.iter().filter(|(_, id)| id.is_some()).for_each(|(path, id)| contents.know(&head, path, id.as_ref()));
+            let mut recorder = Recorder { relay, moved: &moved, begun_at, merged: BTreeSet::new(), contents };
+            let paths = part.iter().map(|(path, _)| path.as_str()).collect();
+            if self.is_dry_run {
+                self.values += recorder.first_values(partition, &paths).await?.map_or(0, |found| count(&found));
+            } else {
+                recorder.record(Pass::Head, partition, &paths).await?;
+                self.values += recorder.store_first_values(partition, &paths, &[]).await?;
+                // The guards have refused this part.
+                if position(&relay.store, project).await?.head_sha.as_ref() != Some(&head) {
+                    return Ok(());
+                }
+            }
+            self.after = paths.last().copied().unwrap_or_default().to_owned();
+        }
+        self.is_finished = true;
+        Ok(())
+    }
+}
+
+/// The files with a history, and those that may get one, by path. A file has its id if a list of a folder has given that.
+async fn deploy_files(relay: &Relay, head: At<'_>, partition: &Partition) -> Result<Vec<(String, Option<String>)>, EffectError> {
+    let prefixes = &partition.settings.allowed_prefixes;
+    let known = known_files(relay, head.project).await?;
+    let mut files: BTreeMap<String, Option<String>> = known.iter().map(|path| (path.clone(), None)).collect();
+    let own: Vec<&str> = included(prefixes).collect();
+    for prefix in own {
+        if prefix.is_empty() || prefix.ends_with('/') {
+            let entries = head.forge.list_folder(head.project, head.commit, prefix.trim_end_matches('/'), Depth::All).await?;
+            files.extend(entries.into_iter().filter(|entry| entry.kind == Kind::File).map(|entry| (entry.path, Some(entry.blob_id))));
+        } else {
+            files.insert(prefix.to_owned(), None);
+        }
+    }
+    let layout = partition.settings.layout();
+    let places = layout.places();
+    files.retain(|path, _| is_allowed(path, prefixes) && (known.contains(path) || deployed::may_have_keys(&places, path)));
+    Ok(files.into_iter().collect())
+}
+
+fn count(found: &RecordFound) -> usize {
+    found.commits.iter().map(|commit| commit.keys.len()).sum()
+}
+
+impl Recorder<'_> {
+    pub(super) async fn record_first_values(&mut self, partition: &Partition, files: &[ChangedFile]) -> Result<(), EffectError> {
+        let paths = files.iter().filter(|file| file.blob_id.is_some()).map(|file| file.path.as_str()).collect();
+        self.store_first_values(partition, &paths, files).await.map(drop)
+    }
+
+    /// Returns their number. A file that one of the `changed` commits has added gets its author.
+    async fn store_first_values(
+        &mut self,
+        partition: &Partition,
+        paths: &BTreeSet<&str>,
+        changed: &[ChangedFile],
+    ) -> Result<usize, EffectError> {
+        for _ in 0..ATTEMPTS {
+            let Some(mut found) = self.first_values(partition, paths).await? else { return Ok(0) };
+            for commit in &mut found.commits {
+                let file = changed.iter().find(|file| file.path == commit.path && file.moved_from.is_empty());
+                commit.author = file.filter(|file| self.contents.was_absent(&file.path)).and_then(|file| file.author.clone());
+            }
+            match self.relay.store.run(&found).await? {
+                RecordCommitsOutcome::Recorded => return Ok(count(&found)),
+                RecordCommitsOutcome::PositionMoved => return Ok(0),
+                RecordCommitsOutcome::Preempted => {}
+            }
+        }
+        Err(outrun(self.moved.project))
+    }
+
+    async fn first_values(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<Option<RecordFound>, EffectError> {
+        let store = &self.relay.store;
+        let head = self.moved.head;
+        let layout = partition.settings.layout();
+        let places = layout.places();
+        let is_wanted = |path: &&&str| is_allowed(path, &partition.settings.allowed_prefixes) && deployed::may_have_keys(&places, path);
+        let wanted: Vec<String> = paths.iter().filter(is_wanted).map(ToString::to_string).collect();
+        if wanted.is_empty() {
+            return Ok(None);
+        }
+        self.contents.read_texts(head, &wanted).await?;
+        let Stored { read_rows, rows, present } = Stored::read(store, partition, paths).await?;
+        let mut commits = Vec::new();
+        for path in wanted {
+            let Some(text) = self.contents.text(head, &path) else { continue };
+            // A batch that is underway would not record its change of a key that it does not know.
+            if rows.iter().any(|row| row.path == path && row.is_underway) {
+                continue;
+            }
+            let mut keys = deployed::keys(&path, text);
+            keys.retain(|key| has_short_name(key) && !present.iter().any(|known| known.path == path && is_same_value(known, key)));
+            let values = found(&places, &path, Some(text), &Vec::from_iter(&keys), &partition.settings.secrets);
+            let shown = keys.into_iter().zip(values).filter(|(_, value)| matches!(value, Kept::Value(_)));
+            let keys = shown.map(|(key, value)| (key, value.clone(), value)).collect();
+            commits.push(FoundCommit { path, sha: head.to_owned(), old_sha: head.to_owned(), keys, ..FoundCommit::default() });
+        }
+        commits.retain(|commit| !commit.keys.is_empty());
+        if commits.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(RecordFound { read_rows, commits, ..transaction(store, partition, self.moved.from).await? }))
+    }
+}
+
+pub(super) fn has_short_name(key: &Edit) -> bool {
+    ChangedPlace(Some(key)).key().len() <= KEY_BYTES_MAX
+}
+
+/// Whether the history has this key, perhaps under another name: `image` for `image.|tag`.
+pub(super) fn is_same_value(known: &Landed, key: &Edit) -> bool {
+    known.key == ChangedPlace(Some(key)).key()
+        || matches!(known.new, Kept::Value(_)) && ChangedPlace(known.place.as_ref()).touches(ChangedPlace(Some(key)))
+}
+
+/// The rows of a key that no request has changed. `None`: one has.
+pub(super) async fn rows_of_commits(store: &Store, known: &Landed) -> Result<Option<BTreeSet<RowId>>, StoreError> {
+    let history = rollbacks::history(store, &known.partition_key, &[(known.path.as_str(), known.key.as_str())].into()).await?;
+    let is_of_commits = history.len() < HISTORY_MAX as usize && history.iter().all(|change| change.operation_id.is_none());
+    Ok(is_of_commits.then(|| history.into_iter().map(|change| (change.batch_id, change.entry, change.number)).collect()))
+}
+
+/// A job can name a found key in another way. Its name then replaces the found one, so that one value has one history.
+pub(crate) async fn yield_to(store: &Store, key: &PartitionKey, changes: &[ValueChange]) -> Result<(), StoreError> {
+    let paths = changes.iter().map(|change| change.path.as_str()).collect();
+    let mut replaced = BTreeSet::new();
+    for known in Present::in_files(store, key, &paths).await? {
+        let renames = |change: &ValueChange| {
+            let is_other_name = change.path == known.path && change.key != known.key && matches!(change.old, Kept::Value(_));
+            is_other_name && change.place.as_ref().is_some_and(|place| is_same_value(&known, place))
+        };
+        if known.operation_id.is_none() && changes.iter().any(renames) {
+            replaced.extend(rows_of_commits(store, &known).await?.unwrap_or_default());
+        }
+    }
+    if !replaced.is_empty()
+        && let Some(partition) = partition(store, key).await?
+    {
+        let head = position(store, &ProjectRef::of(&partition.settings)).await?.head_sha;
+        // After a refusal both names stay, and both get each change.
+        let _ = store.run(&RecordFound { replaced, ..transaction(store, &partition, head.as_deref()).await? }).await?;
+    }
+    Ok(())
+}
+
+/// One that writes nothing yet.
+pub(super) async fn transaction(store: &Store, partition: &Partition, read_head: Option<&str>) -> Result<RecordFound, StoreError> {
+    Ok(RecordFound {
+        project: partition.settings.project.clone(),
+        branch: partition.settings.target_branch.clone(),
+        read_head: read_head.map(str::to_owned),
+        read_rows: BTreeSet::new(),
+        partition: partition.key.clone(),
+        target: target_of(store, partition).await?,
+        replaced: BTreeSet::new(),
+        commits: Vec::new(),
+    })
+}
+
+/// The target of a change that names none, on the branch of this partition.
+pub(super) async fn target_of(store: &Store, partition: &Partition) -> Result<TargetKey, StoreError> {
+    let parse = |name: String| TargetKey::parse(name).map_err(|why| StoreError::corrupt(why.to_string()));
+    let default = parse(NO_TARGET.to_owned())?;
+    let branch = siblings::keys(store, &partition.key).await?;
+    if targets::home(store, &default).await?.is_some_and(|home| branch.contains(&home)) {
+        return Ok(default);
+    }
+    parse(no_target_in(&partition.key))
+}

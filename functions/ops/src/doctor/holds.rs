@@ -1,0 +1,55 @@
+//! Finds the holds that have lost their files. Such a hold stops no job.
+
+use std::time::Instant;
+
+use api::ops::checks::Check;
+use model::decide::order::{Mark, Stage};
+use model::decide::values::Kept;
+use model::paths::is_allowed;
+use pipeline::forge::{PathQuery, ProjectRef};
+use pipeline::relay::Relay;
+use shared::StoreError;
+use shared::read::marks;
+use shared::read::partitions::Partition;
+
+pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<Vec<Check>, StoreError> {
+    let name = format!("holds.{}", partition.key);
+    let mut holds = marks::holds(&relay.store).await?;
+    holds.retain(|hold| hold.partition_key == partition.key && hold.stage() == Stage::Landed && !only_removes(hold));
+    if holds.is_empty() {
+        return Ok(Vec::new());
+    }
+    let project = ProjectRef::of(&partition.settings);
+    let forge = relay.until(stop_at).forge;
+    let queries: Vec<PathQuery> = holds.iter().map(|hold| PathQuery { path: hold.path.clone(), hash: false }).collect();
+    let read = async { forge.existing_paths(&project, &forge.target_head(&project).await?, &queries).await };
+    let files = match read.await {
+        Ok(files) => files,
+        Err(error) => {
+            return Ok(vec![Check::unseen(name, format!("the held files could not be read: {error}"), "run `muster doctor` again")]);
+        }
+    };
+    let mut checks = Vec::new();
+    for hold in &holds {
+        let held = hold.hold_in_words();
+        let release = format!("end this hold with `muster release {}`", hold.path);
+        if !files.contains_key(&hold.path) {
+            let todo = format!(
+                "if it has moved, and `muster holds` lacks the new path after a minute, run `muster set NEW_FILE KEY=VALUE --hold`; then {release}"
+            );
+            checks.push(Check::failed(&name, format!("{held}, but the branch has no such file"), todo));
+        } else if !is_allowed(&hold.path, &partition.settings.allowed_prefixes) {
+            let todo = format!("add its folder with `muster partition set {}`, or {release}", partition.key);
+            checks.push(Check::warning(&name, format!("{held}, but the file is outside the folders of the partition"), todo));
+        }
+    }
+    Ok(checks)
+}
+
+/// A hold can keep a file deleted.
+fn only_removes(hold: &Mark) -> bool {
+    match hold.places {
+        None => hold.blob_id.is_none(),
+        Some(_) => !hold.new_values.is_empty() && hold.new_values.iter().all(|value| *value == Kept::Missing),
+    }
+}

@@ -1,0 +1,168 @@
+//! Carries the holds, the numbers and the history of moved files to their new paths. A change that has not landed keeps its path.
+//!
+//! Guards: the branch has the position read, and no admission has taken the positions of the marks.
+//! Refusals: `PositionMoved`, `Preempted`. Locks, in house order: position, marks, values.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::order::replacing::returns;
+use model::decide::order::{Mark, Stage, complete_marks};
+use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
+use serde_json::{Value, json};
+
+use super::record_commits::LOCK_READ_POSITION;
+use crate::error::StoreError;
+use crate::packet::CHUNK;
+use crate::read::marks::READ_MARKS_OF_PATHS;
+use crate::read::siblings::READ_KEYS;
+use crate::read::values::current::{CurrentRow, RowId};
+use crate::sql::sql;
+use crate::transactions::outdated_values::{DELETE_VALUES, listed, read_current};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
+
+/// Outdated rows of the history in one transaction.
+const ROWS_MAX: usize = 2_000;
+
+#[derive(Debug, Clone)]
+pub struct MoveFiles {
+    pub project: String,
+    pub branch: String,
+    pub read_head: Option<String>,
+    /// Any partition of the branch.
+    pub partition: PartitionKey,
+    /// By the old path. No new path is an old one.
+    pub files: BTreeMap<String, NewPath>,
+    /// The batches that the branch has, although they are not settled.
+    pub merged: BTreeSet<BatchId>,
+}
+
+#[derive(Debug, Clone)]
+pub struct NewPath {
+    pub path: String,
+    /// Only if another partition has the file now: that partition, and a target that reaches it.
+    pub owner: Option<(PartitionKey, TargetKey)>,
+}
+
+outcomes! {
+    pub enum MoveFilesOutcome {
+        Moved = "moved",
+        /// Old rows of the history are left for the next transaction.
+        PartlyMoved = "partly_moved",
+        PositionMoved = "position_moved",
+        Preempted = "preempted",
+    }
+}
+
+const MOVE_MARKS: &str = sql!(
+    "/* move_files.move_marks */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
+        new_path {FILE_PATH} PATH '$.to', partition_key {KEY} PATH '$.partition', position BIGINT UNSIGNED PATH '$.position')) AS listed \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.operation_id AND mark.path = listed.path \
+    SET mark.path = listed.new_path, mark.partition_key = listed.partition_key, mark.position = listed.position, mark.version = mark.version + 1"
+);
+
+const FIND_OUTDATED: &str = sql!(
+    "/* move_files.find_outdated */ SELECT changed.batch_id, changed.operation_id, changed.number, changed.path \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$')) AS asked \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_current) ON changed.is_outdated = 1 AND changed.path = asked.path \
+    WHERE changed.left_on IS NULL AND FIND_IN_SET(changed.partition_key, ?) LIMIT ?"
+);
+
+/// An empty partition or target stays as it is.
+const MOVE_VALUES: &str = sql!(
+    "/* move_files.move_values */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (batch_id BIGINT UNSIGNED PATH '$.batch', operation_id {UUID} PATH '$.id', \
+        number INT UNSIGNED PATH '$.number', path {FILE_PATH} PATH '$.path', new_path {FILE_PATH} PATH '$.to', \
+        partition_key {KEY} PATH '$.partition', target_key {NAME} PATH '$.target')) AS listed \
+    STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) \
+        ON changed.batch_id = listed.batch_id AND changed.operation_id = listed.operation_id AND changed.number = listed.number \
+    SET changed.first_path = COALESCE(changed.first_path, listed.path), changed.path = listed.new_path, \
+        changed.partition_key = COALESCE(NULLIF(listed.partition_key, ''), changed.partition_key), \
+        changed.target_key = COALESCE(NULLIF(listed.target_key, ''), changed.target_key)"
+);
+
+impl Guarded for MoveFiles {
+    const NAME: &'static str = "move_files";
+    type Outcome = MoveFilesOutcome;
+
+    async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<MoveFilesOutcome> {
+        if !tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await? {
+            return refuse(MoveFilesOutcome::PositionMoved);
+        }
+        let partitions: Vec<PartitionKey> = tx.rows(READ_KEYS, (&self.partition,)).await?;
+        let paths: BTreeSet<&str> = self.files.iter().flat_map(|(old, new)| [old.as_str(), new.path.as_str()]).collect();
+        let mut marks = complete_marks(tx.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?)?;
+        marks.retain(|mark| mark.status.is_some() && partitions.contains(&mark.partition_key));
+        for chunk in self.moving_marks(&marks).chunks(CHUNK) {
+            if let Inserted::Duplicate(_) = tx.insert_new(MOVE_MARKS, (json!(chunk).to_string(),)).await? {
+                return rerun(MoveFilesOutcome::Preempted);
+            }
+        }
+        let mut current = read_current(tx, &paths).await?;
+        current.retain(|row| row.left_on.is_none() && partitions.contains(&row.partition_key));
+        tx.write_list(DELETE_VALUES, &listed(self.replaced_first_values(&current))).await?;
+        commit(self.move_values(tx, &partitions, current).await?)
+    }
+}
+
+impl MoveFiles {
+    /// The marks follow those that the new path has. Their ages and their numbers still decide the order.
+    fn moving_marks(&self, all: &[Mark]) -> Vec<Value> {
+        let replaced: Vec<OperationId> = all.iter().filter(|mark| mark.may_return).map(|mark| mark.operation_id.clone()).collect();
+        // Without the mark of its landed successor, a replaced value would return.
+        let ended: BTreeSet<&OperationId> = returns(&replaced, all).ended.into_iter().map(|(mark, _)| &mark.operation_id).collect();
+        let has_landed = |mark: &Mark| match mark.stage() {
+            Stage::InBatch => mark.batch_id.is_some_and(|batch| self.merged.contains(&batch)),
+            stage => stage == Stage::Landed,
+        };
+        let mut taken: BTreeSet<(&OperationId, &String)> = all.iter().map(|mark| (&mark.operation_id, &mark.path)).collect();
+        let mut next_positions = BTreeMap::new();
+        let mut moving = BTreeMap::new();
+        for mark in all.iter().filter(|mark| has_landed(mark) || ended.contains(&mark.operation_id)) {
+            let Some(new) = self.files.get(&mark.path) else { continue };
+            // One request can have changed both paths.
+            if !taken.insert((&mark.operation_id, &new.path)) {
+                continue;
+            }
+            let last = || all.iter().filter(|other| other.path == new.path).map(|other| other.position + 1).max().unwrap_or(0);
+            let position = next_positions.entry(&new.path).or_insert_with(last);
+            let partition = new.owner.as_ref().map_or(&mark.partition_key, |(partition, _)| partition);
+            let item = json!({ "id": mark.operation_id, "path": mark.path, "to": new.path, "partition": partition, "position": *position });
+            moving.insert((&mark.operation_id, &mark.path), item);
+            *position += 1;
+        }
+        moving.into_values().collect()
+    }
+
+    /// If a file was copied first, its copy has got first values. The history that arrives replaces them.
+    fn replaced_first_values(&self, current: &[CurrentRow]) -> BTreeSet<RowId> {
+        let arriving: BTreeSet<&String> = current.iter().filter_map(|row| Some(&self.files.get(&row.path)?.path)).collect();
+        let first = current.iter().filter(|row| row.commit_sha.is_some() && row.new_value.is_known() && row.old_value == row.new_value);
+        first.filter(|row| arriving.contains(&row.path)).map(CurrentRow::id).collect()
+    }
+
+    async fn move_values(
+        &self,
+        tx: &mut Tx<'_>,
+        partitions: &[PartitionKey],
+        current: Vec<CurrentRow>,
+    ) -> Result<MoveFilesOutcome, StoreError> {
+        let partitions = partitions.iter().map(PartitionKey::as_str).collect::<Vec<_>>().join(",");
+        let old_paths = json!(Vec::from_iter(self.files.keys())).to_string();
+        let mut rows: Vec<(BatchId, String, u32, String)> = tx.rows(FIND_OUTDATED, (old_paths, partitions, ROWS_MAX)).await?;
+        let outcome = if rows.len() < ROWS_MAX { MoveFilesOutcome::Moved } else { MoveFilesOutcome::PartlyMoved };
+        rows.extend(current.into_iter().map(|row| (row.batch_id, row.entry, row.number, row.path)));
+        rows.sort_unstable();
+        let item = |(batch, id, number, path): (BatchId, String, u32, String)| {
+            let new = self.files.get(&path)?;
+            let (partition, target) = new.owner.as_ref().map_or(("", ""), |(partition, target)| (partition.as_str(), target.as_str()));
+            Some(
+                json!({ "batch": batch.0, "id": id, "number": number, "path": path, "to": new.path, "partition": partition, "target": target }),
+            )
+        };
+        let items: Vec<Value> = rows.into_iter().filter_map(item).collect();
+        for chunk in items.chunks(CHUNK) {
+            tx.write_list(MOVE_VALUES, chunk).await?;
+        }
+        Ok(outcome)
+    }
+}

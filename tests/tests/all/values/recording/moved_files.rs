@@ -1,0 +1,132 @@
+//! A moved file takes its holds, its numbers and its history along.
+
+use local::gitlab::Fault;
+use model::request::Request;
+use muster_tests::probes::{At, Pause};
+use pipeline::branch::follow_all;
+use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::values::release_hold::ReleaseHold;
+
+use super::*;
+use crate::places::order;
+
+const STORE: &str = "access/new/store.yaml";
+
+async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
+    journey.forge.push_as("emil", "main", files, "Move").await.expect("a push");
+}
+
+async fn move_file(journey: &Journey, from: &str, to: &str, tag: &str) {
+    commit(journey, &[(from, None), (to, Some(&text(tag, "one")))]).await;
+}
+
+fn build(number: u64, path: &str) -> Request {
+    let edits = json!([{ "path": path, "at": ["tag"], "set": format!("v{number}") }]);
+    let own = request(&json!({ "subject_id": "store", "action": "change", "change": { "edits": edits } }));
+    Request { sequence: Some(number), order: job(0, &[("tag", "v")]).order, ..own }
+}
+
+/// After a read of the branch: the partition and the file of each hold.
+async fn held(journey: &Journey) -> String {
+    follow_all(&journey.relay).await;
+    let holds = shared::read::marks::holds(&journey.relay.store).await.expect("an answer");
+    holds.iter().map(|hold| format!("{} {}", hold.partition_key, hold.path)).collect::<Vec<_>>().join(", ")
+}
+
+#[tokio::test]
+async fn holds_numbers_and_history_go_to_another_partition_and_back() {
+    let journey = shop().await;
+    landed(&journey, job(42, &[("tag", "v42")])).await;
+    let operation = landed(&journey, hold(&[("tag", "v40")])).await;
+    let split = order(&journey, "split_partition", json!({ "partition": "new", "from": "default", "folders": ["access/new/"] })).await;
+    assert_eq!(split["outcome"], "done", "{split}");
+    by_hand(&journey, "main", &text("hot", "one")).await;
+    move_file(&journey, SHOP, STORE, "edited").await;
+    assert_eq!(held(&journey).await, format!("new {STORE}"));
+    assert!(matches!(journey.world.run(&admit(build(43, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
+    assert_eq!(history(&journey).await.len(), 0);
+    let page = get(&journey.world, "/values/history", &format!("path={STORE}")).await;
+    assert_eq!(
+        json!([page["changes"][0]["by"], page["changes"][1]["by"], page["present"][0]["partition"]]),
+        json!(["emil", "dora", "new"])
+    );
+
+    // This build is admitted before Muster has seen the move.
+    move_file(&journey, STORE, SHOP, "edited").await;
+    let early = journey.world.admitted(build(44, SHOP)).await;
+    assert_ends(&journey, &early, "REJECTED held").await;
+    assert_eq!(history(&journey).await, ["tag hot edited", "tag v40 hot", "tag v42 v40", "tag v40 v42"]);
+    move_file(&journey, SHOP, STORE, "edited").await;
+    follow_all(&journey.relay).await;
+    journey.world.run(&ReleaseHold { operation, actor: principal(OPERATOR), reason: None }).await;
+    assert!(matches!(journey.world.run(&admit(build(41, STORE))).await, AdmitOutcome::StaleSequence { sequence: 42, .. }));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_move_can_take_two_reads_and_doctor_names_a_hold_without_its_file() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    let is_named = async || order(&journey, "doctor", json!({})).await.to_string().contains(&format!("muster release {SHOP}"));
+    commit(&journey, &[(SHOP, None)]).await;
+    assert_eq!((held(&journey).await, is_named().await), (format!("default {SHOP}"), true));
+    push(&journey, &[(STORE, &text("v41", "one"))]).await;
+    assert_eq!((held(&journey).await, is_named().await), (format!("default {STORE}"), false));
+
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    push(&journey, &[("access/copy.yaml", &text("v41", "one"))]).await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    commit(&journey, &[(STORE, None)]).await;
+    assert_eq!(held(&journey).await, "default access/copy.yaml");
+    journey.forge.git(&["update-ref", "refs/heads/main", &before]).expect("a force-push");
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+}
+
+#[tokio::test]
+async fn a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_stays() {
+    let journey = shop().await;
+    let operation = sent(&journey, hold(&[("tag", "v41")])).await;
+    journey.armed(journey.claimed().await).await;
+    deadline::until("the merge", async || journey.file_on_main(SHOP).filter(|text| text.contains("v41"))).await;
+    let waiting = sent(&journey, job(1, &[("replicas", "two")])).await;
+    move_file(&journey, SHOP, STORE, "v41").await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    assert_ends(&journey, &operation, "MERGED").await;
+    assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
+}
+
+#[tokio::test]
+async fn a_slow_read_does_not_repeat_a_move_that_was_taken_back() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    for transaction in [("move_files", "record_commits.lock_read_position"), ("advance_branch", "advance_branch.move_read_position")] {
+        move_file(&journey, SHOP, STORE, "v41").await;
+        let pause = Pause::new(transaction.0, At::Named(transaction.1));
+        let mut slow = journey.runner(|_| {});
+        slow.store = journey.world.store_probed(pause.clone());
+        let meanwhile = async {
+            pause.reached().await;
+            move_file(&journey, STORE, SHOP, "v41").await;
+            follow_all(&journey.relay).await;
+            pause.release();
+        };
+        tokio::join!(follow_all(&slow), meanwhile);
+        assert_eq!(held(&journey).await, format!("default {SHOP}"), "{transaction:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_next_read_goes_on_with_a_large_commit_and_looks_again_at_what_has_changed() {
+    let journey = shop().await;
+    follow_all(&journey.relay).await;
+    let paths: Vec<String> = (0..101).map(|number| format!("access/apps/{number:03}.yaml")).collect();
+    push(&journey, &paths.iter().map(|path| (path.as_str(), "imageTag: v1\n")).collect::<Vec<_>>()).await;
+    journey.forge.inject(Fault::broken("GET", "100.yaml"));
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change").await, 100);
+    push(&journey, &[(&paths[0], "imageTag: v2\n")]).await;
+    journey.world.sql("DELETE FROM value_change WHERE path = ?", (&paths[1],)).await;
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change").await, 101, "the last file and the change are new, and no other file was read again");
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, 1);
+}
