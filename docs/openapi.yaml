@@ -1082,6 +1082,10 @@ paths:
                   description: "For `offboard`: the probable logins that belong to somebody else."
                   type: [array, "null"]
                   items: { type: string }
+                take_back:
+                  description: "For `adopt`: the persons whose entries stay, although their access had ended or they are locked out."
+                  type: [array, "null"]
+                  items: { type: string }
                 end_at_most:
                   description: "For `adopt`: how many of the accesses that the branch does not have may end. The default is 0."
                   type: integer
@@ -2336,6 +2340,15 @@ components:
         adopted: { const: true, description: The access was on the target branch before `first_since`. }
         earlier_approvers: { type: array, items: { type: string }, description: Of the earlier grants that the present one has changed. }
         earlier_reasons: { type: array, items: { type: string }, maxItems: 5, description: "Of these grants, the oldest first." }
+        by_hand:
+          description: The commit of a person that has given the access its present state.
+          type: object
+          required: [commit, author, confirmed]
+          additionalProperties: false
+          properties:
+            commit: { type: string }
+            author: { type: [string, "null"], description: "Its name in Git. Null: the commit has the edit, but an earlier one may have made it." }
+            confirmed: { type: boolean, description: An operator has confirmed the edit with `adopt`. }
         earlier_break_glass: { const: true, description: One of these grants was a break-glass request. }
         expires_at: { $ref: "#/components/schemas/TimeOrNull" }
         operation_id:

@@ -657,9 +657,9 @@
 
 - id: R-absent-unreadable
   what: "a file that cannot be read ends no access"
-  file: functions/ops/src/differing.rs
-  text: "places.is_source(path, Some(&revoke))"
-  replacement: "places.is_source(path, Some(&revoke)) && path.is_empty()"
+  file: crates/pipeline/src/accesses/compare.rs
+  text: "part.unreadable_paths.iter().any(may_hide)"
+  replacement: "part.unreadable_paths.iter().any(may_hide) && false"
   killers: [absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
 - id: R-absent-limit
@@ -689,6 +689,69 @@
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
   killers: [adoption::only_an_ended_and_unchanged_access_is_adopted]
+
+- id: S-hand-as-read
+  what: "a changed entry replaces only the access that was read"
+  statement: adopt.change_read_binding
+  text: " AND version = ?"
+  replacement: " AND ? IS NOT NULL"
+  killers: [adoption::only_an_ended_and_unchanged_access_is_adopted]
+
+- id: S-hand-noted-head
+  what: "no reader has begun with another head"
+  statement: by_hand.pin_compared_head
+  text: "compared_sha = ?"
+  replacement: "? IS NOT NULL"
+  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
+
+- id: R-hand-newest-head
+  what: "the compared commit is still the head"
+  file: crates/pipeline/src/branch/accesses/pass.rs
+  text: "newest != head"
+  replacement: "false"
+  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
+
+- id: R-hand-own-work
+  what: "what an open batch requires is no edit by hand"
+  file: crates/pipeline/src/branch/accesses/postponed.rs
+  text: "underway.or(active.get(&names))"
+  replacement: "underway"
+  killers: [places::by_hand::the_work_of_a_batch_that_is_not_settled_is_no_edit]
+
+- id: R-hand-revoked
+  what: "a revoked access that comes back is no ordinary edit"
+  file: crates/pipeline/src/accesses/carry.rs
+  text: "old.is_revoked()"
+  replacement: "false"
+  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
+
+- id: R-hand-leaver
+  what: "a new entry of a person who is locked out is no ordinary edit"
+  file: crates/pipeline/src/accesses/carry.rs
+  text: "self.persons.is_locked_out(&new.subject)"
+  replacement: "false"
+  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
+
+- id: R-hand-take-back
+  what: "adopt confirms a returned entry only by name"
+  file: functions/ops/src/adopt.rs
+  text: "!adoption.takes_back(finding)"
+  replacement: "false"
+  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
+
+- id: R-hand-waiting
+  what: "a change of an access does not undo an edit"
+  file: crates/model/src/decide/render/entries/checks.rs
+  text: "places.attributes(&entries).iter().any(is_edited)"
+  replacement: "false"
+  killers: [places::by_hand::a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it]
+
+- id: S-hand-purge
+  what: "the grant of a removed entry stays until it cannot come back"
+  statement: purge.find_ended_contents
+  text: "removed.operation_id IS NULL AND "
+  replacement: ""
+  killers: [places::by_hand::a_file_that_is_broken_or_deleted_loses_no_end]
 
 - id: S-adopt-counted-partition
   what: "the counted target belongs to the partition"
@@ -2629,7 +2692,7 @@
 
 - id: R-stale-link
   what: "an end comes back only to the access that was read"
-  file: functions/ops/src/ends.rs
+  file: crates/pipeline/src/accesses/linked.rs
   text: "Some(new.version)"
   replacement: "None"
   killers: [scenarios::stale_reads::slow::pairs::a_link_loses_no_step_of_others]
@@ -2658,8 +2721,8 @@
 
 - id: R-stale-adopt-partition
   what: "the partition has the settings by which the branch was read"
-  file: functions/ops/src/adoption.rs
-  text: "Some(version_of_settings(relay, &reader.scope.partition).await?)"
+  file: crates/pipeline/src/accesses/record.rs
+  text: "Some(self.version_of_settings().await?)"
   replacement: "None"
   killers: [scenarios::stale_reads::actions::adopt_records_no_access_in_a_partition_that_was_closed_meanwhile]
 
@@ -2931,14 +2994,14 @@
 
 - id: R-names-end-kept
   what: "an adopted entry has the end of its earlier name"
-  file: functions/ops/src/ends.rs
-  text: "one.expires_at.or(old.expires_at)"
-  replacement: "one.expires_at"
+  file: crates/pipeline/src/accesses/carry.rs
+  text: "self.under_linked_name(&finding.key)"
+  replacement: "None::<&Recorded>"
   killers: [places::renaming::a_temporary_role_of_a_renamed_entry_ends_and_the_earlier_role_returns]
 
 - id: R-names-end-back
   what: "a link after the adoption brings the end back"
-  file: functions/ops/src/ends.rs
+  file: crates/pipeline/src/accesses/linked.rs
   text: "new.has_replaced(old)"
   replacement: "false"
   killers: [places::renaming::a_link_after_the_adoption_brings_the_end_back]
@@ -4377,13 +4440,6 @@
   replacement: "false"
   killers: [values::reverts::the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded]
 
-- id: R-since-adopted-role
-  what: "the earlier role returns although adopt has found another role"
-  file: shared/src/transactions/admit/read/accesses.rs
-  text: "access.granted.earlier.is_some()"
-  replacement: "false"
-  killers: [places::slow::returning::the_permanent_role_stays_if_a_person_has_ended_the_temporary_one_by_hand]
-
 - id: R-since-pull
   what: "a merge by git pull hides no commit"
   file: crates/pipeline/src/history/line.rs
@@ -5717,7 +5773,7 @@
 - id: R-adopt-settled
   what: "an ended access is adopted only if no commit was added while the branch was read"
   file: functions/ops/src/branch.rs
-  text: "!known.values().any(has_ended)"
+  text: "!findings.iter().any(may_be_outrun)"
   replacement: "true"
   killers: [ops::adopting::an_access_whose_revoke_merges_during_the_read_is_not_adopted_again]
 

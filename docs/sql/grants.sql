@@ -72,6 +72,12 @@ GRANT INSERT, UPDATE ON muster.branch_position TO 'muster_claim_round'@'%', 'mus
 GRANT UPDATE (path, first_path, partition_key, target_key), DELETE ON muster.value_change TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
+-- They record the entries that persons have edited, and only ops confirms them. admit asks for a comparison before it refuses a revoke.
+GRANT INSERT ON muster.hand_edit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (author, is_confirmed, version) ON muster.hand_edit TO 'muster_ops'@'%';
+GRANT INSERT, UPDATE, DELETE ON muster.due_comparison TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT, UPDATE ON muster.due_comparison TO 'muster_admit'@'%';
+
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_ops'@'%';
 

@@ -51,4 +51,24 @@ pub struct Access {
     /// The request that granted it.
     pub operation_id: String,
     pub merge_request: Option<MergeRequestView>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by_hand: Option<ByHand>,
+}
+
+/// The commit of a person that has given an access its present state.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ByHand {
+    pub commit: String,
+    /// `None`: the commit has the edit, but an earlier one may have made it.
+    pub author: Option<String>,
+    /// An operator has run `adopt` since.
+    pub confirmed: bool,
+}
+
+impl std::fmt::Display for ByHand {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "by hand: commit {:.8}", self.commit)?;
+        self.author.as_ref().map_or(Ok(()), |author| write!(f, " of {author}"))
+    }
 }

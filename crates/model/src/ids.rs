@@ -188,6 +188,11 @@ impl Principal {
     pub fn expiry() -> Self {
         Self("muster:expiry".to_owned())
     }
+
+    /// The reader of the branch, when it records what a person has committed.
+    pub fn branch() -> Self {
+        Self("muster:branch".to_owned())
+    }
 }
 
 /// The number of a batch. It is unique in one database, but may repeat after a failover. So branches and merge requests are not named after

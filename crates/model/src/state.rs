@@ -135,6 +135,19 @@ states!(
 );
 
 states!(
+    /// What a person did to an entry. `moved`: it is the granted one, in a file that has moved or has come back. `returned`: its access
+    /// had ended, or its person is locked out. `list_removed`: no file has the list of its target any more.
+    HandChange {
+        Added = 1 "added",
+        Changed = 2 "changed",
+        Moved = 3 "moved",
+        Returned = 4 "returned",
+        Removed = 5 "removed",
+        ListRemoved = 6 "list_removed",
+    }
+);
+
+states!(
     /// A batch's state. RUNNING and BLOCKED hold the slot.
     BatchStatus {
         Running = 1 "RUNNING",

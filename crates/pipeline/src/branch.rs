@@ -3,6 +3,7 @@
 //! A read first does all that the new commits demand, and then moves the position. Each step can be repeated, so a read can stop at any
 //! moment, and several processes can read at once.
 
+mod accesses;
 mod changed;
 mod file;
 mod line;
@@ -15,10 +16,13 @@ pub mod rewrites;
 mod spans;
 pub mod values;
 
-use model::ids::PartitionKey;
+use model::ids::{OperationId, PartitionKey, TargetKey};
+use shared::read::access::comparisons::Comparison;
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::sweep::branches::{self, Position};
+use shared::read::targets;
 use shared::store::Store;
+use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::{BoxFuture, StoreError};
 
@@ -56,6 +60,34 @@ pub async fn follow_all(relay: &Relay) {
             }
         }
         Err(error) => tracing::warn!(event = "branch_not_checked", %error),
+    }
+}
+
+/// Follows the branch of a target, and compares all entries of the target. `false`: the forge did not answer.
+///
+/// # Errors
+/// The database did not answer.
+pub async fn compare_target(relay: &Relay, target: &TargetKey) -> Result<bool, StoreError> {
+    let store = &relay.store;
+    let Some(home) = targets::home(store, target).await? else { return Ok(true) };
+    let Some(found) = partition(store, &home).await?.filter(|found| found.closed_at.is_none()) else { return Ok(true) };
+    let project = ProjectRef::of(&found.settings);
+    // The first read shows that the forge answers, so no comparisons pile up while it is down.
+    if !try_to_follow(relay, &project).await? {
+        return Ok(false);
+    }
+    store.run(&NoteComparison::Due { comparisons: vec![Comparison::of(OperationId::new(), home, target.clone())], delay_s: 0 }).await?;
+    try_to_follow(relay, &project).await
+}
+
+/// As [`follow`], but an error of the forge is only logged. Returns whether there was none.
+///
+/// # Errors
+/// The database did not answer.
+pub async fn try_to_follow(relay: &Relay, project: &ProjectRef) -> Result<bool, StoreError> {
+    match follow(relay, project).await {
+        Err(EffectError::Store(error)) => Err(error),
+        result => Ok(result.inspect_err(|error| tell_unread(project, error)).is_ok()),
     }
 }
 

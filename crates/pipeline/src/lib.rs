@@ -3,6 +3,7 @@
 //! This crate knows the traits [`forge::Forge`] and [`outbound::Outbound`], but no forge, no HTTP and no AWS. It changes no state directly.
 //! The answer of a forge becomes the input of the next guarded transaction in `shared`.
 
+pub mod accesses;
 pub mod apply;
 pub mod branch;
 pub mod contents;

@@ -2,21 +2,23 @@
 //! memory and the time of one step do not grow with the repository.
 
 mod part;
+mod selection;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use model::decide::likeness::Likeness;
 use model::ids::TargetKey;
 use model::paths::is_excluded;
 use model::request::{FileChange, GrantChange, Writes};
-use places::Places;
+use places::{Places, Sources};
 
 use crate::contents::{each_text, texts};
 use crate::forge::{At, FolderEntry, Forge, ForgeResult, Kind, PathQuery, ProjectRef};
 use crate::sources::{is_possible, list, refuse_too_many};
 use part::Findings;
-pub use part::{Accesses, BranchAccess, Part};
+pub use part::{Accesses, BranchAccess, Part, Unreadable};
+pub use selection::{Known, Selected, Selection};
 
 /// A part ends with the target at which it has this many files.
 const PART_FILES: usize = 500;
@@ -49,19 +51,7 @@ impl<'s> Survey<'s> {
     /// # Errors
     /// The forge could not be asked, or the layout has too many such files.
     pub async fn begin(at: At<'_>, places: &'s Places, only: Only<'s>) -> ForgeResult<Self> {
-        let sources = places.sources(None);
-        let mut files: BTreeMap<String, FolderEntry> =
-            list(at, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
-        let named = sources.paths.into_iter().filter(|path| is_possible(path) && !files.contains_key(path));
-        let named: Vec<PathQuery> = named.map(|path| PathQuery { path, hash: false }).collect();
-        if !named.is_empty() {
-            let found =
-                at.forge.existing_paths(at.project, at.commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
-            files
-                .extend(found.map(|(path, file)| {
-                    (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id, is_executable: false })
-                }));
-        }
+        let files = files_of(at, places.sources(None)).await?;
         let mut by_target = BTreeMap::<String, Vec<FolderEntry>>::new();
         let mut others = Vec::new();
         let wanted = only.target.map(TargetKey::folded);
@@ -75,9 +65,8 @@ impl<'s> Survey<'s> {
         if places.needs_texts() {
             refuse_too_many(others.len())?;
         }
-        let mut survey = Self { commit: at.commit.to_owned(), places, only, by_target, shared: Findings::default() };
-        survey.shared = survey.read(at, others.iter().collect()).await?;
-        Ok(survey)
+        let shared = read(at, places, only, others.iter().collect()).await?;
+        Ok(Self { commit: at.commit.to_owned(), places, only, by_target, shared })
     }
 
     /// The folded names of all targets that a file may have. `None`: an unreadable file may have any target.
@@ -98,28 +87,49 @@ impl<'s> Survey<'s> {
             }
         }
         let files_left: usize = rest.map(|(_, some)| some.len()).sum();
-        let own = self.read(project.at(forge, &self.commit), files).await?;
+        let own = read(project.at(forge, &self.commit), self.places, self.only, files).await?;
         let until = if files_left > 0 { last } else { None };
         let range = (after.map(str::to_owned), until);
         Ok(Part::of(self.places, own, &self.shared, range, files_left))
     }
 
-    async fn read(&self, at: At<'_>, files: Vec<&FolderEntry>) -> ForgeResult<Findings> {
-        let mut findings = Findings::default();
-        let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
-        for link in links {
-            findings.add(self.places, self.only, link, Err(format!("it is {}, and Muster does not follow it", link.kind.name())));
-        }
-        if self.places.needs_texts() {
-            let blobs: Vec<(String, String)> = files.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
-            each_text(at, &blobs, |number, text| findings.add(self.places, self.only, files[number], text)).await?;
-        } else {
-            for file in files {
-                findings.add(self.places, self.only, file, Ok(String::new()));
-            }
-        }
-        Ok(findings)
+    /// The targets that have a file, or a list in a shared file.
+    pub(crate) fn targets(&self) -> BTreeSet<TargetKey> {
+        let own = self.by_target.values().flatten().filter_map(|file| self.places.target_of_path(&file.path));
+        own.chain(self.shared.targets.values().cloned()).filter_map(|name| TargetKey::parse(name).ok()).collect()
     }
+}
+
+/// The files at these paths and in these folders.
+async fn files_of(at: At<'_>, sources: Sources) -> ForgeResult<BTreeMap<String, FolderEntry>> {
+    let mut files: BTreeMap<String, FolderEntry> =
+        list(at, &sources.folders).await?.into_iter().map(|file| (file.path.clone(), file)).collect();
+    let named = sources.paths.into_iter().filter(|path| is_possible(path) && !files.contains_key(path));
+    let named: Vec<PathQuery> = named.map(|path| PathQuery { path, hash: false }).collect();
+    if !named.is_empty() {
+        let found = at.forge.existing_paths(at.project, at.commit, &named).await?.into_iter().filter(|(_, file)| file.kind != Kind::Folder);
+        files.extend(
+            found.map(|(path, file)| (path.clone(), FolderEntry { path, kind: file.kind, blob_id: file.blob_id, is_executable: false })),
+        );
+    }
+    Ok(files)
+}
+
+async fn read(at: At<'_>, places: &Places, only: Only<'_>, files: Vec<&FolderEntry>) -> ForgeResult<Findings> {
+    let mut findings = Findings::default();
+    let (files, links): (Vec<&FolderEntry>, Vec<&FolderEntry>) = files.into_iter().partition(|file| file.kind == Kind::File);
+    for link in links {
+        findings.add(places, only, link, Err(format!("it is {}, and Muster does not follow it", link.kind.name())));
+    }
+    if places.needs_texts() {
+        let blobs: Vec<(String, String)> = files.iter().map(|file| (file.path.clone(), file.blob_id.clone())).collect();
+        each_text(at, &blobs, |number, text| findings.add(places, only, files[number], text)).await?;
+    } else {
+        for file in files {
+            findings.add(places, only, file, Ok(String::new()));
+        }
+    }
+    Ok(findings)
 }
 
 /// The grant that describes each access, in their order; own files are read now.

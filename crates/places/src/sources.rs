@@ -31,6 +31,16 @@ impl Places {
         sources
     }
 
+    /// Adds where to look for the entries of a target: those of one person, or all.
+    pub fn add_sources_of(&self, target: &str, subject: Option<&str>, sources: &mut Sources) {
+        let known: Marks = subject.into_iter().map(|name| (SUBJECT.to_owned(), name.into())).collect();
+        for place in self.places().filter(|place| !place.is_excepted(target)) {
+            for marks in place.target.matches(target, &known, Mode::Name) {
+                add_sources(&place.path, &marks, sources);
+            }
+        }
+    }
+
     /// Whether this file of a listed folder is one of the [`sources`](Self::sources).
     pub fn is_source(&self, path: &str, wish: Option<&Wish>) -> bool {
         let matches = |place: &Place| place.path.matches(path, &Marks::new(), Mode::Path).into_iter();

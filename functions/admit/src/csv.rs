@@ -8,7 +8,7 @@ use serde_json::Value;
 /// A heading with the JSON member of its column. Times have a form that spreadsheets recognise, without a zone.
 pub type Column = (&'static str, &'static str);
 
-const COLUMNS: [Column; 22] = [
+const COLUMNS: [Column; 25] = [
     ("subject_id", "/subject_id"),
     ("target_key", "/target_key"),
     ("status", "/status"),
@@ -31,6 +31,9 @@ const COLUMNS: [Column; 22] = [
     ("earlier_approvers", "/earlier_approvers"),
     ("earlier_reasons", "/earlier_reasons"),
     ("earlier_break_glass", "/earlier_break_glass"),
+    ("by_hand_commit", "/by_hand/commit"),
+    ("by_hand_author", "/by_hand/author"),
+    ("by_hand_confirmed", "/by_hand/confirmed"),
 ];
 /// The decisions of reviews.
 pub const DECISIONS: [Column; 15] = [

@@ -39,6 +39,7 @@ mod route;
 mod sight;
 mod sign_in;
 pub mod standing;
+mod unseen_entry;
 mod values;
 
 use std::sync::Arc;

@@ -148,8 +148,8 @@ pub(crate) fn proposal_ended(why: String, proposal: &ProposalId, status: Proposa
 fn held(action: Action, status: Option<AccessStatus>, operation: Option<&OperationId>) -> Problem {
     let meaning = match (action, status) {
         (_, None) => {
-            "Muster has never granted this subject an access to this target, so there is nothing to revoke: check both names; if the \
-             access was given by hand, an operator can record it with `muster adopt`, or you can send \"change\" with the changes that remove it"
+            "Muster has never granted this subject an access to this target, and has seen no entry of it, so there is nothing to revoke: \
+             check both names; if the entry exists, try again in a minute, or send \"change\" with the changes that remove it"
                 .to_owned()
         }
         (Action::Revoke, Some(status)) if status.is_reappliable() => format!(

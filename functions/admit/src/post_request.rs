@@ -8,6 +8,7 @@ use http::header::HeaderName;
 use http::{HeaderMap, HeaderValue};
 use model::ids::RequestKey;
 use model::request::{self, BODY_BYTES_MAX};
+use model::state::Action;
 use shared::StoreError;
 use shared::hot_row::Unanswered;
 use shared::transactions::admit::{AdmitOutcome, Member};
@@ -17,7 +18,7 @@ use crate::answer::{self, Answered};
 use crate::body::unpacked;
 use crate::caller::Caller;
 use crate::outcomes::{Accepted, answer_for};
-use crate::{offboarded, problems, redact};
+use crate::{offboarded, problems, redact, unseen_entry};
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 
@@ -50,10 +51,22 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     answer::json_at(status, &location, &body)
 }
 
-/// Simultaneous requests for one target are admitted together.
 async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Problem> {
+    let begun = Instant::now();
+    let deadline = begun + state.call_limit;
+    let revoke = (member.request.action == Action::Revoke && state.rounds.is_some()).then(|| member.clone());
+    let outcome = admit_in_group(state, member, deadline).await?;
+    let Some(revoke) = revoke.filter(|_| unseen_entry::may_explain(&outcome)) else { return Ok(outcome) };
+    unseen_entry::look_for(state, &revoke.request.target, begun + state.call_limit * 3 / 4)
+        .await
+        .map_err(|error| problems::store(&error))?;
+    admit_in_group(state, revoke, deadline).await
+}
+
+/// Simultaneous requests for one target are admitted together.
+async fn admit_in_group(state: &AdmitState, member: Member, deadline: Instant) -> Result<AdmitOutcome, Problem> {
     let target = member.request.target.clone();
-    let answer = state.admissions.admit(member, Instant::now() + state.call_limit).await;
+    let answer = state.admissions.admit(member, deadline).await;
     if answer.is_err() {
         // The group's transaction may still be open, and Lambda may freeze this sandbox after the answer.
         let _ = tokio::time::timeout(REST_LIMIT, state.admissions.rest(&target)).await;

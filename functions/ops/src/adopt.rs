@@ -1,26 +1,26 @@
 //! adopt: makes the database agree with the target branch. It stores the accesses that were given without Muster, and the targets with an
 //! empty list. It ends the accesses that the branch does not have any more, up to the number that the order allows.
+//! It confirms the edits that the reader of the branch has recorded, and counts them as if it had found them itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use api::ops::branch::{AccessName, AdoptState, Adopted};
-use model::ids::TargetKey;
+use api::ops::branch::{AccessName, AdoptState, Adopted, LostEnd};
+use model::ids::{OperationId, TargetKey};
+use model::state::HandChange;
+use pipeline::accesses::{AT_ONCE, Difference, Finding};
 use pipeline::relay::{EffectError, Relay};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use shared::StoreError;
-use shared::read::access::accesses::Access;
-use shared::read::{spellings, targets};
+use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
-use shared::transactions::operate::set_target::SetTarget;
 
-use crate::absent::{Ending, is_absent};
+use crate::absent::Ending;
 use crate::adoption::Adoption;
 use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope, Targets, Wanted};
-use crate::differing::{self, Difference, record_gone};
+use crate::differing::{self, record_gone};
 use crate::fields::Fields;
 
 /// Accesses that a dry run lists.
@@ -55,16 +55,21 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let wanted = Wanted::taken(&mut fields);
     let from = branch::after::<Position>(&mut fields);
     let end_at_most = usize::try_from(fields.number("end_at_most").unwrap_or_default()).unwrap_or(usize::MAX);
+    let taken_back = fields.texts("take_back").unwrap_or_default();
     let (command, wanted) = fields.checked(command.zip(wanted))?;
     let scope = wanted.scope(relay).await?;
-    let mut reader = scope.reader(from.branch, Some(stop_at));
-    let stored = scope.targets(relay).await?;
+    // Only the reader of the branch knows the authors of edits, and the files that have moved.
+    if !command.dry_run && from.branch == Cursor::default() && scope.partition.closed_at.is_none() {
+        pipeline::branch::try_to_follow(relay, &scope.project()).await?;
+    }
+    let mut reader = scope.full_reader(relay, from.branch, stop_at).await?;
     let mut done = Done::default();
     let mut files_left = 0;
     done.ending.allowed = end_at_most.saturating_sub(from.ended);
+    done.adoption.taken_back = taken_back.iter().map(|name| edits::folded(name)).collect();
     let adopting = async {
         while let Some(branch) = done.adoption.next_part(relay, &mut reader, &command, stop_at).await? {
-            finish_part(relay, &scope, &stored, &branch, &command, &mut done).await?;
+            finish_part(relay, &scope, &reader.expected, &branch, &command, &mut done).await?;
             files_left = branch.found.files_left;
             reader.pass(&branch);
         }
@@ -86,6 +91,11 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         let concerns = Concerns { partition: Some(scope.partition.key.clone()), ..Concerns::default() };
         relay.store.run(&RecordCommand { command, concerns, change }).await?
     };
+    let lost_ends = adoption.lost_ends.into_iter().map(|((subject, target), end)| LostEnd {
+        subject_id: subject.to_string(),
+        target_key: target.to_string(),
+        expires_at: end.to_rfc3339(),
+    });
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());
     Ok(OpsAnswer::of_record(outcome).and(&Adopted {
@@ -99,11 +109,13 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         next: branch::next(reader.cursor().map(|branch| Position { branch: branch.clone(), ended: from.ended + ending.ended.count })),
         ended: ending.ended,
         absent: ending.left,
+        returned: adoption.returned.into_values().take(SHOWN_MAX).collect(),
+        lost_ends: lost_ends.collect(),
         accesses: is_dry_run.then_some(shown),
     }))
 }
 
-/// Ends or records the missing accesses, and stores the empty targets of a part whose new accesses are stored.
+/// Ends the missing accesses, confirms the recorded edits, and stores the empty targets of a part whose new accesses are stored.
 async fn finish_part(
     relay: &Relay,
     scope: &Scope,
@@ -112,56 +124,53 @@ async fn finish_part(
     command: &Command,
     done: &mut Done,
 ) -> Result<(), EffectError> {
-    let compared = differing::of_part(relay, scope, stored, branch).await?;
-    // `Difference::Hidden` covers only a grant by the layout that has no entry. A grant's own edit, or a changed entry, can also lie
-    // in an unreadable file.
-    let wrote_unreadable_file = |access: &Access| {
-        access.granted.undo.iter().any(|file| branch.found.unreadable.iter().any(|sentence| sentence.starts_with(&file.path)))
-    };
-    let mut absent = Vec::new();
-    let mut vanished = Vec::new();
-    for (access, difference) in compared.differing.iter().filter(|(access, _)| !wrote_unreadable_file(access)) {
-        match difference {
-            _ if is_absent(access, difference, branch) => absent.push(access),
-            Difference::Gone | Difference::Rewritten => vanished.push(access),
-            // A grant by the layout writes its entry over any other. A grant of a file or with its own edits would be refused.
-            Difference::Changed { .. } if access.granted.listed.is_some() => vanished.push(access),
-            Difference::Changed { .. } | Difference::Hidden => {}
+    let recorder = scope.recorder(relay, command);
+    let own = |one: &&Finding| branch.is_certain(one) && scope.has(one);
+    let (removed, others): (Vec<&Finding>, Vec<_>) = branch.findings.iter().filter(own).partition(|one| differing::is_removed(one));
+    let [mut accepted, left] = done.ending.end(&recorder, &removed).await?;
+    let adoption = &mut done.adoption;
+    adoption.lost_ends.extend(removed.iter().chain(&others).filter_map(|one| Some((one.key.clone(), differing::lost_end(one)?))));
+    for &finding in &others {
+        if let Some(edit) = differing::unconfirmed(finding) {
+            adoption.held = adoption.held.saturating_sub(1);
+            if edit == HandChange::Returned && !adoption.takes_back(finding) {
+                adoption.leave_returned(finding);
+                continue;
+            }
+            adoption.adopted += 1;
+            adoption.planned.push(finding.key.clone());
+        }
+        accepted.push(finding);
+    }
+    let edits: Vec<OperationId> = accepted.into_iter().filter_map(recorded_edit).collect();
+    if !command.dry_run {
+        for some in edits.chunks(AT_ONCE) {
+            relay.store.run(&NoteComparison::Confirmed(some.to_vec())).await?;
         }
     }
-    vanished.extend(done.ending.end(relay, &scope.partition.key, &absent, command).await?);
-    for access in vanished {
-        if record_gone(relay, access, command).await? {
-            done.vanished += 1;
-        }
+    for finding in [left, others].concat() {
+        done.vanished += usize::from(record_gone(relay, finding, command).await?);
     }
     let with_access: BTreeSet<String> = branch.found.accesses.keys().map(|(_, target)| target.folded()).collect();
     let all: BTreeMap<String, &TargetKey> = branch.found.targets.iter().map(|target| (target.folded(), target)).collect();
     for (_, target) in all.into_iter().filter(|(folded, _)| !with_access.contains(folded) && !stored.contains_key(folded)) {
-        if create_target(relay, scope, target, command).await? {
+        if recorder.create_target(target).await? {
             done.targets += 1;
         }
     }
     let planned = std::mem::take(&mut done.adoption.planned);
     let first = planned.iter().take(SHOWN_MAX - done.shown.len());
     done.shown.extend(first.map(|(subject, target)| AccessName::new(subject, target)));
-    done.unreadable.extend(&branch.found.unreadable);
+    done.unreadable.extend(branch.found.unreadable.iter().map(ToString::to_string));
     Ok(())
 }
 
-/// Returns whether the target is new. A target of another partition stays there.
-async fn create_target(relay: &Relay, scope: &Scope, target: &TargetKey, order: &Command) -> Result<bool, StoreError> {
-    if targets::target(&relay.store, &spellings::target(&relay.store, target).await?).await?.is_some() {
-        return Ok(false);
+/// The request that stands for the unconfirmed edit which the branch has.
+fn recorded_edit(finding: &Finding) -> Option<OperationId> {
+    let row = &finding.recorded.as_ref()?.row;
+    match (&finding.difference, row.written, row.removed) {
+        (Difference::Same, _, Some(_)) => Some(row.last_request.clone()),
+        (Difference::Same, Some(_), None) => row.granted_by.clone(),
+        _ => None,
     }
-    let command = order.causing("set_target", &order.reason);
-    let transaction = SetTarget {
-        target: target.clone(),
-        partition: Some(scope.partition.key.clone()),
-        capacity: None,
-        closed: None,
-        only_if_absent: true,
-        command,
-    };
-    Ok(matches!(relay.store.run(&transaction).await?, CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. }))
 }

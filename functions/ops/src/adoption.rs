@@ -1,30 +1,23 @@
 //! Stores the accesses of a part of the branch that the database does not have, for `adopt` and `offboard`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use model::ids::{OperationId, SubjectId, TargetKey};
+use api::ops::branch::AccessName;
 use model::moment::Moment;
-use model::request;
+use pipeline::accesses::{AT_ONCE, Difference, Finding, Origins};
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::{BranchAccess, changes};
-use serde_json::Value;
-use shared::read::partitions::{self, Partition};
-use shared::transactions::access::adopt::{Adopt, AdoptOutcome, Present};
+use shared::read::access::recorded::Key;
 use shared::transactions::command::Command;
 
 use crate::branch::{Branch, Reader};
 use crate::clashes::{self, Owners};
-use crate::ends;
+use crate::differing;
 
-/// Accesses of one transaction. There are few, because each may be a file that must be read first.
-const AT_ONCE: usize = 200;
 /// Another transaction begins only if this much time is left.
 const TIME_FOR_ONE: Duration = Duration::from_secs(5);
 /// Most tries in a row that store nothing. A try fails if, for example, the adoption of another partition stores the same person first.
 const TRIES_MAX: u32 = 8;
-
-type Key = (SubjectId, TargetKey);
 
 /// Results for the accesses to adopt.
 #[derive(Debug, Default)]
@@ -40,6 +33,11 @@ pub struct Adoption {
     pub planned: Vec<Key>,
     /// Of a dry run: the targets that it would have stored for other partitions.
     pub planned_targets: Owners,
+    /// The folded names of the persons whose returned entries the order accepts.
+    pub taken_back: BTreeSet<String>,
+    /// The returned entries of other persons.
+    pub returned: BTreeMap<Key, AccessName>,
+    pub lost_ends: BTreeMap<Key, Moment>,
 }
 
 impl Adoption {
@@ -58,19 +56,19 @@ impl Adoption {
             let before = self.adopted;
             let partition = &reader.scope.partition;
             let elsewhere = clashes::of_part(&relay.store, partition, &branch, &self.planned_targets).await?;
-            let mut found: Vec<(&Key, &BranchAccess)> = branch.without_access().collect();
+            let mut found: Vec<&Finding> = branch.findings.iter().filter(|one| one.is_new()).collect();
+            // A revoke removes an entry with any role.
+            found.retain(|one| reader.scope.person.is_none() || one.difference == Difference::Unrecorded);
             for (target, other) in &elsewhere {
                 // `offboard` also reads the other partition.
-                let stays_unrecorded = reader.scope.person.is_none() && found.iter().any(|(key, _)| key.1 == *target);
+                let stays_unrecorded = reader.scope.person.is_none() && found.iter().any(|one| one.key.1 == *target);
                 if other.is_clash || stays_unrecorded {
                     self.refused.insert(target.to_string(), other.in_words(target, &partition.key));
                 }
             }
-            found.retain(|(key, _)| !elsewhere.contains_key(&key.1));
+            found.retain(|one| !elsewhere.contains_key(&one.key.1));
             let own = branch.found.accesses.keys().filter(|key| !elsewhere.contains_key(&key.1)).count();
-            let held = (own - found.len()).saturating_sub(before - at_start);
-            // A transaction then locks few targets.
-            found.sort_by(|(one, _), (other, _)| one.1.cmp(&other.1));
+            let held = own.saturating_sub(found.len() + before - at_start);
             self.left = found.len();
             for (at, some) in found.chunks(AT_ONCE).enumerate() {
                 if at > 0 && Instant::now() + TIME_FOR_ONE > stop_at {
@@ -110,62 +108,47 @@ impl Adoption {
         relay: &Relay,
         reader: &Reader<'_>,
         branch: &Branch,
-        found: &[(&Key, &BranchAccess)],
+        found: &[&Finding],
         command: &Command,
     ) -> Result<usize, EffectError> {
-        let (certain, doubtful): (Vec<(&Key, &BranchAccess)>, Vec<_>) =
-            found.iter().copied().partition(|(key, _)| command.dry_run || branch.is_settled || !branch.known.contains_key(*key));
-        let files: Vec<&BranchAccess> = certain.iter().map(|(_, found)| *found).collect();
+        let (certain, doubtful): (Vec<&Finding>, Vec<_>) = found.iter().copied().partition(|one| command.dry_run || branch.is_certain(one));
+        let scope = reader.scope;
+        let recorder = scope.recorder(relay, command);
+        let presents = recorder.presents(scope.project().at(&*relay.forge, &branch.commit), &certain, &Origins::default()).await?;
         let mut accesses = Vec::with_capacity(certain.len());
-        let changes = changes(reader.scope.project().at(&*relay.forge, &branch.commit), &files).await?;
-        for ((key, _), change) in certain.iter().zip(changes) {
-            match change.and_then(|change| present(key, change, branch)) {
-                Ok(present) => accesses.push(present),
-                Err(why) => drop(self.refused.insert(format!("{} {}", key.0, key.1), format!("{} on {}: {why}", key.0, key.1))),
+        for (finding, present) in certain.into_iter().zip(presents) {
+            match present {
+                // `offboard` records an entry only to revoke it.
+                Ok(present) if present.has_returned() && scope.person.is_none() && !self.takes_back(finding) => {
+                    self.leave_returned(finding)
+                }
+                Ok(present) => {
+                    self.lost_ends.extend(present.change.cut_short().and_then(|state| Some((finding.key.clone(), state.expires_at?))));
+                    self.planned.extend(command.dry_run.then(|| finding.key.clone()));
+                    accesses.push(present);
+                }
+                Err(why) => self.refuse(&finding.key, &why),
             }
         }
         let count = accesses.len();
-        if command.dry_run {
-            self.planned.extend(accesses.into_iter().map(|one| (one.subject, one.target)));
-        } else if count > 0 {
-            ends::inherit(&relay.store, &mut accesses).await?;
-            let partition = reader.scope.partition.key.clone();
-            let partition_version = Some(version_of_settings(relay, &reader.scope.partition).await?);
-            let actor = command.actor.clone();
-            let transaction =
-                Adopt { partition, partition_version, accesses, actor, person: command.person.clone(), reason: command.reason.clone() };
-            match relay.store.run(&transaction).await? {
-                AdoptOutcome::Adopted => {}
-                AdoptOutcome::Preempted | AdoptOutcome::OtherPartition { .. } => return Ok(doubtful.len() + count),
-            }
+        if !recorder.store(accesses).await? {
+            return Ok(doubtful.len() + count);
         }
         self.adopted += count;
         Ok(doubtful.len())
     }
-}
 
-/// The newest version of the partition that is known to have these settings. A pause or new rules also raise the version, and must not
-/// stop an adoption.
-async fn version_of_settings(relay: &Relay, read: &Partition) -> Result<u64, EffectError> {
-    Ok(match partitions::partition(&relay.store, &read.key).await? {
-        Some(now) if now.settings == read.settings => now.version,
-        Some(_) | None => read.version,
-    })
-}
+    pub fn takes_back(&self, finding: &Finding) -> bool {
+        self.taken_back.contains(&finding.key.0.folded())
+    }
 
-fn present(key: &Key, change: request::GrantChange, branch: &Branch) -> Result<Present, String> {
-    let (subject, target) = key.clone();
-    let content = change.writes.files.first().and_then(|file| file.content.as_deref());
-    let expires_at = content.map_or(Ok(None), expiry_in)?;
-    Ok(Present { subject, target, operation: OperationId::new(), change, expires_at, from: branch.known.get(key).cloned() })
-}
+    pub fn leave_returned(&mut self, finding: &Finding) {
+        let why = "this access had ended, or the person was offboarded; remove it with `muster revoke`, or keep it with";
+        self.refuse(&finding.key, &format!("{why} `muster adopt --take-back {}`", finding.key.0));
+        self.returned.insert(finding.key.clone(), differing::name(finding));
+    }
 
-/// The expiry in a file that Muster wrote, for example before its database was lost.
-fn expiry_in(content: &str) -> Result<Option<Moment>, String> {
-    let file: Value = serde_json::from_str(content).unwrap_or_default();
-    match file.get("expires_at") {
-        None | Some(Value::Null) => Ok(None),
-        Some(Value::String(text)) => Moment::parse(text).map(Some).map_err(|why| format!("expires_at of its file {why}")),
-        Some(other) => Err(format!("expires_at of its file is {other}, and no text with a time")),
+    fn refuse(&mut self, (subject, target): &Key, why: &str) {
+        self.refused.insert(format!("{subject} {target}"), format!("{subject} on {target}: {why}"));
     }
 }

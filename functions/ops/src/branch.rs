@@ -6,23 +6,27 @@ use std::time::{Duration, Instant};
 use api::ops::Refusal;
 use model::decide::likeness::Likeness;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
-use model::state::AccessStatus;
+use model::moment::Span;
+use pipeline::accesses::{Difference, Finding, Recorder, compare, compare_own_changes};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::{Accesses, BranchAccess, Only, Part, Survey};
+use pipeline::survey::{Accesses, Only, Part, Survey};
 use places::Places;
 use serde_json::Value;
 use shared::StoreError;
-use shared::read::access::accesses::{self, AccessState, AccessStates};
+use shared::read::access::recorded;
 use shared::read::partitions::{Partition, partition, unknown_partition};
 use shared::read::spellings;
-use shared::read::targets::{PAGE_MAX, target, targets};
+use shared::read::targets::{all_of, target};
+use shared::transactions::command::Command;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 
 /// Most reads of a branch that changes while it is read.
 const READS_MAX: u32 = 3;
+/// No order reads a branch for so long.
+const ORDER_LIMIT: Span = Span(5 * 60);
 /// The next part of a branch is read only if this much time is left.
 pub const TIME_FOR_PART: Duration = Duration::from_secs(10);
 
@@ -66,17 +70,21 @@ pub struct Reader<'s> {
     stop_at: Option<Instant>,
     /// This order has done some work. Until then it reads a part however little time is left.
     pub has_progressed: bool,
+    /// The targets whose accesses are also compared if the branch has no entry of them.
+    pub expected: Targets,
+    /// It also reads the files that grants have changed outside the places.
+    pub reads_own_changes: bool,
 }
 
-/// Some accesses on the branch at a commit, and the stored accesses of the same subjects and targets.
+/// Some accesses on the branch at a commit, compared with the stored ones.
 #[derive(Debug)]
 pub struct Branch {
     pub commit: String,
     pub found: Part,
     /// The accesses under names that only look like the person of the scope. `found` does not have them.
     pub probable: Accesses,
-    pub known: AccessStates,
-    /// `false`: an access on the branch has ended in the database, and a commit that was added meanwhile may have removed it.
+    pub findings: Vec<Finding>,
+    /// `false`: a commit that was added meanwhile may be the cause of a difference.
     pub is_settled: bool,
 }
 
@@ -119,24 +127,43 @@ impl Scope {
         Self { places: partition.settings.layout().places().into_owned(), partition, target: None, person: None }
     }
 
+    /// Whether the stored access belongs to this partition. Another one may have a target of the same name.
+    pub fn has(&self, finding: &Finding) -> bool {
+        finding.recorded.as_ref().is_some_and(|recorded| recorded.row.partition_key == self.partition.key)
+    }
+
     fn is_for(&self, name: &SubjectId) -> bool {
         self.person.as_ref().is_none_or(|person| person.is_own(name.as_str()))
     }
 
     pub fn reader(&self, cursor: Cursor, stop_at: Option<Instant>) -> Reader<'_> {
-        Reader { scope: self, survey: None, cursor, is_finished: false, stop_at, has_progressed: false }
+        Reader {
+            scope: self,
+            survey: None,
+            cursor,
+            is_finished: false,
+            stop_at,
+            has_progressed: false,
+            expected: Targets::new(),
+            reads_own_changes: false,
+        }
+    }
+
+    /// A reader that finds every difference.
+    pub async fn full_reader(&self, relay: &Relay, cursor: Cursor, stop_at: Instant) -> Result<Reader<'_>, StoreError> {
+        let expected = self.targets(relay).await?;
+        Ok(Reader { expected, reads_own_changes: true, ..self.reader(cursor, Some(stop_at)) })
+    }
+
+    pub fn recorder<'r>(&'r self, relay: &'r Relay, command: &'r Command) -> Recorder<'r> {
+        Recorder { store: &relay.store, partition: &self.partition, places: &self.places, command, compared: None }
     }
 
     pub async fn targets(&self, relay: &Relay) -> Result<Targets, StoreError> {
-        let mut all: Vec<TargetKey> = self.target.iter().cloned().collect();
-        while self.target.is_none() {
-            let page = targets(&relay.store, Some(&self.partition.key), all.last(), PAGE_MAX).await?;
-            let is_last = page.len() < PAGE_MAX as usize;
-            all.extend(page.into_iter().map(|target| target.key));
-            if is_last {
-                break;
-            }
-        }
+        let all = match &self.target {
+            Some(only) => vec![only.clone()],
+            None => all_of(&relay.store, &self.partition.key).await?,
+        };
         let mut by_name = Targets::new();
         for target in all {
             by_name.entry(target.folded()).or_default().push(target);
@@ -160,8 +187,8 @@ pub fn next(cursor: Option<impl serde::Serialize>) -> Option<String> {
 impl Reader<'_> {
     /// The part at the cursor. `None`: all parts are done, or the time is over.
     ///
-    /// The accesses are read after the branch. Suppose that an access is on the branch but has ended in the database. If no commit was added
-    /// meanwhile, this is a real difference, and not the result of a merge after the branch was read. Only then do new commits matter.
+    /// The accesses are read after the branch. So a difference may be the result of a merge in between, unless the branch has
+    /// no new commit.
     pub async fn read(&mut self, relay: &Relay) -> Result<Option<Branch>, EffectError> {
         if self.is_finished || self.has_progressed && self.stop_at.is_some_and(|stop_at| Instant::now() + TIME_FOR_PART > stop_at) {
             return Ok(None);
@@ -184,11 +211,16 @@ impl Reader<'_> {
             found.accesses.retain(|(_, target), _| scope.target.as_ref().is_none_or(|only| target == only));
             let (own, probable): (Accesses, Accesses) = found.accesses.into_iter().partition(|((name, _), _)| scope.is_for(name));
             found.accesses = own;
-            let known = accesses::states(&relay.store, found.accesses.keys().map(|(subject, target)| (subject, target))).await?;
-            let is_settled = !known.values().any(has_ended) || forge.target_head(&project).await? == commit;
+            let targets: Vec<TargetKey> = found.within(&self.expected).flatten().cloned().collect();
+            let expected = recorded::of_targets(&relay.store, &targets).await?;
+            let mut findings = compare(&relay.store, &scope.places, &found, expected).await?;
+            if self.reads_own_changes {
+                compare_own_changes(project.at(forge, &commit), &scope.places, &mut findings).await?;
+            }
+            let is_settled = !findings.iter().any(may_be_outrun) || forge.target_head(&project).await? == commit;
             self.survey = is_settled.then_some(survey);
             if is_settled || reads == READS_MAX {
-                return Ok(Some(Branch { commit, found, probable, known, is_settled }));
+                return Ok(Some(Branch { commit, found, probable, findings, is_settled }));
             }
         }
     }
@@ -229,12 +261,14 @@ impl Reader<'_> {
 }
 
 impl Branch {
-    /// Accesses on the branch for which the database has none.
-    pub fn without_access(&self) -> impl Iterator<Item = (&(SubjectId, TargetKey), &BranchAccess)> {
-        self.found.accesses.iter().filter(|(key, _)| self.known.get(key).is_none_or(has_ended))
+    /// Whether a commit after this one cannot be the cause of the difference.
+    pub fn is_certain(&self, finding: &Finding) -> bool {
+        self.is_settled || !may_be_outrun(finding)
     }
 }
 
-fn has_ended(access: &AccessState) -> bool {
-    matches!(access.status, AccessStatus::Rejected | AccessStatus::Closed)
+/// Whether the access differs, and may have changed after the branch was read.
+fn may_be_outrun(finding: &Finding) -> bool {
+    let differs = !matches!(finding.difference, Difference::Same | Difference::Underway | Difference::Undecided);
+    differs && finding.recorded.as_ref().is_some_and(|recorded| recorded.row.updated_at.plus(ORDER_LIMIT) > recorded.row.now)
 }

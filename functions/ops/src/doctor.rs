@@ -1,5 +1,6 @@
 //! doctor: checks on the live database, queue and forge everything that Muster depends on, and finds stalled work. Writes nothing.
 
+mod accesses;
 mod holds;
 mod lost;
 mod persons;
@@ -126,6 +127,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             ));
         }
         checks.extend(stalls::examine(&relay.store).await?);
+        checks.extend(accesses::examine(&relay.store).await?);
         checks.extend(persons::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
@@ -133,6 +135,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }
+        checks.extend(accesses::examine_places(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         if let Some(groups) = gitea_groups {
             checks.extend(rules::open_groups(&relay.store, &groups).await?);
         }

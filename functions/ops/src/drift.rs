@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use api::ops::branch::{AccessName, Counted, DriftAnswer, DriftView};
+use api::ops::branch::{AccessName, Counted, DifferingAccess, DriftAnswer, DriftView};
 use pipeline::relay::{EffectError, Relay};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
@@ -11,7 +11,7 @@ use shared::read::partitions::{Partition, partitions};
 use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope, Wanted};
 use crate::clashes::{self, Owners};
-use crate::differing::{self, described};
+use crate::differing::{described, is_removed, is_without_access, name, unconfirmed};
 use crate::fields::Fields;
 
 /// Accesses of one kind that an answer lists.
@@ -26,33 +26,35 @@ fn add<Access>(counted: &mut Counted<Access>, access: Access) {
     }
 }
 
-/// Adds the accesses on the branch for which the database has none.
+/// Adds the accesses on the branch that are not recorded, or not confirmed.
 fn add_unrecorded(counted: &mut Counted<AccessName>, branch: &Branch) {
-    branch.without_access().for_each(|((subject, target), _)| add(counted, AccessName::new(subject, target)));
+    branch.findings.iter().filter(|one| is_without_access(one)).for_each(|one| add(counted, name(one)));
 }
 
 pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let wanted = Wanted::taken(&mut fields);
     let cursor = branch::after(&mut fields);
     let scope = fields.checked(wanted)?.scope(relay).await?;
-    let mut reader = scope.reader(cursor, Some(stop_at));
-    let targets = scope.targets(relay).await?;
+    let mut reader = scope.full_reader(relay, cursor, stop_at).await?;
     let mut differing = Counted::default();
     let mut without_access = Counted::default();
     let mut unreadable = Shown::default();
     let mut looked_at = 0;
     let reading = async {
         while let Some(branch) = reader.read(relay).await? {
-            let compared = differing::of_part(relay, &scope, &targets, &branch).await?;
-            looked_at += compared.looked_at;
-            compared.differing.iter().for_each(|(access, difference)| add(&mut differing, described(access, difference)));
+            for finding in branch.findings.iter().filter(|one| scope.has(one)) {
+                let difference = described(finding);
+                let is_in_force = finding.recorded.as_ref().is_some_and(|recorded| recorded.row.in_force);
+                looked_at += usize::from(difference.is_some() || is_in_force && !is_without_access(finding));
+                difference.into_iter().for_each(|one| add(&mut differing, one));
+            }
             add_unrecorded(&mut without_access, &branch);
             for (target, other) in clashes::of_part(&relay.store, &scope.partition, &branch, &Owners::new()).await? {
                 if other.is_clash {
                     unreadable.extend([other.in_words(&target, &scope.partition.key)]);
                 }
             }
-            unreadable.extend(&branch.found.unreadable);
+            unreadable.extend(branch.found.unreadable.iter().map(ToString::to_string));
             reader.pass(&branch);
         }
         Ok(())
@@ -74,8 +76,13 @@ pub async fn drift(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
 }
 
 /// The accesses on the branch for which the database has none, by partition. Each hour other partitions are read. Also returns a sentence
-/// for each partition with a branch that could not be read whole.
-pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(BTreeMap<String, Counted<AccessName>>, Vec<String>), StoreError> {
+/// for each partition with a branch that could not be read whole. Adds the unconfirmed removals to `removed`.
+pub async fn of_some(
+    relay: &Relay,
+    hour: u64,
+    until: Instant,
+    removed: &mut Vec<DifferingAccess>,
+) -> Result<(BTreeMap<String, Counted<AccessName>>, Vec<String>), StoreError> {
     let mut open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     let first = hour * PARTITIONS_MAX as u64 % open.len().max(1) as u64;
     open.rotate_left(usize::try_from(first).unwrap_or_default());
@@ -84,7 +91,7 @@ pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(BTreeM
     for scope in open.into_iter().take(PARTITIONS_MAX).map(Scope::of) {
         let key = &scope.partition.key;
         let mut unrecorded = Counted::default();
-        match tokio::time::timeout_at(until.into(), read_unrecorded(relay, &scope, &mut unrecorded)).await {
+        match tokio::time::timeout_at(until.into(), read_unrecorded(relay, &scope, &mut unrecorded, removed)).await {
             Ok(Err(EffectError::Store(error))) => return Err(error),
             Ok(read) => unasked.extend(read.err().map(|error| format!("the branch of {key}: {error}"))),
             Err(_) => unasked.push(format!("the branch of {key}: the forge did not answer in time; `muster drift` reads all of it")),
@@ -96,10 +103,18 @@ pub async fn of_some(relay: &Relay, hour: u64, until: Instant) -> Result<(BTreeM
     Ok((found, unasked))
 }
 
-async fn read_unrecorded(relay: &Relay, scope: &Scope, found: &mut Counted<AccessName>) -> Result<(), EffectError> {
+async fn read_unrecorded(
+    relay: &Relay,
+    scope: &Scope,
+    found: &mut Counted<AccessName>,
+    removed: &mut Vec<DifferingAccess>,
+) -> Result<(), EffectError> {
     let mut reader = scope.reader(Cursor::default(), None);
+    reader.expected = scope.targets(relay).await?;
     while let Some(branch) = reader.read(relay).await? {
         add_unrecorded(found, &branch);
+        let room = SHOWN_MAX.saturating_sub(removed.len());
+        removed.extend(branch.findings.iter().filter(|one| unconfirmed(one).is_some() && is_removed(one)).filter_map(described).take(room));
         reader.pass(&branch);
     }
     Ok(())

@@ -17,7 +17,6 @@ mod differing;
 mod direct;
 mod doctor;
 mod drift;
-mod ends;
 mod fields;
 mod forget;
 mod get;

@@ -4,6 +4,7 @@ mod doubt;
 
 use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
 use model::ids::SubjectId;
+use pipeline::accesses::linked;
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::read::persons::names_of;
@@ -14,7 +15,7 @@ use shared::transactions::command::{Command, CommandOutcome};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
-use crate::{ends, rules};
+use crate::rules;
 
 pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("link");
@@ -59,7 +60,7 @@ pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     if answer.is("refused") {
         return Ok(answer);
     }
-    let kept_ends = ends::bring_back(store, &all, &link.command).await?;
+    let kept_ends = linked::bring_back(store, &all, &link.command).await?;
     let is_locked_out = !locked_out(store, &[link.person.as_str()]).await?.is_empty();
     Ok(answer.and(&Linked { unknown_names, kept_ends, is_locked_out }))
 }

@@ -1,5 +1,6 @@
 //! Handles requests and accesses that have expired by the database's clock.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use model::ids::{BatchId, OperationId, Principal, RequestKey};
@@ -33,7 +34,18 @@ pub(super) async fn reject_expired_requests(relay: &Relay, report: &mut SweepRep
 /// Admits a request for every access that has expired: a grant that restores its earlier state, or else a revoke.
 pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
+    let mut compared = BTreeMap::new();
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
+        // A person's edit may be the cause. It must be recorded before further rejections end the whole access.
+        if access.expiry_rejections > 0 {
+            if !compared.contains_key(&access.target) {
+                compared.insert(access.target.clone(), pipeline::branch::compare_target(relay, &access.target).await?);
+            }
+            if !compared[&access.target] {
+                rows.note(Handled::Left);
+                continue;
+            }
+        }
         let must_end = match noted(expiry::at_end(&relay.store, &access).await.map(Some), report)? {
             // The access stays in the list until that grant is merged.
             Some(AtEnd::Return(earlier)) => !restore_earlier(relay, &access, *earlier, report).await?,

@@ -154,7 +154,9 @@ pub(super) fn approvers(access: &Access) -> String {
 }
 
 pub(super) fn reasons(access: &Access) -> String {
-    with_earlier(access.origin.reason.as_deref().unwrap_or_default(), &access.earlier_reasons.join(", "))
+    let by_hand = access.by_hand.as_ref().map(|edit| format!("{edit}{}", if edit.confirmed { "" } else { ", not confirmed" }));
+    let present: Vec<String> = access.origin.reason.iter().cloned().chain(by_hand).collect();
+    with_earlier(&present.join("; "), &access.earlier_reasons.join(", "))
 }
 
 /// Such as `cy@example.com (earlier: bob@example.com)`.

@@ -156,9 +156,15 @@ pub fn show_differing(compared: usize, count: usize, listed: &[DifferingAccess],
         return screen.say(&format!("{start}: none differs."));
     }
     screen.say(&format!("{start}: {count} {}.", form(count, "differs", "differ")));
-    let row = |one: &DifferingAccess| [one.subject_id.clone(), one.target_key.clone(), one.reason.clone()];
+    let row = |one: &DifferingAccess| {
+        let edit = one.by_hand.as_ref().map(|edit| format!(" ({edit})")).unwrap_or_default();
+        [one.subject_id.clone(), one.target_key.clone(), format!("{}{edit}", one.reason)]
+    };
     screen.table(&["PERSON", "TARGET", "REASON"], listed.iter().map(row));
-    if listed.iter().any(|one| one.gone) {
+    if listed.iter().any(|one| !one.gone || one.by_hand.is_some()) {
+        screen.say("If the entries are right, `muster adopt` confirms them.");
+    }
+    if listed.iter().any(|one| one.gone && one.by_hand.is_none()) {
         screen.say("`muster adopt` ends the accesses that are missing. After that, `muster grant` can write one again.");
     }
 }
@@ -166,13 +172,17 @@ pub fn show_differing(compared: usize, count: usize, listed: &[DifferingAccess],
 pub fn show_unrecorded(partition: &str, Counted { count, accesses }: &Counted<AccessName>, screen: &Screen) {
     if *count > 0 {
         let which = format!("{} on the branch {}", counted(*count, "access"), form(*count, "is", "are"));
-        screen.say(&format!("{which} not recorded. `muster adopt{}` records {}:", partition_option(partition), form(*count, "it", "them")));
+        let verb = if accesses.iter().any(|one| one.by_hand.is_some()) { "confirm" } else { "record" };
+        screen.say(&format!("{which} not {verb}ed. `muster adopt{}` {verb}s {}:", partition_option(partition), form(*count, "it", "them")));
         list(accesses, screen);
     }
 }
 
 fn list(accesses: &[AccessName], screen: &Screen) {
-    if !accesses.is_empty() {
+    if screen.is_terminal() && accesses.iter().any(|one| one.by_hand.is_some()) {
+        let edit = |one: &AccessName| one.by_hand.as_ref().map(ToString::to_string).unwrap_or_default();
+        screen.table(&["PERSON", "TARGET", "EDIT"], accesses.iter().map(|one| [one.subject_id.clone(), one.target_key.clone(), edit(one)]));
+    } else if !accesses.is_empty() {
         screen.table(&["PERSON", "TARGET"], accesses.iter().map(|one| [one.subject_id.clone(), one.target_key.clone()]));
     }
 }

@@ -147,7 +147,25 @@ async fn adopt_ends_nothing_unasked_after_the_files_of_a_place_have_moved() {
     push(&journey, "groups/core.yaml", Some("members: [ann, ben]\n")).await;
     push(&journey, "teams/core.yaml", None).await;
     expect(server.run(&["adopt", "-m", "again"]).await, 1, "2 accesses were not ended");
-    expect(server.run(&["accesses"]).await, 0, "ben");
+    expect(server.run(&["drift"]).await, 1, "ben\tcore");
+}
+
+#[tokio::test]
+async fn a_revoke_finds_an_entry_that_was_just_pushed_and_adopt_asks_before_it_comes_back() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[("SWEEP_EVERY_S", "3600")]).await;
+    expect(set_places(&server, PLACES).await, 0, "Changed the partition");
+    push(&journey, "teams/core.yaml", Some("members: [ann]\n")).await;
+    expect(server.run(&["adopt", "-m", "first"]).await, 0, "Adopted 1 access");
+    push(&journey, "teams/web.yaml", Some("members: [ben, finn]\n")).await;
+    expect(server.run(&["revoke", "finn", "web", "--wait"]).await, 0, "MERGED");
+    expect(server.run(&["revoke", "bne", "web"]).await, 1, "check both names");
+    expect(server.run(&["accesses"]).await, 0, " of kim, not confirmed");
+    expect(server.run(&["accesses", "--csv"]).await, 0, ",kim,false");
+    push(&journey, "teams/web.yaml", Some("members: [ben, finn]\n")).await;
+    expect(server.run(&["adopt", "-m", "again", "--yes"]).await, 1, "--take-back finn");
+    expect(server.run(&["adopt", "-m", "he is back", "--take-back", "finn"]).await, 0, "Adopted 1 access");
+    expect(server.run(&["drift"]).await, 0, "none differs");
 }
 
 #[tokio::test]

@@ -95,6 +95,19 @@ pub async fn targets(
     }
 }
 
+/// The keys of all targets of a partition.
+pub async fn all_of(store: &Store, partition: &PartitionKey) -> Result<Vec<TargetKey>, StoreError> {
+    let mut all = Vec::new();
+    loop {
+        let page = targets(store, Some(partition), all.last(), PAGE_MAX).await?;
+        let is_last = page.len() < PAGE_MAX as usize;
+        all.extend(page.into_iter().map(|target| target.key));
+        if is_last {
+            return Ok(all);
+        }
+    }
+}
+
 impl Target {
     pub fn view(&self) -> TargetView {
         TargetView {

@@ -139,7 +139,7 @@ impl Command {
                 assert_eq!(world.run(&fail(cast.batch, "earlier")).await, SettleOutcome::Settled);
             }
             Self::AcceptHead => world.sql("UPDATE merge_batch SET head_sha = ? WHERE id = ?", ("b".repeat(40), cast.batch)).await,
-            Self::LeaseBranch | Self::AdvanceBranch => {
+            Self::LeaseBranch | Self::NoteComparison | Self::AdvanceBranch => {
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
             }
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,

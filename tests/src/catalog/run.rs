@@ -18,11 +18,13 @@ use shared::read::access::reviews::persons::Reviewer;
 use shared::read::standing::Account;
 use shared::transactions::access::adopt::{Adopt, Present};
 use shared::transactions::access::bind::Bind;
+use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::drop_accesses::DropAccesses;
 use shared::transactions::access::end_absent::{Absent, EndAbsent};
 use shared::transactions::access::forget::rows::{ForgetRows, TablePosition};
 use shared::transactions::access::forget::{EndForgetting, Forget};
 use shared::transactions::access::names::{LinkNames, LinkSource, UnlinkName};
+use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::access::review::{Review, Seen};
 use shared::transactions::access::set_lockout::SetLockout;
 use shared::transactions::admit::proposals::Decide;
@@ -131,6 +133,10 @@ impl Command {
             }
             Self::Unlink => spawned(store, UnlinkName { name: subject(&cast.subject("erin")), command: ordered("unlink") }),
             Self::Adopt => spawned(store, adoption(&own, &cast.subject("dave"), "db")),
+            Self::NoteComparison => {
+                let head = ComparedHead { project: "acme/access".into(), branch: "main".into(), head: "c".repeat(40) };
+                spawned(store, NoteComparison::Begun(head))
+            }
             Self::EndAbsent => spawned(store, end_absent(&own, cast)),
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {
@@ -331,7 +337,7 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
     let Request { subject, target, .. } = grant(subject, on);
     let file = FileChange { path: format!("access/{on}/{subject}.json"), content: Some("{}\n".into()), base: None };
     let change = request::GrantChange::of(request::Writes::of_files(vec![file]));
-    let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None };
+    let present = Present { subject, target, operation: operation_of(own), change, expires_at: None, from: None, by_hand: None };
     Adopt {
         partition: partition_key("default"),
         partition_version: None,
@@ -339,14 +345,22 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
         actor: principal(OPERATOR),
         person: None,
         reason: "it was there".into(),
+        compared: None,
     }
 }
 
 /// Ends the access of alice.
 fn end_absent(own: &str, cast: &Cast) -> EndAbsent {
     let Request { subject, target, .. } = grant(&cast.subject("alice"), "db");
-    let accesses = vec![Absent { subject, target, granted_by: cast.member.clone(), operation: operation_of(own) }];
-    EndAbsent { partition: partition_key("default"), accesses, actor: principal(OPERATOR), person: None, reason: "it is gone".into() }
+    let accesses = vec![Absent { subject, target, granted_by: cast.member.clone(), operation: operation_of(own), by_hand: None }];
+    EndAbsent {
+        partition: partition_key("default"),
+        accesses,
+        actor: principal(OPERATOR),
+        person: None,
+        reason: "it is gone".into(),
+        compared: None,
+    }
 }
 
 /// The order to forget alice, always under the same pseudonym.

@@ -14,13 +14,20 @@ use shared::transactions::access::end_absent::{Absent, EndAbsent, EndAbsentOutco
 use crate::places::{CORE, file, finish, order, push, set_places, with_places};
 
 fn ending(granted_by: &OperationId) -> EndAbsent {
-    let access = Absent { subject: subject("alice"), target: target("db"), granted_by: granted_by.clone(), operation: OperationId::new() };
+    let access = Absent {
+        subject: subject("alice"),
+        target: target("db"),
+        granted_by: granted_by.clone(),
+        operation: OperationId::new(),
+        by_hand: None,
+    };
     EndAbsent {
         partition: partition_key("default"),
         accesses: vec![access],
         actor: principal(OPERATOR),
         person: None,
         reason: "gone".into(),
+        compared: None,
     }
 }
 

@@ -17,6 +17,7 @@ fn adoption(from: Option<AccessState>) -> Adopt {
         change: GrantChange::of(Writes::of_files(vec![file])),
         expires_at: None,
         from,
+        by_hand: None,
     };
     Adopt {
         partition: partition_key("default"),
@@ -25,6 +26,7 @@ fn adoption(from: Option<AccessState>) -> Adopt {
         actor: principal(OPERATOR),
         person: None,
         reason: "it was there".into(),
+        compared: None,
     }
 }
 
@@ -59,5 +61,7 @@ async fn only_an_ended_and_unchanged_access_is_adopted() {
     let _ = world.run(&withdraw(&ended)).await;
     assert_eq!(adopted(AccessStatus::Closed, known).await, AdoptOutcome::Preempted, "it changed since it was read");
     assert_eq!(adopted(AccessStatus::Closed, version().await).await, AdoptOutcome::Adopted);
+    assert_eq!(adopted(AccessStatus::Active, known).await, AdoptOutcome::Preempted, "the access in force has another version");
+    assert_eq!(adopted(AccessStatus::Active, version().await).await, AdoptOutcome::Adopted);
     world.assert_invariants().await;
 }

@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 44] = [
+const STATELESS: [&str; 45] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -37,6 +37,7 @@ const STATELESS: [&str; 44] = [
     "link",
     "move_files",
     "note_branch",
+    "note_comparison",
     "note_forge",
     "note_head",
     "note_look",

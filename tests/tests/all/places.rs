@@ -1,5 +1,6 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
+mod by_hand;
 mod offboarding;
 mod reading;
 mod renaming;

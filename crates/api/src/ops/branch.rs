@@ -3,17 +3,21 @@
 use serde::{Deserialize, Serialize};
 
 use super::Changed;
+use crate::accesses::ByHand;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccessName {
     pub subject_id: String,
     pub target_key: String,
+    /// An edit that Muster has recorded, and that `adopt` must confirm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by_hand: Option<ByHand>,
 }
 
 impl AccessName {
     pub fn new(subject: &impl ToString, target: &impl ToString) -> Self {
-        Self { subject_id: subject.to_string(), target_key: target.to_string() }
+        Self { subject_id: subject.to_string(), target_key: target.to_string(), by_hand: None }
     }
 }
 
@@ -28,6 +32,18 @@ pub struct DifferingAccess {
     /// Its file or its entry is missing.
     pub gone: bool,
     pub reason: String,
+    /// An edit that Muster has recorded, and that `adopt` must confirm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub by_hand: Option<ByHand>,
+}
+
+/// An end that will not happen: its list is gone, or a person has replaced its temporary role.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LostEnd {
+    pub subject_id: String,
+    pub target_key: String,
+    pub expires_at: String,
 }
 
 /// The first accesses, and the number of all.
@@ -52,7 +68,7 @@ pub struct DriftView {
     /// The `after` of the next order.
     pub next: Option<String>,
     pub differing: Counted<DifferingAccess>,
-    /// Accesses on the branch that are not recorded.
+    /// Accesses on the branch that are not recorded, or not confirmed.
     pub without_access: Counted<AccessName>,
     #[serde(default)]
     pub unreadable: Vec<String>,
@@ -89,6 +105,11 @@ pub struct Adopted {
     pub ended: Counted<AccessName>,
     /// Accesses that the branch does not have, and that this order has not ended.
     pub absent: Counted<AccessName>,
+    /// Ended accesses, and entries of persons who are locked out, that `take_back` does not name. `refused` has them, too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub returned: Vec<AccessName>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub lost_ends: Vec<LostEnd>,
     /// Accesses and files for which there was no time.
     pub left: usize,
     pub refused: Vec<String>,

@@ -59,6 +59,8 @@ orders! {
         target_key: Option<String>,
         /// How many of the accesses that the branch does not have may end.
         end_at_most: usize,
+        /// The persons whose returned entries stay.
+        take_back: Vec<String>,
         after: Option<String>,
     }
     /// `only_values` must be true.

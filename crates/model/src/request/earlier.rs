@@ -39,6 +39,29 @@ impl GrantChange {
         if self.is_temporary { self.earlier_at(end).or(self.by_hand()) } else { None }
     }
 
+    /// The last of the states that return, one after the other, if this grant ends at this time.
+    pub fn last_after(&self, end: Moment) -> Option<&Earlier> {
+        let next = self.after(end).filter(|state| state.expires_at != Some(Moment::EPOCH))?;
+        next.expires_at.and_then(|end| next.granted.last_after(end)).or(Some(next))
+    }
+
+    /// The temporary state that this grant has replaced before its end.
+    pub fn cut_short(&self) -> Option<&Earlier> {
+        self.earlier.as_deref().filter(|state| !self.is_temporary && state.granted.is_temporary)
+    }
+
+    /// If `from` and `to` each have one file, gives the first one the path of the second, in this grant and in its earlier states.
+    pub fn move_file(&mut self, from: &Self, to: &Self) {
+        let ([old], [new]) = (&Vec::from_iter(from.paths())[..], &Vec::from_iter(to.paths())[..]) else { return };
+        let edited = self.writes.edits.iter_mut().chain(&mut self.undo).map(|file| &mut file.path);
+        for path in self.writes.files.iter_mut().map(|file| &mut file.path).chain(edited).filter(|path| path.as_str() == *old) {
+            *path = (*new).to_owned();
+        }
+        if let Some(earlier) = &mut self.earlier {
+            earlier.granted.move_file(from, to);
+        }
+    }
+
     /// The files and edits that were on the branch before this temporary grant, although the person had no access.
     pub fn by_hand(&self) -> Option<&Earlier> {
         let mut states = std::iter::successors(self.earlier.as_deref(), |state| state.granted.earlier.as_deref());

@@ -1,7 +1,10 @@
 //! The result that a request wants in the places of a layout. A round computes the edits from the target branch.
 
+use std::collections::BTreeSet;
+
 use places::{Attributes, Wish};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::change::{Change, GrantChange};
 use super::writes::FileEdit;
@@ -18,7 +21,19 @@ pub struct Implied {
     pub name: Option<SubjectId>,
 }
 
+/// A file may have a number as a text, or a role in another letter case.
+pub fn is_same_attribute(one: &Value, other: &Value) -> bool {
+    let text = |value: &Value| value.as_str().map_or_else(|| edits::rounded(value).to_string(), edits::folded);
+    one == other || text(one) == text(other)
+}
+
 impl GrantChange {
+    /// The files that it has written, or in which it has entries.
+    pub fn paths(&self) -> BTreeSet<&str> {
+        let edited = self.writes.edits.iter().chain(&self.undo).map(|file| file.path.as_str());
+        self.writes.files.iter().map(|file| file.path.as_str()).chain(edited).collect()
+    }
+
     pub fn listed(attributes: Attributes) -> Self {
         Self { listed: Some(attributes), ..Self::default() }
     }

@@ -26,7 +26,7 @@ use crate::state::Action;
 pub use body::{EDITS_MAX, FILES_MAX, check_reason};
 pub use change::{Change, GrantChange, RevokeChange, ValueChange};
 pub use earlier::Earlier;
-pub use entries::Implied;
+pub use entries::{Implied, is_same_attribute};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use purpose::{Purpose, Undoing};
 pub use replace::{is_same, replace};

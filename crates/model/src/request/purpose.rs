@@ -1,6 +1,6 @@
 //! Facts about a grant or a revoke that a round needs besides the change. They are read with the change, and are not stored in it.
 
-use places::Access;
+use places::{Access, Attributes};
 
 use super::change::{Change, GrantChange};
 use super::writes::FileEdit;
@@ -14,6 +14,10 @@ pub struct Purpose {
     pub shared: Vec<FileEdit>,
     /// Of a revoke: the linked names of the person, whose entries go, too.
     pub other_names: Vec<SubjectId>,
+    /// Of a grant that changes an access: the attributes that its entry should have until then.
+    pub replaced: Option<Attributes>,
+    /// Of a grant: an earlier batch may have put it on the branch. If not, an equal entry is a person's.
+    pub may_have_landed: bool,
 }
 
 /// How a revoke undoes its grant.
@@ -27,7 +31,7 @@ pub struct Undoing {
 
 impl Purpose {
     pub fn of(access: Access) -> Self {
-        Self { access, shared: Vec::new(), other_names: Vec::new() }
+        Self { access, shared: Vec::new(), other_names: Vec::new(), replaced: None, may_have_landed: true }
     }
 
     /// The access under each of the other names.

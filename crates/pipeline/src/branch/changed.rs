@@ -9,7 +9,7 @@ use shared::transactions::sweep::note_branch::BranchNote;
 use super::line::Line;
 use super::moves::Moves;
 use super::spans::{Scope, Span, Spans};
-use super::{ChangedFile, note, values};
+use super::{ChangedFile, accesses, note, values};
 use crate::contents::exist;
 use crate::forge::{ForgeError, Kind, PathQuery};
 use crate::relay::EffectError;
@@ -45,11 +45,15 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
         let (is_deleted, path) = part.last().map(rank).unwrap_or_default();
         progress = BranchNote::PartDone { read_number, part: DonePart { head: head.clone(), is_deleted, path: path.to_owned() } };
     }
+    if spans.has_gap {
+        accesses::record_all(relay, moved, scope.partitions).await?;
+    }
     Ok(moves.halves)
 }
 
 async fn follow_part(scope: Scope<'_>, spans: &Spans, files: &[ChangedFile]) -> Result<(), EffectError> {
-    values::record(scope, spans, files).await
+    values::record(scope, spans, files).await?;
+    accesses::record(scope.relay, scope.moved, scope.partitions, files).await
 }
 
 fn rank(file: &ChangedFile) -> (bool, &str) {

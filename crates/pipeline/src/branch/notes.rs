@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
 use shared::StoreError;
+use shared::read::access::comparisons;
 use shared::read::sweep::branches::{self, RecentBatch, Unnoted};
 use shared::transactions::sweep::note_branch::BranchNote;
 use shared::transactions::values::note_head::NoteHead;
@@ -22,7 +23,7 @@ const PROMPT_US: i64 = 5_000_000;
 /// After this time, a process leaves further changes to the next admission or sweep, and does its own work.
 const READING_FOR_OTHERS: Duration = Duration::from_secs(10);
 
-/// Follows the branch while it has changes without a noted head. If another process does that already, it returns at once: that process
+/// Follows the branch while it [is awaited](is_awaited). If another process does that already, it returns at once: that process
 /// looks for new changes after its read. If the forge does not answer, a later read notes the head.
 ///
 /// # Errors
@@ -30,7 +31,7 @@ const READING_FOR_OTHERS: Duration = Duration::from_secs(10);
 pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), StoreError> {
     let store = &relay.store;
     let begun = Instant::now();
-    while begun.elapsed() < READING_FOR_OTHERS && !branches::unnoted(store, &project.path, &project.target_branch).await?.is_empty() {
+    while begun.elapsed() < READING_FOR_OTHERS && is_awaited(relay, project).await? {
         if position(store, project).await?.is_leased || !note(store, project, BranchNote::Leased).await? {
             break;
         }
@@ -46,6 +47,13 @@ pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), Store
         }
     }
     Ok(())
+}
+
+/// Whether the branch has a change without a noted head, or a comparison that is due.
+async fn is_awaited(relay: &Relay, ProjectRef { path, target_branch, .. }: &ProjectRef) -> Result<bool, StoreError> {
+    let store = &relay.store;
+    Ok(!branches::unnoted(store, path, target_branch).await?.is_empty()
+        || !comparisons::due(store, path, target_branch, None).await?.is_empty())
 }
 
 /// What a read knows about the times of the new commits.

@@ -122,6 +122,7 @@ impl<'r> Reading<'r> {
             tracing::error!(event = "alarm", alarm = "merges_not_checked", project = project.path, branch = project.target_branch, head);
         }
         let half_moves = Box::pin(self.follow_files(&moved, &mut skipped)).await?;
+        skipped.if_failed("the postponed entries", super::accesses::record_due(relay, &moved, position.now).await)?;
         self.tell_of(&skipped.steps, head).await?;
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
         if from == Some(head) && occasion == Occasion::Other && position.failures == 0 && !has_new_merge && position.begun_heads.is_empty()

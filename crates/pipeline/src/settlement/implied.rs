@@ -80,7 +80,7 @@ async fn record_as_read(store: &Store, batch: &Batch, implied: &Implied) -> Resu
         let (subject, target) = access;
         match granted {
             Some(change) if status.is_none_or(AccessStatus::is_reappliable) => {
-                added.push(Present { subject, target, operation: OperationId::new(), change, expires_at: None, from });
+                added.push(Present { subject, target, operation: OperationId::new(), change, expires_at: None, from, by_hand: None });
             }
             // This revoke finds no entry in the next round, and closes the access.
             None if status == Some(AccessStatus::Active) => {
@@ -100,6 +100,7 @@ async fn record_as_read(store: &Store, batch: &Batch, implied: &Implied) -> Resu
             actor: Principal::muster(),
             person: None,
             reason,
+            compared: None,
         };
         // The batch must end in any case. `drift` shows an access that is not recorded.
         match store.run(&transaction).await {

@@ -23,13 +23,34 @@ pub enum BranchAccess {
     Entries(Box<GrantChange>),
 }
 
+/// A file, or an entry in it, that cannot be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Unreadable {
+    pub path: String,
+    /// For people. It begins with the path.
+    sentence: String,
+}
+
+impl Unreadable {
+    fn because(path: &str, cause: impl std::fmt::Display) -> Self {
+        Self { path: path.to_owned(), sentence: format!("{path}: {cause}") }
+    }
+}
+
+impl std::fmt::Display for Unreadable {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.sentence)
+    }
+}
+
 #[derive(Debug, Default)]
 pub struct Part {
     pub accesses: Accesses,
     /// The targets that have a list, also an empty one.
     pub targets: BTreeSet<TargetKey>,
-    /// Files and entries that cannot be read, each with the reason.
-    pub unreadable: Vec<String>,
+    pub unreadable: Vec<Unreadable>,
+    /// The files that may hide an entry of this part. They include the shared files, which only the first part reports.
+    pub unreadable_paths: BTreeSet<String>,
     /// Numbers of the places that found a list or an entry.
     pub matched: BTreeSet<usize>,
     /// Folded name of the last target of the part before.
@@ -46,10 +67,10 @@ pub(super) struct Findings {
     /// By folded target, each with the blob of its file.
     entries: BTreeMap<String, Vec<(Entry, String)>>,
     /// By their folded names.
-    targets: BTreeMap<String, String>,
+    pub targets: BTreeMap<String, String>,
     /// Folded.
     pub possible_targets: BTreeSet<String>,
-    pub unreadable: Vec<String>,
+    pub unreadable: Vec<Unreadable>,
     matched: BTreeSet<usize>,
 }
 
@@ -57,7 +78,7 @@ impl BranchAccess {
     pub fn paths(&self) -> BTreeSet<&str> {
         match self {
             Self::File { path, .. } => BTreeSet::from([path.as_str()]),
-            Self::Entries(granted) => granted.undo.iter().map(|file| file.path.as_str()).collect(),
+            Self::Entries(granted) => granted.paths(),
         }
     }
 }
@@ -66,7 +87,7 @@ impl Findings {
     pub fn add(&mut self, places: &Places, only: Only<'_>, file: &FolderEntry, text: Result<String, String>) {
         let text = match text {
             Ok(text) => text,
-            Err(why) => return self.unreadable.push(format!("{}: {why}", file.path)),
+            Err(why) => return self.unreadable.push(Unreadable::because(&file.path, why)),
         };
         let mut reading = places.read(&file.path, &text);
         let target = only.target.map(TargetKey::folded);
@@ -79,7 +100,7 @@ impl Findings {
         }
         self.targets.extend(reading.targets.into_iter().filter(|name| is_wanted(&target, name)).map(|name| (edits::folded(&name), name)));
         self.possible_targets.extend(reading.possible_targets.iter().map(|name| edits::folded(name)));
-        self.unreadable.append(&mut reading.unreadable);
+        self.unreadable.extend(reading.unreadable.into_iter().map(|sentence| Unreadable { path: file.path.clone(), sentence }));
         self.matched.append(&mut reading.matched);
     }
 }
@@ -95,6 +116,7 @@ impl Part {
     ) -> Self {
         let Findings { entries, targets, unreadable, matched, .. } = own;
         let mut part = Self { unreadable, matched, after: range.0, last: range.1, files_left, ..Self::default() };
+        part.unreadable_paths = part.unreadable.iter().chain(&shared.unreadable).map(|one| one.path.clone()).collect();
         if part.after.is_none() {
             part.unreadable.extend(shared.unreadable.iter().cloned());
             part.matched.extend(&shared.matched);
@@ -118,7 +140,7 @@ impl Part {
                 self.accesses.insert(key, BranchAccess::Entries(Box::new(GrantChange::of_entries(places, &entries))));
             }
             Ok(key) => drop(self.accesses.insert(key, BranchAccess::File { path: first.path.clone(), blob_id: blob_id.clone() })),
-            Err(why) => self.unreadable.push(format!("{}: {why}", first.path)),
+            Err(why) => self.unreadable.push(Unreadable::because(&first.path, why)),
         }
     }
 

@@ -56,6 +56,6 @@ fn deserted(rule: &Rule, persons: &Persons) -> Option<String> {
     Some(format!("no proposal of the rule {} can get its approvals ({cause})", rule.name))
 }
 
-fn first_of(all: &[String]) -> String {
+pub(super) fn first_of(all: &[String]) -> String {
     if all.len() <= NAMED_MAX { all.join(", ") } else { format!("{}, and more", all[..NAMED_MAX].join(", ")) }
 }

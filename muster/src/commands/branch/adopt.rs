@@ -1,5 +1,7 @@
 //! `muster adopt`: records the accesses of the target branch. If the branch lacks some recorded ones, a second pass ends them.
 
+use std::collections::BTreeMap;
+
 use api::ops::branch::{AccessName, AdoptAnswer, AdoptState, Adopted, Counted};
 use api::ops::{Outcome, orders};
 use clap::Args;
@@ -12,6 +14,7 @@ use crate::commands::operate::{can_ask, is_confirmed};
 use crate::commands::operate::words::{counted, form, result, sentences};
 use crate::commands::orders::Signed;
 use crate::commands::paged::{InParts, all_parts, join};
+use crate::moment::at;
 use crate::screen::Screen;
 
 /// `adopt` ends so many accesses without a question.
@@ -23,14 +26,18 @@ pub struct Adopt {
     which: WhichAccesses,
     #[command(flatten)]
     signed: Signed,
-    /// Do not ask before accesses end, even if they are more than 10 or a place matches nothing
+    /// Do not ask before accesses end, even if they are more than 10, a place matches nothing, or an end is lost
     #[arg(long, short)]
     yes: bool,
+    /// Keep this person's entries, although their access had ended or the person was offboarded; repeat the option for several persons
+    #[arg(long, value_name = "PERSON")]
+    take_back: Vec<String>,
 }
 
-pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen: &Screen) -> Result<(), Failure> {
-    let (order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
+pub async fn adopt(client: &Client, Adopt { which, signed, yes, take_back }: Adopt, screen: &Screen) -> Result<(), Failure> {
+    let (mut order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
     label.tell(screen);
+    order.take_back = take_back;
     let mut answered = adopt_all(client, &order, &signed, screen).await?;
     let new_values = match &order.partition {
         Some(partition) => super::adopt_values(client, partition, &signed, screen).await?,
@@ -38,10 +45,13 @@ pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen:
     };
     let absent = &answered.typed.more.absent;
     // If a place matches nothing, its files may have moved with all their accesses.
-    let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty();
-    if absent.count > 0 && !signed.dry_run && (yes || needs_no_question || may_end(absent, screen)) {
+    let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty() && !loses_end(&answered.typed.more);
+    let ends = absent.count > 0 && !signed.dry_run && (yes || needs_no_question || may_end(&answered.typed.more, screen));
+    let take_back = if signed.dry_run { Vec::new() } else { taken_back(&answered.typed.more.returned, screen) };
+    if ends || !take_back.is_empty() {
         // The limit keeps the accesses that vanish after the question from adding to their number.
-        let second = adopt_all(client, &orders::Adopt { end_at_most: absent.count, ..order }, &signed, screen).await?.typed;
+        let end_at_most = if ends { absent.count } else { 0 };
+        let second = adopt_all(client, &orders::Adopt { end_at_most, take_back, ..order }, &signed, screen).await?.typed;
         answered.update(|answer| add_second_pass(answer, second));
     }
     if new_values > 0 {
@@ -68,19 +78,52 @@ pub async fn adopt(client: &Client, Adopt { which, signed, yes }: Adopt, screen:
     adoption_verdict(&answered.typed)
 }
 
+/// Whether an absent access has an end, and may only have moved with its list.
+fn loses_end(found: &Adopted) -> bool {
+    found
+        .lost_ends
+        .iter()
+        .any(|end| found.absent.accesses.iter().any(|one| one.subject_id == end.subject_id && one.target_key == end.target_key))
+}
+
+/// Asks at the terminal about each person, and returns those whose entries stay.
+fn taken_back(returned: &[AccessName], screen: &Screen) -> Vec<String> {
+    let mut by_person: BTreeMap<String, Vec<AccessName>> = BTreeMap::new();
+    for one in returned.iter().filter(|_| can_ask(screen)) {
+        by_person.entry(one.subject_id.clone()).or_default().push(one.clone());
+    }
+    by_person.retain(|person, entries| {
+        screen.say(&format!("{person} was offboarded, or these accesses had ended. The branch has them again:"));
+        list(entries, screen);
+        is_confirmed(&format!("Let {person} keep {}", counted(entries.len(), "access")))
+    });
+    by_person.into_keys().collect()
+}
+
+fn show_lost_ends(found: &Adopted, screen: &Screen) {
+    if !found.lost_ends.is_empty() {
+        screen.say("These ends will not happen, because the list is gone or a person has changed the role. `muster grant` sets a new end:");
+        let rows = found.lost_ends.iter().map(|end| [end.subject_id.clone(), end.target_key.clone(), at(&end.expires_at)]);
+        screen.table(&["PERSON", "TARGET", "END"], rows);
+    }
+}
+
 /// Asks the person at the terminal.
-fn may_end(absent: &Counted<AccessName>, screen: &Screen) -> bool {
+fn may_end(found: &Adopted, screen: &Screen) -> bool {
+    let absent = &found.absent;
     if !can_ask(screen) {
         return false;
     }
     screen.say(&format!("The places find no entry for {}:", counted(absent.count, "recorded access")));
     list_counted(absent, screen);
+    show_lost_ends(found, screen);
     screen.say("If a file has moved, correct the places instead. Muster makes no commit.");
     is_confirmed(&format!("Record the end of {}", counted(absent.count, "access")))
 }
 
 /// The second pass has ended accesses, and has seen the newer branch.
-fn add_second_pass(answer: &mut AdoptAnswer, second: AdoptAnswer) {
+fn add_second_pass(answer: &mut AdoptAnswer, mut second: AdoptAnswer) {
+    join(std::mem::take(&mut answer.more.lost_ends), &mut second.more.lost_ends);
     let adopted = answer.adopted() + second.adopted();
     answer.after = Some(AdoptState { adopted: Some(adopted), ended: second.more.ended.count, accesses: None });
     if answer.outcome == Outcome::Already {
@@ -145,6 +188,8 @@ impl InParts for orders::Adopt {
         }
         join(earlier.unreadable, &mut sum.unreadable);
         join(earlier.unmatched, &mut sum.unmatched);
+        join(earlier.returned, &mut sum.returned);
+        join(earlier.lost_ends, &mut sum.lost_ends);
         join(earlier.refused, &mut sum.refused);
     }
 
@@ -174,6 +219,8 @@ fn show_adopted(answer: &AdoptAnswer, signed: &Signed, screen: &Screen) {
         let absent = format!("{} that the branch does not have", counted(found.absent.count, "access"));
         screen.say(&if signed.dry_run {
             format!("Nothing was changed. The command would end {absent}:")
+        } else if found.absent.accesses.iter().any(|one| one.by_hand.is_some()) {
+            format!("Nobody has confirmed the end of {absent}:")
         } else {
             format!("Muster still lists {absent}:")
         });
@@ -187,6 +234,7 @@ fn show_adopted(answer: &AdoptAnswer, signed: &Signed, screen: &Screen) {
 
 pub fn show_unadopted(answer: &AdoptAnswer, screen: &Screen) {
     let found = &answer.more;
+    show_lost_ends(found, screen);
     sentences("not adopted", &found.refused, screen);
     sentences("not read", &found.unreadable, screen);
     sentences("no match", &found.unmatched, screen);

@@ -9,7 +9,7 @@ mod statements;
 use std::ops::Bound::{Excluded, Unbounded};
 
 use api::MergeRequestView;
-use api::accesses::Access;
+use api::accesses::{Access, ByHand};
 use api::lists::Listed;
 use model::columns::{by_code, truth};
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -65,6 +65,8 @@ pub struct AccessView {
     pub operation_id: OperationId,
     #[serde(skip_deserializing)]
     pub merge_request: Option<MergeRequestView>,
+    #[serde(skip_deserializing)]
+    pub by_hand: Option<ByHand>,
 }
 
 impl AccessView {
@@ -93,6 +95,7 @@ impl From<AccessView> for Access {
             expires_at: view.expires_at,
             operation_id: view.operation_id.to_string(),
             merge_request: view.merge_request,
+            by_hand: view.by_hand,
         }
     }
 }

@@ -1,14 +1,14 @@
-//! Accesses that are in force, with the files that their grants wrote.
+//! Accesses that are in force, and their states.
 
 use std::collections::BTreeMap;
 
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use model::request::{GrantChange, OFFBOARD_REASON};
+use model::request::OFFBOARD_REASON;
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::prelude::FromRow;
 use serde_json::json;
 
-use crate::access::{has_open_grant, in_force};
+use crate::access::in_force;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::store::Store;
@@ -31,10 +31,6 @@ pub struct Access {
     pub target: TargetKey,
     #[mysql(rename = "partition_key")]
     pub partition: PartitionKey,
-    #[mysql(rename = "operation_id")]
-    pub granted_by: OperationId,
-    #[mysql(rename = "content", json)]
-    pub granted: GrantChange,
 }
 
 /// Number of ACTIVE accesses, and the hour by the database's clock.
@@ -45,27 +41,11 @@ const COUNT_ACTIVE: &str = sql!(
 );
 
 const LIST_ACTIVE: &str = sql!(
-    "/* accesses.list_active */ SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, c.content FROM ( \
+    "/* accesses.list_active */ SELECT b.subject_id, b.target_key, o.partition_key FROM ( \
         SELECT subject_id, target_key, status, granted_by_operation_id FROM binding FORCE INDEX (idx_status_expires) \
         WHERE status = {AccessStatus::Active} ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?) AS b \
-    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content c FORCE INDEX (PRIMARY) ON c.operation_id = o.operation_id WHERE ",
+    STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.granted_by_operation_id WHERE ",
     in_force!("b", "o")
-);
-
-/// Accesses of these targets after the given one, by target and subject.
-const LIST_ACTIVE_OF_TARGETS: &str = sql!(
-    "/* accesses.list_active_of_targets */ SELECT binding.subject_id, binding.target_key, granted.partition_key, granted.operation_id, \
-        content.content \
-    FROM JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$')) AS asked \
-    STRAIGHT_JOIN binding FORCE INDEX (idx_target_status) \
-        ON binding.target_key = asked.target_key AND binding.status = {AccessStatus::Active} \
-    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
-    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
-    WHERE ",
-    in_force!("binding", "granted"),
-    " AND (binding.target_key > ? OR (binding.target_key = ? AND binding.subject_id > ?)) \
-    ORDER BY binding.target_key, binding.subject_id LIMIT ?"
 );
 
 /// Accesses of one person that have not ended, each with its last request.
@@ -87,13 +67,6 @@ const READ_NEWER_OFFBOARD: &str = sql!(
     "/* accesses.read_newer_offboard */ \
     SELECT 1 FROM binding b FORCE INDEX (PRIMARY) STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.subject_id = ? AND b.target_key = ? AND o.action = {Action::Revoke} AND o.reason LIKE ? AND o.operation_id > ?"
-);
-
-const READ_STILL_ACTIVE: &str = sql!(
-    "/* accesses.read_still_active */ SELECT 1 FROM binding FORCE INDEX (PRIMARY) \
-    WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Active} AND granted_by_operation_id = ? \
-      AND NOT ",
-    has_open_grant!("binding")
 );
 
 const READ_ACCESSES: &str = sql!(
@@ -133,12 +106,6 @@ pub async fn some(store: &Store, limit: u64) -> Result<Sample, StoreError> {
     let (count, hour) = store.first::<(u64, u64)>(COUNT_ACTIVE, ()).await?.unwrap_or_default();
     let skip = hour % count.div_ceil(limit).max(1) * limit;
     Ok(Sample { accesses: store.rows(LIST_ACTIVE, (limit, skip)).await?, count, hour })
-}
-
-/// At most `limit` accesses of these targets, by target and subject, after the given access.
-pub async fn of_targets(store: &Store, targets: &[TargetKey], after: Option<&Access>, limit: usize) -> Result<Vec<Access>, StoreError> {
-    let (target, subject) = after.map_or(("", ""), |access| (access.target.as_str(), access.subject.as_str()));
-    store.rows(LIST_ACTIVE_OF_TARGETS, (json!(targets).to_string(), target, target, subject, limit)).await
 }
 
 /// An access that has not ended, with its last request.
@@ -184,9 +151,4 @@ pub async fn is_offboarded_since(
     request: &OperationId,
 ) -> Result<bool, StoreError> {
     Ok(store.first::<(i64,)>(READ_NEWER_OFFBOARD, (subject, target, format!("{OFFBOARD_REASON}%"), request)).await?.is_some())
-}
-
-/// Whether the access is still in force as it was read. A revoke or a change shows in the access before its file is changed.
-pub async fn is_active_still(store: &Store, access: &Access) -> Result<bool, StoreError> {
-    Ok(store.first::<i64>(READ_STILL_ACTIVE, (&access.subject, &access.target, &access.granted_by)).await?.is_some())
 }

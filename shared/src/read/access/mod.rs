@@ -2,6 +2,7 @@
 
 pub mod access_list;
 pub mod accesses;
+pub mod comparisons;
 pub mod logins;
-pub mod renamed;
+pub mod recorded;
 pub mod reviews;

@@ -21,17 +21,24 @@ use crate::store::Store;
 /// Contents read by one statement: at most this many requests of at most 256 KiB.
 const CONTENT_CHUNK: usize = 50;
 
-/// Each request with its content. A revoke also has the grant of its access.
+/// Each request with its content. A revoke, and a grant that is still changing its access, also have the grant of that access.
+///
+/// Muster has closed a batch with the code `conflict` because of a commit of others, and has seen that it was not merged.
 const READ_CONTENTS: &str = sql!(
     "/* changes.read_contents */ \
     SELECT request.operation_id, content.content, request.partition_key, request.subject_id, request.target_key, request.action, \
         request.requested_by, request.reason, granted.operation_id AS granted_by, granted_content.content AS granted, \
-        COALESCE(granted.status = {OperationStatus::Merged}, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed \
+        COALESCE(granted.status = {OperationStatus::Merged}, 0) AS is_granted, target.closed_at IS NOT NULL AS is_target_closed, \
+        request.action = {Action::Grant} AND 0 < (SELECT COUNT(*) FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
+            STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = earlier.batch_id \
+            WHERE earlier.operation_id = request.operation_id AND earlier.outcome IS NOT NULL \
+                AND (batch.late_merged_at IS NOT NULL OR NOT batch.code <=> 'conflict')) AS may_have_landed \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = asked.operation_id \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     LEFT JOIN binding FORCE INDEX (PRIMARY) \
-        ON request.action = {Action::Revoke} AND binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
+        ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
+        AND (request.action = {Action::Revoke} OR request.changes = 1 AND binding.operation_id = request.operation_id) \
     LEFT JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
     LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
     LEFT JOIN operation_content granted_content FORCE INDEX (PRIMARY) ON granted_content.operation_id = granted.operation_id"
@@ -66,6 +73,7 @@ struct Row {
     granted: Option<String>,
     is_granted: bool,
     is_target_closed: bool,
+    may_have_landed: bool,
 }
 
 /// The changes of these requests, in their order. Requests with a purged content are left out.
@@ -140,15 +148,16 @@ impl Row {
 /// Also says whether it matters that another grant may have made the same edits: for their undo, and for a temporary grant.
 fn with_purpose(row: &Row) -> Result<(Change, bool), StoreError> {
     let mut change = Change::from_stored(row.action, &row.content).map_err(|why| unreadable(&row.operation_id, &why))?;
+    let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed_grant(id, content)).transpose()?;
     let may_share = match &mut change {
         Change::Value(_) => false,
         Change::Grant(grant) => {
             grant.is_restore = row.is_by_expiry();
-            grant.purpose = Some(Purpose::of(row.access()));
+            let replaced = granted.and_then(|granted| granted.listed);
+            grant.purpose = Some(Purpose { replaced, may_have_landed: row.may_have_landed, ..Purpose::of(row.access()) });
             grant.own_temporary().is_some() && !grant.writes.edits.is_empty()
         }
         Change::Revoke(revoke) => {
-            let granted = row.granted_by.as_ref().zip(row.granted.as_ref()).map(|(id, content)| parsed_grant(id, content)).transpose()?;
             complete_revoke(revoke, granted.as_ref(), row);
             revoke.undoing.is_some() && granted.is_some_and(|granted| !granted.writes.edits.is_empty())
         }
@@ -173,7 +182,7 @@ fn complete_revoke(revoke: &mut RevokeChange, granted: Option<&GrantChange>, row
     let is_found = |file: &&FileEdit| found.is_some_and(|found| found.writes.edits.iter().any(|own| own.collides(file)));
     let shared = revoke.writes.edits.iter().filter(is_found).cloned().collect();
     let other_names = revoke.implied.iter().filter_map(|one| one.name.clone()).collect();
-    revoke.purpose = Some(Purpose { access: row.access(), shared, other_names });
+    revoke.purpose = Some(Purpose { shared, other_names, ..Purpose::of(row.access()) });
     if is_undo {
         let needs_file = row.is_granted && !row.is_target_closed && found.is_none_or(GrantChange::is_empty);
         let is_offboard = row.reason.as_ref().is_some_and(|reason| reason.starts_with(OFFBOARD_REASON));

@@ -15,7 +15,7 @@ const LIST_EXPIRED_WAITING: &str = "/* expiry.list_expired_waiting */ \
 
 const LIST_EXPIRED_BINDINGS: &str = sql!(
     "/* expiry.list_expired_bindings */ \
-    SELECT subject_id, target_key, granted_by_operation_id, version FROM binding FORCE INDEX (idx_status_expires) \
+    SELECT subject_id, target_key, granted_by_operation_id, version, expiry_rejections FROM binding FORCE INDEX (idx_status_expires) \
     WHERE status = {AccessStatus::Active} AND expires_at <= CURRENT_TIMESTAMP(6) \
     ORDER BY expires_at, subject_id, target_key LIMIT ? OFFSET ?"
 );
@@ -68,6 +68,8 @@ pub struct ExpiredAccess {
     #[mysql(rename = "granted_by_operation_id")]
     pub granted_by: Option<String>,
     pub version: u64,
+    /// Requests for this end that have not landed.
+    pub expiry_rejections: u64,
 }
 
 impl ExpiredAccess {

@@ -1,17 +1,19 @@
-//! Stores accesses that are on the target branch and were given without Muster, as if a grant for them had merged.
+//! Stores accesses that are on the target branch and were given or changed without Muster, as if a grant for them had merged.
 //!
 //! Guards: the requests are new, the accesses and the partition are as they were before the branch was read, the targets are as read.
+//! For the reader of the branch: no reader has begun with another head.
 //! Refusals: `Preempted`, `OtherPartition`.
-//! Locks, in house order: new rows, accesses, histories, outbox, targets.
+//! Locks, in house order: position, new rows, accesses, histories, outbox, targets.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Change, GrantChange, PathRow};
-use model::state::{Action, OperationStatus};
+use model::state::{AccessStatus, Action, HandChange, OperationStatus};
 use mysql_async::Params;
 
+use super::by_hand::{ComparedHead, HandEdit, insert_edits};
 use crate::error::StoreError;
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, guarded, insert};
@@ -35,8 +37,20 @@ pub struct Present {
     /// The change that a revoke undoes.
     pub change: GrantChange,
     pub expires_at: Option<Moment>,
-    /// The stored access before the branch was read.
+    /// The stored access before the branch was read. It has ended, or is ACTIVE without a request underway.
     pub from: Option<AccessState>,
+    pub by_hand: Option<HandEdit>,
+}
+
+impl Present {
+    pub fn has_returned(&self) -> bool {
+        self.by_hand.as_ref().is_some_and(|edit| edit.kind == HandChange::Returned)
+    }
+
+    /// Whether it changes an access in force.
+    fn changes(&self) -> bool {
+        self.from.as_ref().is_some_and(|from| from.status == AccessStatus::Active)
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -51,6 +65,8 @@ pub struct Adopt {
     /// The person behind `actor`.
     pub person: Option<SubjectId>,
     pub reason: String,
+    /// `None`: it is not the reader of the branch that asks.
+    pub compared: Option<ComparedHead>,
 }
 
 outcomes! {
@@ -79,8 +95,8 @@ const INSERT_PATHS: &str = "/* adopt.insert_paths */ INSERT INTO request_path (o
 const INSERT_OPERATIONS: &str = sql!(
     "/* adopt.insert_operations */ \
     INSERT INTO operation (operation_id, partition_key, subject_id, target_key, action, status, requested_by, requester, expires_at, code, \
-        settled_at) \
-    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', CURRENT_TIMESTAMP(6))"
+        settled_at, changes) \
+    VALUES (?, ?, ?, ?, {Action::Grant}, {OperationStatus::Merged}, ?, ?, ?, 'adopted', CURRENT_TIMESTAMP(6), ?)"
 );
 
 const INSERT_BINDINGS: &str = sql!(
@@ -95,6 +111,11 @@ const TAKE_ENDED_BINDING: &str = sql!(
         expiry_rejections = 0, confirmed_at = CURRENT_TIMESTAMP(6), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE subject_id = ? AND target_key = ? AND status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) AND version = ?"
 );
+
+const CHANGE_READ_BINDING: &str = "/* adopt.change_read_binding */ \
+    UPDATE binding SET operation_id = ?, granted_by_operation_id = ?, expires_at = ?, expiry_rejections = 0, \
+        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE subject_id = ? AND target_key = ? AND version = ?";
 
 const INSERT_HISTORY: &str = sql!(
     "/* adopt.insert_binding_history */ INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
@@ -187,11 +208,13 @@ impl Adopt {
             paths.extend(Change::Grant(one.change.clone()).path_rows(|_| false).into_iter().map(row));
         }
         let expires_at = |one: &Present| one.expires_at.map(Moment::to_sql);
-        let operation =
-            |one: &&Present| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one)).into();
+        let operation = |one: &&Present| {
+            (&one.operation, partition, &one.subject, &one.target, actor, &self.person, expires_at(one), one.changes()).into()
+        };
         let absent = |one: &&&Present| one.from.is_none();
         let binding = |one: &&Present| (&one.subject, &one.target, &one.operation, &one.operation, expires_at(one)).into();
-        let mut rows = insert(INSERT_CONTENTS, contents);
+        let mut rows = Vec::from_iter(self.compared.as_ref().map(ComparedHead::guard));
+        rows.extend(insert(INSERT_CONTENTS, contents));
         rows.extend(insert(INSERT_PATHS, paths));
         rows.extend(insert(INSERT_OPERATIONS, accesses.iter().map(operation)));
         rows.extend(spell_first(self.names(), stored));
@@ -199,13 +222,14 @@ impl Adopt {
         for one in &accesses {
             let Some(from) = &one.from else { continue };
             let columns = (&one.operation, &one.operation, expires_at(one), &one.subject, &one.target, from.version);
-            rows.extend(guarded(TAKE_ENDED_BINDING, columns));
+            rows.extend(guarded(if one.changes() { CHANGE_READ_BINDING } else { TAKE_ENDED_BINDING }, columns));
         }
         let from = |one: &Present| one.from.as_ref().map(|from| from.status);
         let history = |one: &&Present| (&one.subject, &one.target, &one.operation, from(one), actor).into();
         rows.extend(insert(INSERT_HISTORY, accesses.iter().map(history)));
         let record = |one: &&Present| (format!("adopt:{}", one.operation), actor, &self.reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, accesses.iter().map(record)));
+        rows.extend(insert_edits(accesses.iter().filter_map(|one| Some((&one.operation, &one.target, one.by_hand.as_ref()?)))));
         let events: Vec<Effect> = accesses.iter().map(|one| self.event(one)).collect();
         rows.extend(outbox::insert(&events));
         rows.extend(self.seats(targets));
@@ -231,7 +255,7 @@ impl Adopt {
     fn seats(&self, targets: &Targets) -> Vec<Statement> {
         let mut taken: BTreeMap<&TargetKey, u64> = BTreeMap::new();
         for one in &self.accesses {
-            *taken.entry(&one.target).or_default() += 1;
+            *taken.entry(&one.target).or_default() += u64::from(!one.changes());
         }
         let mut rows = Vec::new();
         let mut unknown = Vec::new();

@@ -1,13 +1,15 @@
 //! Ends accesses that the target branch does not have any more, as if a revoke for each had merged.
 //!
 //! Guard: the access is ACTIVE by the grant that was compared with the branch, and no change of it is under way. Other accesses are left out.
+//! For the reader of the branch: no reader has begun with another head.
 //! Refusal: `Preempted`.
-//! Locks, in house order: new requests, accesses, histories, outbox, targets.
+//! Locks, in house order: position, new requests, accesses, histories, outbox, targets.
 
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use model::state::{AccessStatus, Action, OperationStatus};
 use serde_json::json;
 
+use super::by_hand::{ComparedHead, HandEdit, insert_edits};
 use crate::access::Asked;
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, guarded, insert};
@@ -27,6 +29,7 @@ pub struct Absent {
     pub granted_by: OperationId,
     /// Id of the revoke that is stored for it, chosen before BEGIN.
     pub operation: OperationId,
+    pub by_hand: Option<HandEdit>,
 }
 
 #[derive(Debug, Clone)]
@@ -38,6 +41,8 @@ pub struct EndAbsent {
     /// The person behind `actor`.
     pub person: Option<SubjectId>,
     pub reason: String,
+    /// `None`: it is not the reader of the branch that asks.
+    pub compared: Option<ComparedHead>,
 }
 
 outcomes! {
@@ -130,7 +135,7 @@ impl EndAbsent {
         let actor = &self.actor;
         let reason = &self.reason;
         let (from, to) = statuses();
-        let mut rows = Vec::new();
+        let mut rows = Vec::from_iter(self.compared.as_ref().map(ComparedHead::guard));
         let all = || ending.iter().map(|(one, _)| *one);
         let operation = |one: &Absent| (&one.operation, partition, &one.subject, &one.target, actor, &self.person, reason).into();
         rows.extend(insert(INSERT_OPERATIONS, all().map(operation)));
@@ -140,6 +145,7 @@ impl EndAbsent {
         rows.extend(insert(INSERT_HISTORY, all().map(|one| (&one.subject, &one.target, &one.operation, from, to, actor).into())));
         let record = |one: &Absent| (format!("absent:{}", one.operation), actor, reason, partition, &one.operation).into();
         rows.extend(insert(INSERT_RECORDS, all().map(record)));
+        rows.extend(insert_edits(all().filter_map(|one| Some((&one.operation, &one.target, one.by_hand.as_ref()?)))));
         let events: Vec<Effect> = all().map(|one| self.event(one)).collect();
         rows.extend(outbox::insert(&events));
         rows

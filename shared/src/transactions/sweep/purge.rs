@@ -121,6 +121,7 @@ const DELETE_OLD_DELIVERIES: &str = sql!(
 /// Contents of ended requests. A MERGED request has ended if its access has ended or belongs to other requests. A change, and a request in
 /// another final state, count after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
 /// files. These batches are few, so they are read once. A read of the outbox for each content would read all events of its batch.
+/// The grant of an entry that a person has removed stays until `adopt` confirms that, and until its end, because the entry may come back.
 const FIND_ENDED_CONTENTS: &str = sql!(
     "/* purge.find_ended_contents */ \
     SELECT c.operation_id, r.id, (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) \
@@ -129,7 +130,9 @@ const FIND_ENDED_CONTENTS: &str = sql!(
     LEFT JOIN binding b FORCE INDEX (PRIMARY) ON o.action <> {Action::Change} AND b.subject_id = o.subject_id \
         AND b.target_key = o.target_key \
     LEFT JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = c.operation_id \
-    WHERE ((o.status = {OperationStatus::Merged} AND (b.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
+    LEFT JOIN hand_edit removed FORCE INDEX (PRIMARY) ON removed.operation_id = b.operation_id \
+        AND b.granted_by_operation_id = o.operation_id AND (removed.is_confirmed = 0 OR b.expires_at > CURRENT_TIMESTAMP(6)) \
+    WHERE removed.operation_id IS NULL AND ((o.status = {OperationStatus::Merged} AND (b.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) \
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
            OR ((o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed}) \
            OR o.action = {Action::Change}) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \

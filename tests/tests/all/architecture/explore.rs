@@ -254,7 +254,15 @@ impl Scene<'_> {
         let from = known.get(&key).cloned();
         let (subject, target) = key;
         let operation = OperationId::new();
-        let access = Present { subject, target, operation: operation.clone(), change: GrantChange::default(), expires_at: None, from };
+        let access = Present {
+            subject,
+            target,
+            operation: operation.clone(),
+            change: GrantChange::default(),
+            expires_at: None,
+            from,
+            by_hand: None,
+        };
         let partition = partition_key(&format!("p{}", self.number));
         let transaction = Adopt {
             partition,
@@ -263,6 +271,7 @@ impl Scene<'_> {
             actor: principal(OPERATOR),
             person: None,
             reason: "it was there".into(),
+            compared: None,
         };
         if self.run(&transaction).await == AdoptOutcome::Adopted {
             self.operation = Some(operation);
@@ -270,9 +279,22 @@ impl Scene<'_> {
     }
 
     async fn end_absent(&mut self, target: &str, granted_by: OperationId) {
-        let access = Absent { subject: subject("alice"), target: muster_tests::target(target), granted_by, operation: OperationId::new() };
+        let access = Absent {
+            subject: subject("alice"),
+            target: muster_tests::target(target),
+            granted_by,
+            operation: OperationId::new(),
+            by_hand: None,
+        };
         let partition = partition_key(&format!("p{}", self.number));
-        let transaction = EndAbsent { partition, accesses: vec![access], actor: principal(OPERATOR), person: None, reason: "gone".into() };
+        let transaction = EndAbsent {
+            partition,
+            accesses: vec![access],
+            actor: principal(OPERATOR),
+            person: None,
+            reason: "gone".into(),
+            compared: None,
+        };
         if let EndAbsentOutcome::Ended { mut revokes } = self.run(&transaction).await {
             self.operation = revokes.pop().or(self.operation.take());
         }

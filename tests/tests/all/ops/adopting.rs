@@ -101,7 +101,7 @@ async fn an_ended_access_that_was_manually_granted_again_is_adopted() {
     journey.world.admitted(revoke("cat", "core")).await;
     landed(&journey).await;
     pushed(&journey, &[(TEAM, Some("members: [cat]\n"))]).await;
-    let done = rehearsed_then_done(&journey, "adopt", json!({ "target_key": "core" })).await;
+    let done = rehearsed_then_done(&journey, "adopt", json!({ "target_key": "core", "take_back": ["cat"] })).await;
     assert_eq!(done["after"], json!({ "adopted": 1 }), "{done}");
     journey.world.assert_invariants().await;
 }
@@ -177,7 +177,9 @@ async fn an_access_whose_revoke_merges_during_the_read_is_not_adopted_again() {
     let probe = Arc::new(MovesBranch(journey.forge.repository().to_owned(), heads[1].clone(), Once::new()));
     journey.relay.forge =
         ForgeKind::GitLab.client(ForgeOptions { probe: Some(probe), ..options(&journey.forge.url(), TOKEN) }).expect("a client");
-    let done = order(&journey, "adopt", json!({ "partition": "default" })).await;
+    // An order that continues another one begins with its own read of the branch.
+    let after = json!({ "target": "a", "matched": [] }).to_string();
+    let done = order(&journey, "adopt", json!({ "partition": "default", "after": after, "take_back": ["cat"] })).await;
     assert_eq!((&done["after"], journey.binding_of("cat", "core").await.as_str()), (&json!({ "adopted": 2 }), "CLOSED"), "{done}");
 }
 

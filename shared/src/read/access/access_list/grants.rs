@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use api::accesses::ByHand;
 use model::columns::truth;
 use model::ids::{OperationId, Principal};
+use model::state::HandChange;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::AccessView;
 use crate::error::StoreError;
@@ -23,7 +25,8 @@ const READ_GRANTS: &str = sql!(
         'requested_by', merged.requested_by, 'approval_ref', merged.approval_ref, 'requester', merged.requester, 'reason', merged.reason, \
         'clearance', merged.clearance, 'proposal_id', proposal.proposal_id, 'expires_at', CAST(merged.expires_at AS CHAR), \
         'since', DATE_FORMAT(merged.settled_at, {RFC_3339}), 'code', merged.code, \
-        'is_withdrawn', merged.withdraw_requested_at IS NOT NULL) \
+        'is_withdrawn', merged.withdraw_requested_at IS NOT NULL, 'edit', edit.kind, 'commit', edit.commit_sha, 'author', edit.author, \
+        'is_confirmed', edit.is_confirmed <=> 1, 'carried_from', edit.carried_from) \
     FROM (SELECT present.operation_id, present.subject_id, present.target_key, (SELECT MAX(began.operation_id) \
             FROM operation began FORCE INDEX (idx_subject_target) WHERE began.subject_id = present.subject_id \
             AND began.target_key = present.target_key AND began.operation_id <= present.operation_id AND began.changes = 0 \
@@ -33,6 +36,7 @@ const READ_GRANTS: &str = sql!(
     STRAIGHT_JOIN operation merged FORCE INDEX (idx_subject_target) ON merged.subject_id = listed.subject_id \
         AND merged.target_key = listed.target_key AND merged.operation_id BETWEEN listed.first_id AND listed.operation_id \
     LEFT JOIN proposal FORCE INDEX (uk_proposal_operation) ON proposal.operation_id = merged.operation_id \
+    LEFT JOIN hand_edit edit FORCE INDEX (PRIMARY) ON edit.operation_id = merged.operation_id \
     WHERE merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id"
 );
 
@@ -44,7 +48,7 @@ pub struct EarlierGrants {
     pub break_glass: bool,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 struct Grant {
     requested_by: String,
     approval_ref: Option<String>,
@@ -55,20 +59,60 @@ struct Grant {
     code: Option<String>,
     #[serde(deserialize_with = "truth")]
     is_withdrawn: bool,
+    /// The code of a [`HandChange`], if the grant stands for an edit by hand.
+    edit: Option<i64>,
+    commit: Option<String>,
+    author: Option<String>,
+    #[serde(deserialize_with = "truth")]
+    is_confirmed: bool,
+    carried_from: Option<OperationId>,
+}
+
+type Grants = BTreeMap<OperationId, Vec<Grant>>;
+
+/// Also reads the grants of the accesses that moved entries continue.
+async fn read(store: &Store, mut listed: Vec<OperationId>) -> Result<Grants, StoreError> {
+    let mut all = Grants::new();
+    while !listed.is_empty() {
+        let asked = json!(std::mem::take(&mut listed)).to_string();
+        for (present, grant) in store.rows::<(OperationId, String)>(READ_GRANTS, (asked,)).await? {
+            let grant: Grant = from_json("access_list.read_grants", &grant)?;
+            listed.extend(grant.carried_from.clone());
+            all.entry(present).or_default().push(grant);
+        }
+        listed.retain(|grant| !all.contains_key(grant));
+        listed.sort();
+        listed.dedup();
+    }
+    Ok(all)
+}
+
+/// The grants up to this one. Before a move, they are those of the earlier target.
+fn up_to(all: &Grants, last: &OperationId) -> Vec<Grant> {
+    let mut grants = Vec::new();
+    for grant in all.get(last).into_iter().flatten() {
+        if let Some(earlier) = grant.carried_from.as_ref().filter(|earlier| *earlier < last) {
+            grants = up_to(all, earlier);
+        }
+        grants.push(grant.clone());
+    }
+    grants
 }
 
 pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Result<(), StoreError> {
-    let listed: Value = accesses.iter().map(|access| json!(access.operation_id)).collect();
-    let mut all: BTreeMap<OperationId, Vec<Grant>> = BTreeMap::new();
-    for (present, grant) in store.rows::<(OperationId, String)>(READ_GRANTS, (listed.to_string(),)).await? {
-        all.entry(present).or_default().push(from_json("access_list.read_grants", &grant)?);
-    }
+    let listed = accesses.iter().map(|access| access.operation_id.clone()).collect();
+    let all = read(store, listed).await?;
     for access in accesses {
-        let grants = all.remove(&access.operation_id).unwrap_or_default();
+        let mut grants = up_to(&all, &access.operation_id);
+        access.by_hand = grants
+            .last()
+            .and_then(|last| Some(ByHand { commit: last.commit.clone()?, author: last.author.clone(), confirmed: last.is_confirmed }));
         access.first_since = grants.first().map_or(&access.since, |first| &first.since).clone();
         // Muster itself adopts what `requires` has just added.
         let is_adopted = |first: &Grant| first.code.as_deref() == Some("adopted") && first.requested_by != Principal::muster().as_str();
         access.adopted = grants.first().is_some_and(is_adopted);
+        // A move leaves the approvals as they are.
+        grants.retain(|grant| grant.edit != Some(HandChange::Moved.code()));
         let mut grants = in_force(grants);
         let Some(present) = grants.pop() else { continue };
         access.requested_by = present.requested_by;

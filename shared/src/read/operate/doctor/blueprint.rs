@@ -44,6 +44,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V44__the_login_of_an_account.sql"),
     include_str!("../../../../../migrations/V45__groups_that_approve.sql"),
     include_str!("../../../../../migrations/V46__the_head_that_a_batch_fits.sql"),
+    include_str!("../../../../../migrations/V47__entries_by_hand.sql"),
     include_str!("../../../../../migrations/V48__files_that_move.sql"),
     include_str!("../../../../../migrations/V49__removed_and_renamed_repositories.sql"),
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
@@ -167,7 +168,7 @@ mod tests {
         assert_eq!((token.table, token.kind.as_str(), token.collation), ("merge_batch", "BINARY(16)", None));
         let target = all.columns.iter().find(|column| column.table == "target" && column.name == "target_key").unwrap();
         assert_eq!((target.kind.as_str(), target.collation), ("VARCHAR(128)", Some("utf8mb4_bin")));
-        assert_eq!(all.tables.len(), 40);
+        assert_eq!(all.tables.len(), 42);
         let of_each = |table: &&str| all.keys.iter().any(|key| key.table == *table && key.name == "PRIMARY");
         assert!(all.tables.iter().all(of_each));
     }

@@ -71,7 +71,7 @@ macro_rules! rows_of {
     };
 }
 
-pub(super) const TABLES: [Table; 13] = [
+pub(super) const TABLES: [Table; 15] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -186,6 +186,23 @@ pub(super) const TABLES: [Table; 13] = [
         window: window_of!("review", "review_id"),
         find: rows_of!("review", "folded_subject, reviewer, comment", "review_id", "review_id"),
         rewrite: "/* forget.rewrite_review */ UPDATE review SET folded_subject = ?, reviewer = ?, comment = LEFT(?, 1000) WHERE review_id = ?",
+    },
+    Table {
+        name: "due_comparison",
+        columns: &[Text],
+        first: "",
+        window: window_of!("due_comparison", "operation_id"),
+        find: rows_of!("due_comparison", "author", "operation_id, partition_key, target_key", "operation_id"),
+        rewrite: "/* forget.rewrite_comparison */ UPDATE due_comparison SET author = LEFT(?, 255), version = version + 1 \
+            WHERE operation_id = ? AND partition_key = ? AND target_key = ?",
+    },
+    Table {
+        name: "hand_edit",
+        columns: &[Text],
+        first: "",
+        window: window_of!("hand_edit", "operation_id"),
+        find: rows_of!("hand_edit", "author", "operation_id", "operation_id"),
+        rewrite: "/* forget.rewrite_edit */ UPDATE hand_edit SET author = LEFT(?, 255), version = version + 1 WHERE operation_id = ?",
     },
     Table {
         name: "outbox",

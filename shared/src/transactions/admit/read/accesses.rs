@@ -101,11 +101,6 @@ impl<'n> AccessesToRead<'n> {
                     None => state.changed_while_read.push((row.subject_id.clone(), row.target_key.clone())),
                 }
             }
-            // `adopt` also marks an entry as gone if it only has another role. So the round decides whether an earlier role can return.
-            let has_earlier_role = access.granted.listed.is_some() && access.granted.earlier.is_some();
-            if has_earlier_role && access.granted.is_temporary && access.expires_at.is_some_and(|end| end <= state.now) {
-                access.is_gone = false;
-            }
             if let Some(underway) = &mut access.underway {
                 underway.is_prolonging = row.is_prolonging(&access.granted, state.now);
             }

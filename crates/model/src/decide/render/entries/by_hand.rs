@@ -17,7 +17,7 @@ pub(super) fn note(change: &mut GrantChange, purpose: &Purpose, is_idle: bool, s
     // Such an edit has found its own value, so it is its own inverse.
     change.undo.extend(found.extract_if(.., |file| !tells_its_opposite(file)).cloned());
     // An earlier batch of this request may have been merged late. What it wrote is not the state before the request.
-    if is_idle && change.earlier.is_some() {
+    if purpose.may_have_landed && is_idle && change.earlier.is_some() {
         return;
     }
     // The entry of another access goes with the last access that needs it.

@@ -6,12 +6,13 @@ use edits::Action;
 use places::{Files, Outcome, Places, Wish};
 
 use super::{Listed, Outcomes, overlay};
+use crate::decide::order::CHANGED_BY_OTHERS;
 use crate::decide::render::encrypted::encrypted;
 use crate::decide::render::rollback::restored;
 use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, render};
 use crate::ids::OperationId;
 use crate::paths;
-use crate::request::{Base, Change, GrantChange, Purpose, RevokeChange, Undoing};
+use crate::request::{Base, Change, GrantChange, Purpose, RevokeChange, Undoing, is_same_attribute};
 use crate::secrets::Patterns;
 
 /// Code of a revoke if the file that should contain the entry does not exist. The entry may be in a file that Muster does not read.
@@ -36,8 +37,10 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
             Some(("contradicted", "the same batch revokes this access under a linked name; send it again if you still want it".to_owned()))
         }
         Change::Value(_) => alters_access(places, change, base),
-        Change::Grant(grant) if grant.is_restore => restores_lost_access(places, grant, start, base),
-        Change::Grant(_) => None,
+        Change::Grant(grant) if grant.is_restore => {
+            restores_lost_access(places, grant, start, base).or_else(|| overwrites_edit(places, grant, start))
+        }
+        Change::Grant(grant) => overwrites_edit(places, grant, start),
         Change::Revoke(_) => adds_access(places, member, start, base),
     };
     members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
@@ -51,6 +54,25 @@ fn restores_lost_access(places: &Places, grant: &GrantChange, start: &Listed, ba
     let is_removed = is_listed && start.of(access).is_empty();
     let reason = "the access is not on the target branch any more, so its earlier state is not restored";
     (is_deleted || is_removed).then(|| ("base_mismatch", reason.to_owned()))
+}
+
+/// A change of an access was decided for the entry that Muster knew. It does not undo what a person has done to that entry since.
+fn overwrites_edit(places: &Places, grant: &GrantChange, start: &Listed) -> Option<Misfit> {
+    let purpose = grant.purpose.as_ref()?;
+    let (replaced, wanted) = purpose.replaced.as_ref().zip(grant.listed.as_ref())?;
+    let entries = start.of(&purpose.access);
+    let is_edited = |(name, now): (&String, &serde_json::Value)| {
+        [replaced, wanted].iter().all(|attributes| attributes.get(name).is_some_and(|value| !is_same_attribute(value, now)))
+    };
+    let edit = if entries.is_empty() && (start.has_list(&purpose.access.target) || start.unreadable.is_empty()) {
+        "removed"
+    } else if places.attributes(&entries).iter().any(is_edited) {
+        "changed"
+    } else {
+        return None;
+    };
+    let advice = "if you still want this grant, send it again; if that fails too, an operator must run `muster adopt`";
+    Some((CHANGED_BY_OTHERS, format!("a commit that Muster did not make has {edit} the entry of this access; {advice}")))
 }
 
 /// A change never adds, alters or removes an access. Admission checks its edits; this checks their result, with the present layout.

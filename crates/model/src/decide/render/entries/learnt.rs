@@ -34,7 +34,8 @@ pub(super) fn learnt(
                 }
                 if let Some((wish, outcome)) = outcome {
                     // An earlier batch of this request may have been merged late. Its entry is not the state before the request.
-                    let finds_own_entry = !stored.undo.is_empty() && outcome.edits.is_empty();
+                    let may_have_landed = stored.purpose.as_ref().is_some_and(|purpose| purpose.may_have_landed);
+                    let finds_own_entry = may_have_landed && !stored.undo.is_empty() && outcome.edits.is_empty();
                     if !stored.is_restore && !finds_own_entry {
                         grant.earlier = earlier(places, grant.earlier, wish, start);
                     }

@@ -1,0 +1,70 @@
+//! Records the entries that commits of others have added, changed, moved or removed.
+
+mod authors;
+mod pass;
+mod postponed;
+mod touched;
+
+use model::moment::Moment;
+use shared::read::access::comparisons;
+use shared::read::partitions::Partition;
+use shared::read::targets;
+use shared::transactions::access::by_hand::Committed;
+use shared::transactions::access::note_comparison::NoteComparison;
+
+use self::pass::Pass;
+use self::touched::Touched;
+use super::{ChangedFile, Moved, partitions_of};
+use crate::relay::{EffectError, Relay};
+use crate::survey::{Only, Survey};
+
+/// A second call for the same files records nothing.
+pub(super) async fn record(relay: &Relay, moved: &Moved<'_>, partitions: &[Partition], files: &[ChangedFile]) -> Result<(), EffectError> {
+    for partition in partitions {
+        let touched = Touched::by_files(relay, moved, partition, partitions, files).await?;
+        Pass::run(relay, moved, partition, &touched).await?;
+    }
+    Ok(())
+}
+
+/// The changed files are unknown, so each target becomes due. What a branch has at its first read is no edit, and `adopt` records it.
+pub(super) async fn record_all(relay: &Relay, moved: &Moved<'_>, partitions: &[Partition]) -> Result<(), EffectError> {
+    if moved.from.is_none() {
+        return Ok(());
+    }
+    for partition in partitions {
+        let places = partition.settings.layout().places().into_owned();
+        let only = Only { prefixes: &partition.settings.allowed_prefixes, ..Only::default() };
+        let mut all = Survey::begin(moved.project.at(&*relay.forge, moved.head), &places, only).await?.targets();
+        all.extend(targets::all_of(&relay.store, &partition.key).await?);
+        postponed::compare_later(&relay.store, partition, all.into_iter().map(|target| (target, None)).collect(), 0).await?;
+    }
+    Ok(())
+}
+
+/// Makes the comparisons that were due at `read_at`, before the forge was asked for the head.
+pub(super) async fn record_due(relay: &Relay, moved: &Moved<'_>, read_at: Moment) -> Result<(), EffectError> {
+    let store = &relay.store;
+    let mut due = comparisons::due(store, &moved.project.path, &moved.project.target_branch, Some(read_at)).await?;
+    if due.is_empty() {
+        return Ok(());
+    }
+    // For each target, a known commit comes last, and wins.
+    due.sort_by_key(|one| one.commit_sha.is_some());
+    for partition in partitions_of(store, moved.project).await? {
+        let mut touched = Touched::default();
+        for one in due.iter().filter(|one| one.partition_key == partition.key) {
+            let commit = one.commit_sha.clone().unwrap_or_else(|| moved.head.to_owned());
+            touched.add((one.target_key.clone(), None), Committed { commit, author: one.author.clone() });
+        }
+        match Pass::run(relay, moved, &partition, &touched).await {
+            // Each later read would fail in the same way.
+            Err(EffectError::Forge(error)) if !error.is_transient() => {
+                tracing::warn!(event = "entries_not_recorded", partition = %partition.key, %error);
+            }
+            result => result?,
+        }
+    }
+    store.run(&NoteComparison::Made { comparisons: due, read_at }).await?;
+    Ok(())
+}

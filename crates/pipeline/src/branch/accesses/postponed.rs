@@ -1,0 +1,112 @@
+//! Postpones the differences that may be Muster's own work, until the database knows how that work has ended.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::render::Members;
+use model::ids::{ClaimToken, OperationId, TargetKey};
+use model::state::BatchStatus;
+use places::Places;
+use shared::StoreError;
+use shared::read::access::comparisons::Comparison;
+use shared::read::partitions::Partition;
+use shared::read::settle::{batch, corrections};
+use shared::store::Store;
+use shared::transactions::access::by_hand::Committed;
+use shared::transactions::access::note_comparison::NoteComparison;
+
+use crate::accesses::{AT_ONCE, Difference, Finding};
+use crate::branch::Moved;
+use crate::forge::trailer::token_of;
+
+/// Time for a sweep to record that a failed batch was merged.
+const LATE_MERGE_S: u32 = 120;
+
+/// Takes these findings out of the list, and stores when their targets must be compared again.
+pub(super) async fn take_own_work(
+    store: &Store,
+    moved: &Moved<'_>,
+    partition: &Partition,
+    places: &Places,
+    findings: &mut Vec<Finding>,
+) -> Result<(), StoreError> {
+    let mut active = BTreeMap::new();
+    let mut late = BTreeMap::new();
+    if findings.iter().any(|one| one.difference != Difference::Underway) {
+        active = accesses_of(&implying_members(store, partition, places).await?);
+        late = accesses_of(&members_of_failed_batches(store, moved).await?);
+    }
+    let mut awaiting = Vec::new();
+    let mut later = BTreeMap::new();
+    for finding in std::mem::take(findings) {
+        let (subject, target) = &finding.key;
+        let names = (subject.folded(), target.folded());
+        let underway = finding.recorded.as_ref().filter(|own| own.is_underway()).map(|own| &own.row.last_request);
+        if let Some(request) = underway.or(active.get(&names)) {
+            let by = if finding.is_edited(places) { finding.by.clone() } else { None };
+            awaiting.push(comparison(request.clone(), partition, target.clone(), by));
+        } else if late.contains_key(&names) {
+            later.insert(target.clone(), finding.by);
+        } else {
+            findings.push(finding);
+        }
+    }
+    note(store, &awaiting, 0).await?;
+    compare_later(store, partition, later, LATE_MERGE_S).await
+}
+
+pub(super) async fn compare_later(
+    store: &Store,
+    partition: &Partition,
+    targets: BTreeMap<TargetKey, Option<Committed>>,
+    delay_s: u32,
+) -> Result<(), StoreError> {
+    let all: Vec<_> = targets.into_iter().map(|(target, by)| comparison(OperationId::new(), partition, target, by)).collect();
+    note(store, &all, delay_s).await
+}
+
+fn comparison(operation_id: OperationId, partition: &Partition, target_key: TargetKey, by: Option<Committed>) -> Comparison {
+    let (commit_sha, author) = by.map_or((None, None), |by| (Some(by.commit), by.author));
+    Comparison { operation_id, partition_key: partition.key.clone(), target_key, commit_sha, author }
+}
+
+async fn note(store: &Store, comparisons: &[Comparison], delay_s: u32) -> Result<(), StoreError> {
+    for some in comparisons.chunks(AT_ONCE) {
+        store.run(&NoteComparison::Due { comparisons: some.to_vec(), delay_s }).await?;
+    }
+    Ok(())
+}
+
+/// The members of the active batch that can change other accesses than their own.
+async fn implying_members(store: &Store, partition: &Partition, places: &Places) -> Result<Members, StoreError> {
+    match corrections::active(store, &partition.key).await? {
+        Some(active) if places.has_requirements() => batch::kept_contents(store, active.id).await,
+        Some(active) => batch::revokes(store, active.id).await,
+        None => Ok(Members::new()),
+    }
+}
+
+async fn members_of_failed_batches(store: &Store, moved: &Moved<'_>) -> Result<Members, StoreError> {
+    let tokens: BTreeSet<&str> = moved.commits.iter().filter_map(|commit| token_of(&commit.message)).collect();
+    let mut members = Members::new();
+    for token in tokens {
+        if let Some(token) = ClaimToken::from_hex(token)
+            && let Some(id) = batch::find_by_token(store, token).await?
+            && batch::find(store, id).await?.is_some_and(|found| found.status == BatchStatus::Failed)
+        {
+            members.extend(batch::kept_contents(store, id).await?);
+        }
+    }
+    Ok(members)
+}
+
+/// The folded names of each access that a member changes, with that member.
+fn accesses_of(members: &Members) -> BTreeMap<(String, String), OperationId> {
+    let mut all = BTreeMap::new();
+    for (member, change) in members {
+        for access in change.purpose().into_iter().flat_map(|purpose| purpose.under_all_names()) {
+            let targets = change.implied().iter().map(|one| one.target.folded()).chain([edits::folded(&access.target)]);
+            all.extend(targets.map(|target| ((edits::folded(&access.subject), target), member.clone())));
+        }
+    }
+    all
+}

@@ -1,0 +1,97 @@
+//! The doctor's checks of accesses that should have ended, and of the file with the places.
+
+use std::time::Instant;
+
+use api::ops::checks::Check;
+use model::layout::Form;
+use model::moment::Moment;
+use model::paths::PLACES_FILE;
+use model::state::HandChange;
+use pipeline::branch::{followed, partitions_of};
+use pipeline::contents::texts;
+use pipeline::forge::{Forge, PathQuery, ProjectRef};
+use pipeline::relay::Relay;
+use serde_json::Value;
+use shared::StoreError;
+use shared::read::access::recorded::{self, Recorded};
+use shared::read::partitions::partitions;
+use shared::store::Store;
+
+use super::persons::first_of;
+
+/// Time for a sweep, a round and a pipeline after the end of an access.
+const OVERDUE_AFTER_MINUTES: u32 = 30;
+
+pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
+    let partitions = partitions(store).await?;
+    let mut lost = recorded::unconfirmed(store, HandChange::ListRemoved).await?;
+    lost.retain(|access| access.lost_end().is_some() && partitions.iter().any(|one| one.key == access.row.partition_key));
+    let all = [
+        (
+            "returned_entries",
+            recorded::unconfirmed(store, HandChange::Returned).await?,
+            "a commit has brought back an ended access, or the entry of a person who was offboarded",
+            "remove it with `muster revoke`, or keep it with `muster adopt --take-back PERSON`",
+        ),
+        (
+            "overdue_accesses",
+            recorded::overdue(store, OVERDUE_AFTER_MINUTES).await?,
+            "these accesses are still in force after their end",
+            "`muster list --subject PERSON` shows the request that should end the access, and `muster why ID` what stops it",
+        ),
+        (
+            "ends_without_file",
+            lost,
+            "these ends will not happen, because no file has the list of their target any more",
+            "bring the file back, or correct the places. If the target has a new name, set the end there with `muster grant`. \
+             Then run `muster adopt`",
+        ),
+    ];
+    let failed = all.into_iter().filter(|(_, accesses, ..)| !accesses.is_empty()).map(|(name, accesses, problem, todo)| {
+        Check::failed(name, format!("{problem}: {}", first_of(&accesses.iter().map(in_words).collect::<Vec<_>>())), todo)
+    });
+    Ok(failed.collect())
+}
+
+fn in_words(Recorded { row, .. }: &Recorded) -> String {
+    let end = row.expires_at.map(Moment::to_rfc3339).map(|end| format!(" until {:.16} UTC", end.replace('T', " ")));
+    let commit = row.commit_sha.as_ref().map(|commit| format!(" (commit {commit:.8})"));
+    format!("{} on {}{}{}", row.subject_id, row.target_key, end.unwrap_or_default(), commit.unwrap_or_default())
+}
+
+/// Muster uses the places in its database, so a commit of their file has no effect.
+pub async fn examine_places(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreError> {
+    let mut checks = Vec::new();
+    for project in followed(&relay.store).await? {
+        let partitions = partitions_of(&relay.store, &project).await?;
+        // Another check reports a forge that does not answer.
+        let Ok(Some(text)) = tokio::time::timeout_at(until.into(), places_file(&*relay.forge, &project)).await else { continue };
+        let listings = partitions.iter().filter_map(|one| one.settings.listing.as_ref()).filter(|listing| listing.form == Form::Places);
+        let stored: Vec<&Value> = listings.filter_map(|listing| listing.written.as_array()).flatten().collect();
+        let file = edits::settings(&text, edits::Format::Yaml).unwrap_or_default();
+        let written: Vec<&Value> = file.get("places").unwrap_or(&file).as_array().into_iter().flatten().collect();
+        // Further partitions may have their places from other files.
+        let (is_same, name) = match &partitions[..] {
+            [only] => (written == stored, only.key.as_str()),
+            _ => (written.iter().all(|place| stored.contains(place)), "PARTITION"),
+        };
+        if !is_same {
+            checks.push(Check::warning(
+                "places_file",
+                format!(
+                    "{PLACES_FILE} on the branch {} of {} differs from the places that Muster uses",
+                    project.target_branch, project.path
+                ),
+                format!("if the file is right, run `muster partition set {name} --places {PLACES_FILE}`, and then `muster adopt`"),
+            ));
+        }
+    }
+    Ok(checks)
+}
+
+async fn places_file(forge: &dyn Forge, project: &ProjectRef) -> Option<String> {
+    let head = forge.target_head(project).await.ok()?;
+    let query = [PathQuery { path: PLACES_FILE.to_owned(), hash: false }];
+    let (path, file) = forge.existing_paths(project, &head, &query).await.ok()?.into_iter().next()?;
+    texts(project.at(forge, &head), &[(path, file.blob_id)]).await.ok()?.pop()?.ok()
+}

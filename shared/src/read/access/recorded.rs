@@ -1,0 +1,259 @@
+//! Accesses with all that a comparison with the branch needs: their grants, their last requests, and what persons did to their entries.
+
+use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
+use model::moment::Moment;
+use model::request::GrantChange;
+use model::state::{AccessStatus, Action, HandChange, OperationStatus};
+use mysql_async::Params;
+use mysql_async::prelude::FromRow;
+use places::Attributes;
+use serde_json::{Value, json};
+
+use super::access_list::attributes_of;
+use crate::access::in_force;
+use crate::error::StoreError;
+use crate::packet::CHUNK;
+use crate::read::view::from_optional_json;
+use crate::sql::sql;
+use crate::store::Store;
+
+/// `$bindings` and `$where` choose the rows of `binding`.
+macro_rules! recorded {
+    ($name:literal, $bindings:literal, $where:literal) => {
+        sql!(
+            "/* ",
+            $name,
+            " */ SELECT binding.subject_id, binding.target_key, binding.status, binding.version, binding.expires_at, binding.updated_at, \
+                CURRENT_TIMESTAMP(6) AS now, target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
+                newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
+                granted.operation_id AS granted_by, granted.code <=> 'adopted' AS is_adopted, \
+                granted.requested_by <=> 'muster:expiry' AS is_restored, content.content, COALESCE(",
+            in_force!("binding", "granted"),
+            ", FALSE) AS in_force, written.kind AS written, removed.kind AS removed, \
+                IF(removed.kind IS NULL, written.commit_sha, removed.commit_sha) AS commit_sha, \
+                IF(removed.kind IS NULL, written.author, removed.author) AS author, \
+                0 < (SELECT COUNT(*) FROM hand_edit heir FORCE INDEX (idx_carried_from) \
+                    WHERE heir.carried_from = binding.granted_by_operation_id) AS is_carried FROM ",
+            $bindings,
+            " STRAIGHT_JOIN operation newest FORCE INDEX (PRIMARY) ON newest.operation_id = binding.operation_id \
+            STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
+            LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+            LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
+            LEFT JOIN hand_edit written FORCE INDEX (PRIMARY) ON written.operation_id = granted.operation_id AND written.is_confirmed = 0 \
+            LEFT JOIN hand_edit removed FORCE INDEX (PRIMARY) \
+                ON removed.operation_id = newest.operation_id AND newest.action = {Action::Revoke} AND removed.is_confirmed = 0 ",
+            $where
+        )
+    };
+}
+
+const OF_NAMES: &str = recorded!(
+    "recorded.of_names",
+    "JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', target {FOLDED_NAME} PATH '$.target')) AS asked \
+    STRAIGHT_JOIN spelling person FORCE INDEX (PRIMARY) ON person.kind = {Spelling::Subject} AND person.folded = asked.name \
+    STRAIGHT_JOIN spelling named FORCE INDEX (PRIMARY) ON named.kind = {Spelling::Target} AND named.folded = asked.target \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = person.spelled AND binding.target_key = named.spelled",
+    ""
+);
+
+const UNENDED_OF_TARGETS: &str = recorded!(
+    "recorded.unended_of_targets",
+    "JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', status TINYINT PATH '$.code')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (idx_target_status) ON binding.target_key = asked.target_key AND binding.status = asked.status",
+    ""
+);
+
+const REMOVED_OF_TARGETS: &str = recorded!(
+    "recorded.removed_of_targets",
+    "JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', kind TINYINT PATH '$.code')) AS asked \
+    STRAIGHT_JOIN hand_edit edit FORCE INDEX (idx_unconfirmed) \
+        ON edit.is_confirmed = 0 AND edit.kind = asked.kind AND edit.target_key = asked.target_key \
+    STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
+    "WHERE binding.operation_id = edit.operation_id"
+);
+
+const UNCONFIRMED_OF_KIND: &str = recorded!(
+    "recorded.unconfirmed_of_kind",
+    "hand_edit edit FORCE INDEX (idx_unconfirmed) \
+    STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
+    "WHERE edit.is_confirmed = 0 AND edit.kind = ? AND edit.operation_id IN (binding.operation_id, binding.granted_by_operation_id)"
+);
+
+const OVERDUE: &str = recorded!(
+    "recorded.overdue",
+    "binding FORCE INDEX (idx_status_expires)",
+    "WHERE binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \
+        AND binding.expires_at <= CURRENT_TIMESTAMP(6) AND granted.status = {OperationStatus::Merged} \
+        AND (binding.expiry_rejections > 0 OR binding.expires_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? MINUTE)"
+);
+
+const LIST_TARGETS_WITH_PATH: &str = sql!(
+    "/* recorded.list_targets_with_path */ SELECT DISTINCT binding.target_key FROM binding FORCE INDEX (idx_status_expires) \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
+    STRAIGHT_JOIN operation_content content FORCE INDEX (PRIMARY) \
+        ON content.operation_id = COALESCE(binding.granted_by_operation_id, binding.operation_id) \
+    WHERE binding.status IN ({AccessStatus::Applying}, {AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \
+        AND target.partition_key = ? AND LOCATE(?, content.content) > 0"
+);
+
+const READ_GRANT_BEFORE: &str = sql!(
+    "/* recorded.read_grant_before */ SELECT content.content, grant_role.role FROM operation merged FORCE INDEX (idx_subject_target) \
+    LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = merged.operation_id \
+    LEFT JOIN grant_role FORCE INDEX (PRIMARY) ON grant_role.operation_id = merged.operation_id \
+    WHERE merged.subject_id = ? AND merged.target_key = ? AND merged.operation_id < ? \
+        AND merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id DESC LIMIT 1"
+);
+
+/// A person and a target.
+pub type Key = (SubjectId, TargetKey);
+
+#[derive(Debug, Clone)]
+pub struct Recorded {
+    pub row: AccessRow,
+    /// Empty if the access has no grant, or if the purge has removed its content.
+    pub granted: GrantChange,
+}
+
+#[derive(Debug, Clone, FromRow)]
+pub struct AccessRow {
+    pub subject_id: SubjectId,
+    pub target_key: TargetKey,
+    pub partition_key: PartitionKey,
+    pub status: AccessStatus,
+    pub version: u64,
+    pub expires_at: Option<Moment>,
+    pub updated_at: Moment,
+    pub now: Moment,
+    pub in_force: bool,
+    pub last_request: OperationId,
+    last_action: Action,
+    last_status: OperationStatus,
+    last_code: Option<String>,
+    last_requested_at: Moment,
+    pub granted_by: Option<OperationId>,
+    /// Its grant describes an entry that Muster has found.
+    pub is_adopted: bool,
+    /// Its grant has brought back an earlier state.
+    pub is_restored: bool,
+    /// A moved entry continues its grant.
+    pub is_carried: bool,
+    content: Option<String>,
+    /// The unconfirmed edit for which its grant stands.
+    pub written: Option<HandChange>,
+    /// The unconfirmed edit that has ended it.
+    pub removed: Option<HandChange>,
+    /// Of the later one of these edits.
+    pub commit_sha: Option<String>,
+    pub author: Option<String>,
+}
+
+impl Recorded {
+    pub fn key(&self) -> Key {
+        (self.row.subject_id.clone(), self.row.target_key.clone())
+    }
+
+    /// Its last request waits, is in a batch, or has failed.
+    pub fn is_underway(&self) -> bool {
+        matches!(self.row.last_status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
+    }
+
+    /// It has ended, because the branch did not have its entry.
+    pub fn is_absent(&self) -> bool {
+        self.row.last_code.as_deref() == Some("absent")
+    }
+
+    /// A revoke has ended it.
+    pub fn is_revoked(&self) -> bool {
+        self.row.last_action == Action::Revoke && self.row.last_status == OperationStatus::Merged && !self.is_absent()
+    }
+
+    /// The edit by hand that `adopt` must confirm. A removal needs none if the entry has moved, or if it undoes an unconfirmed addition.
+    pub fn unconfirmed(&self) -> Option<HandChange> {
+        let row = &self.row;
+        if row.in_force {
+            return row.written;
+        }
+        let is_undone = matches!(row.written, Some(HandChange::Added | HandChange::Returned)) && row.expires_at.is_none();
+        if row.is_carried || is_undone { None } else { row.removed }
+    }
+
+    /// The end that will not happen because of the unconfirmed edit.
+    pub fn lost_end(&self) -> Option<Moment> {
+        match self.unconfirmed()? {
+            HandChange::ListRemoved => self.row.expires_at,
+            HandChange::Removed => None,
+            HandChange::Added | HandChange::Changed | HandChange::Moved | HandChange::Returned => self.granted.cut_short()?.expires_at,
+        }
+    }
+
+    /// Whether Muster has found this access without an end, and has then found the entry of `old` gone.
+    pub fn has_replaced(&self, old: &Self) -> bool {
+        let row = &self.row;
+        let is_found = row.status == AccessStatus::Active && row.expires_at.is_none() && row.last_code.as_deref() == Some("adopted");
+        is_found && old.row.target_key == row.target_key && old.is_absent() && old.row.last_requested_at >= row.last_requested_at
+    }
+}
+
+async fn read(store: &Store, sql: &'static str, params: Params) -> Result<Vec<Recorded>, StoreError> {
+    let parsed = |mut row: AccessRow| {
+        let granted = from_optional_json("recorded", row.content.take())?.unwrap_or_default();
+        Ok(Recorded { row, granted })
+    };
+    store.rows::<AccessRow>(sql, params).await?.into_iter().map(parsed).collect()
+}
+
+/// Those of these accesses that are stored, in any spelling.
+pub async fn of_names(store: &Store, wanted: &[Key]) -> Result<Vec<Recorded>, StoreError> {
+    let mut all = Vec::new();
+    for some in wanted.chunks(CHUNK) {
+        let asked: Value = some.iter().map(|(name, target)| json!({ "name": name.folded(), "target": target.folded() })).collect();
+        all.extend(read(store, OF_NAMES, (asked.to_string(),).into()).await?);
+    }
+    Ok(all)
+}
+
+/// The accesses of these targets that have not ended, or whose removal is not confirmed.
+pub async fn of_targets(store: &Store, targets: &[TargetKey]) -> Result<Vec<Recorded>, StoreError> {
+    let unended = [AccessStatus::Applying, AccessStatus::Active, AccessStatus::Revoking, AccessStatus::Failed].map(AccessStatus::code);
+    let removals = [HandChange::Removed, HandChange::ListRemoved].map(HandChange::code);
+    let mut all = Vec::new();
+    for some in targets.chunks(CHUNK) {
+        all.extend(read(store, UNENDED_OF_TARGETS, with_each_code(some, &unended)).await?);
+        all.extend(read(store, REMOVED_OF_TARGETS, with_each_code(some, &removals)).await?);
+    }
+    Ok(all)
+}
+
+/// With one code in each row, the server uses the whole index, and passes over no other rows.
+fn with_each_code(targets: &[TargetKey], codes: &[i64]) -> Params {
+    let rows = targets.iter().flat_map(|target| codes.iter().map(move |code| json!({ "target": target, "code": code })));
+    (rows.collect::<Value>().to_string(),).into()
+}
+
+/// The accesses with an unconfirmed edit of this kind.
+pub async fn unconfirmed(store: &Store, kind: HandChange) -> Result<Vec<Recorded>, StoreError> {
+    let mut all = read(store, UNCONFIRMED_OF_KIND, (kind,).into()).await?;
+    all.retain(|access| access.unconfirmed() == Some(kind));
+    Ok(all)
+}
+
+/// The accesses in force whose end has passed so long ago, or whose end a round has rejected.
+pub async fn overdue(store: &Store, minutes: u32) -> Result<Vec<Recorded>, StoreError> {
+    read(store, OVERDUE, (minutes,).into()).await
+}
+
+/// The targets with an access in a file whose path begins like this.
+pub async fn targets_with_path(store: &Store, partition: &PartitionKey, start: &str) -> Result<Vec<TargetKey>, StoreError> {
+    let mut member = format!("\"path\":{}", json!(start));
+    member.pop();
+    store.rows(LIST_TARGETS_WITH_PATH, (partition, member)).await
+}
+
+/// The attributes that an access had before its present grant.
+pub async fn attributes_before(store: &Store, row: &AccessRow) -> Result<Option<Attributes>, StoreError> {
+    let before = store.first(READ_GRANT_BEFORE, (&row.subject_id, &row.target_key, &row.granted_by)).await?;
+    let Some((content, role)) = before else { return Ok(None) };
+    attributes_of(&row.subject_id, &row.target_key, content, role)
+}

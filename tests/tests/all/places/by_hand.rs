@@ -1,0 +1,251 @@
+//! Persons edit the entries in Git, and Muster's lists follow.
+
+use api::accesses::Access;
+use local::gitlab::PipelinePlan;
+use muster_tests::probes::{At, Pause};
+use muster_tests::{grant, revoke, with_role};
+use pipeline::branch::follow_all;
+use pipeline::relay::Relay;
+use shared::read::access::access_list::{AccessFilter, accesses};
+use shared::read::view::Page;
+use shared::transactions::sweep::purge::Purge;
+
+use super::*;
+
+const BILLING: &str = "teams/billing.yaml";
+
+fn team(members: &str) -> String {
+    format!("members: {{{members}}}\n")
+}
+
+async fn adopted(members: &str) -> Journey {
+    let places = json!([{ "path": "teams/{target_key}.yaml", "at": ["members", "{subject_id}"], "value": "{role}" }]);
+    let journey = with_places(places, &[(CORE, &team(members))]).await;
+    adopt(&journey).await;
+    journey
+}
+
+fn admin_for_a_time(person: &str) -> Request {
+    let body = json!({ "attributes": { "role": "admin" }, "expires_at": "2098-01-01T00:00:00Z", "temporary": true, "approval_ref": "T-1" });
+    grant_with(person, "core", body)
+}
+
+/// Ann is a reader, and an admin until 2098.
+async fn promoted() -> Journey {
+    let journey = adopted("ann: reader").await;
+    assert_eq!(ended(&journey, admin_for_a_time("ann")).await, "MERGED");
+    journey
+}
+
+async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
+    journey.forge.push_as("dora", "main", files, "By hand").await.expect("a push");
+    follow_all(&journey.relay).await;
+}
+
+async fn edit(journey: &Journey, members: &str) {
+    commit(journey, &[(CORE, Some(&team(members)))]).await;
+}
+
+/// Each access with its role, the year of its end, its approval, and the author of its edit. A question mark: the edit is not confirmed.
+async fn listed(journey: &Journey) -> Vec<String> {
+    let page = accesses(&journey.relay.store, &AccessFilter::default(), &Page { after: None, limit: 100 }).await.expect("a page");
+    let line = |access: Access| {
+        let role = access.attributes.and_then(|all| Some(all.get("role")?.as_str()?.to_owned()));
+        let author = access.by_hand.map(|edit| format!("by {}{}", edit.author.unwrap_or_default(), if edit.confirmed { "" } else { "?" }));
+        let year = access.expires_at.map(|end| end[..4].to_owned());
+        let words = [Some(access.subject_id), Some(access.target_key), role, year, access.approval_ref, author];
+        words.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    };
+    page.items.into_iter().map(Access::from).map(line).collect()
+}
+
+/// The problem that this check of `doctor` finds.
+async fn problem(journey: &Journey, check: &str) -> String {
+    let answer = order(journey, "doctor", json!({})).await;
+    let checks = answer["doctor"]["checks"].as_array().expect("checks");
+    checks.iter().filter(|one| one["name"] == check).filter_map(|one| one["problem"].as_str()).collect()
+}
+
+async fn adopt_all(journey: &Journey) -> Value {
+    order(journey, "adopt", json!({ "partition": "default", "end_at_most": 9 })).await
+}
+
+#[tokio::test]
+async fn edits_are_listed_with_their_authors_and_differ_until_adopt_confirms_them() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    let raised = journey.forge.push_as("eve", "main", &[(CORE, Some(&team("ann: admin, ben: reader")))], "Raise").await.expect("a push");
+    let texts = ["ann: admin, finn: reader", "cy: reader", ""].map(team);
+    commit(&journey, &[(CORE, Some(&texts[0])), (BILLING, Some(&texts[1])), ("teams/new.yaml", Some(&texts[2]))]).await;
+    assert_eq!(listed(&journey).await, ["ann core admin by eve?", "cy billing reader by dora?", "finn core reader by dora?"]);
+    assert_eq!(journey.world.count("target WHERE target_key = 'new'").await, 1);
+    let found = drift(&journey).await;
+    assert_eq!([&found["differing"]["count"], &found["without_access"]["count"]], [2, 2], "{found}");
+    assert_eq!(found["differing"]["accesses"][0]["by_hand"]["commit"], raised);
+
+    let done = adopt_all(&journey).await;
+    assert_eq!((&done["after"], &done["held"]), (&json!({ "adopted": 3, "ended": 1 }), &json!(0)), "{done}");
+    assert_eq!(listed(&journey).await, ["ann core admin by eve", "cy billing reader by dora", "finn core reader by dora"]);
+    assert_agree(&journey).await;
+
+    push(&journey, &[("muster-places.yaml", "places: [{path: 'groups/{target_key}.yaml'}]\n")]).await;
+    assert!(problem(&journey, "places_file").await.contains("differs"));
+}
+
+#[tokio::test]
+async fn a_returned_entry_is_adopted_only_if_the_order_names_its_person() {
+    let journey = adopted("ann: reader, ben: reader, cy: reader").await;
+    journey.world.admitted(revoke("ben", "core")).await;
+    journey.world.admitted(admin_for_a_time("ann")).await;
+    order(&journey, "offboard", json!({ "subject_id": "cy" })).await;
+    finish(&journey).await;
+    expire(&journey, "ann").await;
+    commit(&journey, &[(CORE, Some(&team("ann: admin, ben: reader"))), (BILLING, Some(&team("cy: reader")))]).await;
+    let returned = problem(&journey, "returned_entries").await;
+    assert!(["ann on core", "ben on core", "cy on billing"].iter().all(|one| returned.contains(one)), "{returned}");
+
+    let done = order(&journey, "adopt", json!({ "partition": "default", "take_back": ["Ann", "ben"] })).await;
+    assert_eq!((&done["after"]["adopted"], &done["returned"][0]["subject_id"]), (&json!(2), &json!("cy")), "{done}");
+    assert_eq!(ended(&journey, revoke("cy", "billing")).await, "MERGED");
+    assert_eq!(problem(&journey, "returned_entries").await, "");
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn a_renamed_file_keeps_the_end_the_approval_and_the_role_that_returns() {
+    let journey = promoted().await;
+    let text = file(&journey, CORE);
+    commit(&journey, &[(CORE, None), ("teams/pay.yaml", Some(&text))]).await;
+    assert_eq!(listed(&journey).await, ["ann pay admin 2098 T-1 by dora?"]);
+    commit(&journey, &[(BILLING, Some(&text))]).await;
+    commit(&journey, &[("teams/pay.yaml", None)]).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1 by dora?"], "a copy and a deletion are a move, too");
+    let done = adopt(&journey).await;
+    assert_eq!((&done["absent"]["count"], &done["lost_ends"]), (&json!(0), &Value::Null), "{done}");
+    expire(&journey, "ann").await;
+    assert_eq!(listed(&journey).await, ["ann billing reader"]);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn a_file_that_is_broken_or_deleted_loses_no_end() {
+    let journey = promoted().await;
+    commit(&journey, &[(CORE, Some("members: {\n"))]).await;
+    assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1"]);
+    commit(&journey, &[(CORE, None)]).await;
+    assert_eq!(listed(&journey).await, [""; 0]);
+    assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
+    assert_eq!(adopt(&journey).await["lost_ends"][0]["subject_id"], "ann");
+    journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
+    let _ = journey.world.run(&Purge).await;
+    edit(&journey, "ann: admin").await;
+    assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1 by dora?"]);
+
+    journey.world.sql("UPDATE binding SET expires_at = created_at - INTERVAL 1 HOUR", ()).await;
+    assert!(problem(&journey, "overdue_accesses").await.contains("ann on core"));
+    expire(&journey, "ann").await;
+    assert_eq!(listed(&journey).await, ["ann core reader"]);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn no_earlier_role_returns_over_the_role_that_a_person_has_chosen() {
+    let journey = promoted().await;
+    edit(&journey, "ann: guest").await;
+    assert_eq!(listed(&journey).await, ["ann core guest by dora?"]);
+    assert_eq!(adopt(&journey).await["lost_ends"][0]["subject_id"], "ann");
+    edit(&journey, "ann: admin").await;
+    assert_eq!(listed(&journey).await, ["ann core admin 2098 by dora?"]);
+
+    journey.world.sql("UPDATE binding SET expires_at = created_at", ()).await;
+    order(&journey, "pause", json!({ "partition": "default" })).await;
+    journey.sweep().await;
+    edit(&journey, "ann: guest").await;
+    order(&journey, "resume", json!({ "partition": "default" })).await;
+    finish(&journey).await;
+    journey.sweep().await;
+    finish(&journey).await;
+    assert_eq!(listed(&journey).await, ["ann core guest by dora?"], "the return was waiting");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it() {
+    let journey = adopted("ann: admin, ben: reader").await;
+    let shorter = journey.world.admitted(grant_with("ann", "core", json!({ "expires_at": "2098-01-01T00:00:00Z" }))).await;
+    let raised = journey.world.admitted(with_role("ben", "core", "admin")).await;
+    edit(&journey, "ann: guest").await;
+    finish(&journey).await;
+    for request in [shorter, raised] {
+        assert!(end_of(&journey, &request).await.starts_with("REJECTED changed_by_others"));
+    }
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core guest by dora?"]);
+    assert_eq!(journey.world.count("due_comparison").await, 0);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn an_equal_entry_by_hand_outlasts_a_temporary_grant_whose_batch_is_made_again() {
+    let journey = adopted("ben: reader").await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    journey.world.admitted(admin_for_a_time("ann")).await;
+    journey.armed(journey.claimed().await).await;
+    edit(&journey, "ben: reader, cy: reader, ann: admin").await;
+    finish(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!(file(&journey, CORE), team("ben: reader, cy: reader, ann: admin"));
+}
+
+#[tokio::test]
+async fn the_work_of_a_batch_that_is_not_settled_is_no_edit() {
+    let journey = with_places(organization(), &[("org.yaml", "members: []\n"), (CORE, "members: []\n")]).await;
+    adopt(&journey).await;
+    journey.world.admitted(grant("ann", "core")).await;
+    let pause = Pause::new("adopt", At::Named("adopt.insert_contents"));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let batch = journey.claimed().await;
+    let settling = until("the end of the batch", async || {
+        let _ = pipeline::settlement::settle(&slow, batch, std::time::Duration::ZERO, stop_at()).await;
+        (journey.binding_of("ann", "core").await == "ACTIVE").then_some(())
+    });
+    let meanwhile = async {
+        pause.reached().await;
+        commit(&journey, &[("org.yaml", Some("members: [ann, ben]\n"))]).await;
+        pause.release();
+    };
+    tokio::join!(settling, meanwhile);
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core", "ann org", "ben org by dora?"]);
+}
+
+#[tokio::test]
+async fn a_slow_reader_does_not_record_an_older_head() {
+    for (transaction, statement) in [("note_comparison", "note_comparison.set_other_head"), ("adopt", "by_hand.pin_compared_head")] {
+        let journey = adopted("ann: reader").await;
+        push(&journey, &[(CORE, &team("ann: reader, finn: admin"))]).await;
+        let pause = Pause::new(transaction, At::Named(statement));
+        let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+        let meanwhile = async {
+            pause.reached().await;
+            edit(&journey, "ann: reader, cy: reader").await;
+            pause.release();
+        };
+        tokio::join!(follow_all(&slow), meanwhile);
+        assert_eq!(listed(&journey).await, ["ann core reader", "cy core reader by dora?"], "{statement}");
+    }
+}
+
+#[tokio::test]
+async fn the_lists_follow_a_shared_file_and_a_force_push() {
+    let places = json!([{ "path": "groups.yaml", "at": ["{target_key}"] }]);
+    let journey = with_places(places, &[("groups.yaml", "core: [ann]\nweb: [ben]\n")]).await;
+    adopt(&journey).await;
+    let start = journey.forge.git(&["rev-parse", "main"]).expect("a commit");
+    commit(&journey, &[("groups.yaml", Some("core: [ann, cy]\n"))]).await;
+    assert_eq!(listed(&journey).await, ["ann core", "cy core by dora?"]);
+    journey.forge.move_branch("main", &start).await.expect("a force-push");
+    follow_all(&journey.relay).await;
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core", "ben web by ?"]);
+    journey.world.assert_invariants().await;
+}
