@@ -746,6 +746,13 @@
   replacement: "false"
   killers: [places::by_hand::a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it]
 
+- id: R-hand-broken-return
+  what: "a broken file does not turn a return into a revoke"
+  file: functions/sweep/src/expiry.rs
+  text: "access.expiry_rejections == 0"
+  replacement: "true"
+  killers: [places::by_hand::the_earlier_role_returns_when_its_file_is_repaired]
+
 - id: S-hand-purge
   what: "the grant of a removed entry stays until it cannot come back"
   statement: purge.find_ended_contents

@@ -5,10 +5,12 @@
 mod carry;
 mod compare;
 pub mod linked;
+mod origins;
 mod own_changes;
 mod record;
+pub mod rejected_end;
 
-pub use carry::Origins;
 pub use compare::{Difference, Finding, compare};
+pub use origins::Origins;
 pub use own_changes::compare_own_changes;
 pub use record::{AT_ONCE, Recorder};

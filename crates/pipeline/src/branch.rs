@@ -16,13 +16,10 @@ pub mod rewrites;
 mod spans;
 pub mod values;
 
-use model::ids::{OperationId, PartitionKey, TargetKey};
-use shared::read::access::comparisons::Comparison;
+use model::ids::PartitionKey;
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::sweep::branches::{self, Position};
-use shared::read::targets;
 use shared::store::Store;
-use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::{BoxFuture, StoreError};
 
@@ -61,23 +58,6 @@ pub async fn follow_all(relay: &Relay) {
         }
         Err(error) => tracing::warn!(event = "branch_not_checked", %error),
     }
-}
-
-/// Follows the branch of a target, and compares all entries of the target. `false`: the forge did not answer.
-///
-/// # Errors
-/// The database did not answer.
-pub async fn compare_target(relay: &Relay, target: &TargetKey) -> Result<bool, StoreError> {
-    let store = &relay.store;
-    let Some(home) = targets::home(store, target).await? else { return Ok(true) };
-    let Some(found) = partition(store, &home).await?.filter(|found| found.closed_at.is_none()) else { return Ok(true) };
-    let project = ProjectRef::of(&found.settings);
-    // The first read shows that the forge answers, so no comparisons pile up while it is down.
-    if !try_to_follow(relay, &project).await? {
-        return Ok(false);
-    }
-    store.run(&NoteComparison::Due { comparisons: vec![Comparison::of(OperationId::new(), home, target.clone())], delay_s: 0 }).await?;
-    try_to_follow(relay, &project).await
 }
 
 /// As [`follow`], but an error of the forge is only logged. Returns whether there was none.

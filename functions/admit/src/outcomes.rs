@@ -149,7 +149,7 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
     let meaning = match (action, status) {
         (_, None) => {
             "Muster has never granted this subject an access to this target, and has seen no entry of it, so there is nothing to revoke: \
-             check both names; if the entry exists, try again in a minute, or send \"change\" with the changes that remove it"
+             check both names; if the entry is outside the places, send \"change\" with the changes that remove it"
                 .to_owned()
         }
         (Action::Revoke, Some(status)) if status.is_reappliable() => format!(

@@ -5,6 +5,7 @@ use std::time::Instant;
 use adapters::Request;
 use adapters::problem::Problem;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
+use model::layout::folded;
 use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
 use model::state::Action;
 use serde::Deserialize;
@@ -17,7 +18,7 @@ use crate::body::unpacked;
 use crate::bounded::bounded;
 use crate::caller::Caller;
 use crate::outcomes::{Accepted, answer_for};
-use crate::{AdmitState, offboarded, post_request, problems, redact};
+use crate::{AdmitState, offboarded, post_request, problems, redact, unseen_entry};
 
 /// The key of an item, which is part of its answer even if the item is not a valid request.
 #[derive(Deserialize)]
@@ -79,7 +80,8 @@ async fn admit_part(
         });
     }
     let (positions, members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
-    let outcomes = admit_within(state, until, &members, dry_run).await;
+    let mut outcomes = admit_within(state, until, &members, dry_run).await;
+    repeat_unknown_revokes(state, until, &members, dry_run, &mut outcomes).await;
     if !dry_run {
         for outcome in outcomes.iter().flatten().flatten() {
             post_request::note(outcome, api_request);
@@ -105,6 +107,36 @@ async fn admit_part(
         answers[at] = Some(answer);
     }
     answers
+}
+
+/// Reads the branch for the revokes of unknown accesses, and admits them again. A revoke must not overtake a later grant of the same call.
+async fn repeat_unknown_revokes(
+    state: &AdmitState,
+    until: Instant,
+    members: &[Member],
+    dry_run: bool,
+    outcomes: &mut [Result<MemberAnswer, Problem>],
+) {
+    let is_repeated = |at: &usize| {
+        let revoke = &members[*at];
+        let follows =
+            |later: &Member| later.request.action == Action::Grant && folded(&later.request.access()) == folded(&revoke.request.access());
+        matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, revoke, outcome))
+            && !members[*at..].iter().any(follows)
+    };
+    let positions: Vec<usize> = (0..members.len()).filter(is_repeated).collect();
+    if positions.is_empty() {
+        return;
+    }
+    let revokes: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
+    let again = match unseen_entry::look_for(state, &revokes, until).await {
+        Ok(true) => admit_within(state, until, &revokes, dry_run).await,
+        Ok(false) => revokes.iter().map(|_| Err(unseen_entry::unread())).collect(),
+        Err(error) => revokes.iter().map(|_| Err(problems::store(&error))).collect(),
+    };
+    for (at, outcome) in positions.into_iter().zip(again) {
+        outcomes[at] = outcome;
+    }
 }
 
 /// Waits until `until` at most, so that the caller gets all answers before the invocation times out.

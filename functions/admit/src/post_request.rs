@@ -52,14 +52,13 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
 }
 
 async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Problem> {
-    let begun = Instant::now();
-    let deadline = begun + state.call_limit;
-    let revoke = (member.request.action == Action::Revoke && state.rounds.is_some()).then(|| member.clone());
+    let deadline = Instant::now() + state.call_limit;
+    let revoke = (member.request.action == Action::Revoke).then(|| member.clone());
     let outcome = admit_in_group(state, member, deadline).await?;
-    let Some(revoke) = revoke.filter(|_| unseen_entry::may_explain(&outcome)) else { return Ok(outcome) };
-    unseen_entry::look_for(state, &revoke.request.target, begun + state.call_limit * 3 / 4)
-        .await
-        .map_err(|error| problems::store(&error))?;
+    let Some(revoke) = revoke.filter(|revoke| unseen_entry::may_explain(state, revoke, &outcome)) else { return Ok(outcome) };
+    if !unseen_entry::look_for(state, std::slice::from_ref(&revoke), deadline).await.map_err(problems::store)? {
+        return Err(unseen_entry::unread());
+    }
     admit_in_group(state, revoke, deadline).await
 }
 

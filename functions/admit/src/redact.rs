@@ -10,6 +10,7 @@ use model::ids::TargetKey;
 use model::request::Change;
 use model::state::{AccessStatus, Action};
 use shared::read::access::access_list::{AccessView, EarlierGrants};
+use shared::read::access::recorded::is_removal_by_hand;
 use shared::read::admit::requests::{self, RequestView};
 use shared::transactions::admit::{Admission, AdmitOutcome};
 use shared::transactions::settle::fail::FORGE_CODES;
@@ -20,12 +21,15 @@ use crate::{AdmitState, problems};
 
 /// The answer to a request if another request holds the access. A second revoke gets the state of the first revoke, even if the first one
 /// has failed, because Muster tries it again. In other cases the caller gets the id of the other request only if it is its requester, its subject
-/// or an operator.
+/// or an operator. If a person has removed the entry, a revoke gets the MERGED request that stands for that commit.
 pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
     let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &outcome else { return Ok(outcome) };
     let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)? else { return Ok(outcome) };
     let is_under_way = matches!(status, Some(AccessStatus::Revoking | AccessStatus::Failed));
-    if action == Action::Revoke && first.action == Action::Revoke && is_under_way {
+    if action == Action::Revoke
+        && first.action == Action::Revoke
+        && (is_under_way || is_removal_by_hand(&state.store, holder).await.map_err(problems::store)?)
+    {
         return Ok(AdmitOutcome::Replayed(Admission {
             operation: first.operation_id,
             status: first.status,

@@ -1,13 +1,14 @@
 //! Handles requests and accesses that have expired by the database's clock.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use model::ids::{BatchId, OperationId, Principal, RequestKey};
+use model::ids::{BatchId, OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use model::request::{Earlier, Request};
 use model::state::OperationStatus;
+use pipeline::accesses::rejected_end::edited_persons;
 use pipeline::forge::Containment;
-use pipeline::relay::{Relay, project_of};
+use pipeline::relay::{EffectError, Relay, project_of};
 use pipeline::settlement::{carried, reconcile};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
@@ -34,21 +35,13 @@ pub(super) async fn reject_expired_requests(relay: &Relay, report: &mut SweepRep
 /// Admits a request for every access that has expired: a grant that restores its earlier state, or else a revoke.
 pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<u32, StoreError> {
     let mut rows = Rows::until(stop_at);
-    let mut compared = BTreeMap::new();
+    let mut edited = Edited::new();
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
-        // A person's edit may be the cause. It must be recorded before further rejections end the whole access.
-        if access.expiry_rejections > 0 {
-            if !compared.contains_key(&access.target) {
-                compared.insert(access.target.clone(), pipeline::branch::compare_target(relay, &access.target).await?);
-            }
-            if !compared[&access.target] {
-                rows.note(Handled::Left);
-                continue;
-            }
-        }
         let must_end = match noted(expiry::at_end(&relay.store, &access).await.map(Some), report)? {
             // The access stays in the list until that grant is merged.
-            Some(AtEnd::Return(earlier)) => !restore_earlier(relay, &access, *earlier, report).await?,
+            Some(AtEnd::Return(earlier)) => {
+                !must_wait(relay, &access, &mut edited).await? && !restore_earlier(relay, &access, *earlier, report).await?
+            }
             Some(AtEnd::Revoke) => true,
             // The next sweep reads it again.
             Some(AtEnd::Changed) | None => false,
@@ -57,6 +50,26 @@ pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepRep
         rows.note(if is_revoked { Handled::Counted } else { Handled::Left });
     }
     Ok(rows.counted())
+}
+
+/// By target: the persons with an edited or unreadable entry. `None`: the forge did not answer.
+type Edited = BTreeMap<TargetKey, Option<BTreeSet<SubjectId>>>;
+
+/// A return that was rejected is not tried again while a person's commit may be the cause.
+async fn must_wait(relay: &Relay, access: &ExpiredAccess, edited: &mut Edited) -> Result<bool, StoreError> {
+    if access.expiry_rejections == 0 {
+        return Ok(false);
+    }
+    let persons = match edited.get(&access.target).cloned() {
+        Some(known) => known,
+        None => match Box::pin(edited_persons(relay, &access.target)).await {
+            Err(EffectError::Store(error)) => return Err(error),
+            read => read.ok(),
+        },
+    };
+    let waits = persons.as_ref().is_none_or(|persons| persons.contains(&access.subject));
+    edited.insert(access.target.clone(), persons);
+    Ok(waits)
 }
 
 /// Admits the request only if the access still has the version in which it has expired.

@@ -7,7 +7,7 @@ use api::admissions::{Admitted, NewRequest};
 use api::offers::OfferedRule;
 use clap::Args;
 use model::moment::{Moment, Span};
-use model::state::Action;
+use model::state::{Action, OperationStatus};
 use reqwest::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -147,7 +147,15 @@ async fn ask(client: &Client, mut request: NewRequest, asking: Asking, screen: &
     }
     notes.extend(asking.sending.stop(client, &admitted, screen).await);
     asking.sending.show(&admitted, &label.after(&in_words(&request)), &notes, screen);
-    asking.sending.follow(client, &admitted, screen).await
+    let is_merged = matches!(&admitted.typed, Admitted::Request(request) if request.status == OperationStatus::Merged);
+    match asking.sending.follow(client, &admitted, screen).await {
+        // A person has removed the entry, and this caller may not read the request that stands for that commit.
+        Err(failure) if is_merged && matches!(failure.kind(), Kind::NotFound) => {
+            screen.answer(&admitted.json, |screen| screen.say("MERGED: the target branch does not have the entry any more."));
+            Ok(())
+        }
+        result => result,
+    }
 }
 
 /// `grant ann billing (role: reader) for 8h`

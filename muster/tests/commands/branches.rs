@@ -166,6 +166,11 @@ async fn a_revoke_finds_an_entry_that_was_just_pushed_and_adopt_asks_before_it_c
     expect(server.run(&["adopt", "-m", "again", "--yes"]).await, 1, "--take-back finn");
     expect(server.run(&["adopt", "-m", "he is back", "--take-back", "finn"]).await, 0, "Adopted 1 access");
     expect(server.run(&["drift"]).await, 0, "none differs");
+    push(&journey, "teams/web.yaml", Some("members: [ben, cy]\n")).await;
+    let sheet = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&sheet, "subject,target,action\ncy,web,revoke\n").expect("it can be written");
+    expect(server.run(&["import", sheet.path().to_str().expect("a path of plain letters")]).await, 0, "");
+    expect(server.run(&["revoke", "finn", "web", "--wait"]).await, 0, "MERGED");
 }
 
 #[tokio::test]

@@ -18,32 +18,9 @@ use shared::store::Store;
 use shared::transactions::access::adopt::Present;
 use shared::transactions::access::by_hand::HandEdit;
 
-use super::compare::{Difference, Finding, folded, of_entry};
+use super::compare::{Difference, Finding, of_entry};
+use super::origins::{Origins, can_continue};
 use crate::survey::BranchAccess;
-
-/// For the entries of moved files: the accesses that they gave at their earlier paths.
-#[derive(Debug, Default)]
-pub struct Origins(BTreeMap<(String, String), Recorded>);
-
-impl Origins {
-    /// `moves`: each new access with an earlier one. A later pair wins.
-    pub(crate) async fn read(store: &Store, moves: &[(Key, Key)]) -> Result<Self, StoreError> {
-        let earlier: Vec<Key> = moves.iter().map(|(_, old)| old.clone()).collect();
-        let stored: BTreeMap<_, _> = recorded::of_names(store, &earlier).await?.into_iter().map(|old| (folded(&old.key()), old)).collect();
-        Ok(Self(moves.iter().filter_map(|(new, old)| Some((folded(new), stored.get(&folded(old))?.clone()))).collect()))
-    }
-
-    /// Whether the entry was recorded as a copy, before a later commit made the copy a move.
-    pub(crate) fn completes(&self, finding: &Finding) -> bool {
-        let is_copy = |own: &Recorded| own.row.in_force && own.row.is_adopted && own.row.expires_at.is_none();
-        let old = self.0.get(&folded(&finding.key));
-        finding.recorded.as_ref().is_some_and(is_copy) && old.is_some_and(|old| can_continue(old) && !old.row.is_carried)
-    }
-}
-
-fn can_continue(old: &Recorded) -> bool {
-    old.row.in_force || old.is_absent()
-}
 
 /// What the database knows about the persons of some entries.
 pub(super) struct Past<'p> {
@@ -80,12 +57,12 @@ impl<'p> Past<'p> {
     pub fn present(&self, finding: &Finding, change: GrantChange) -> Result<Present, String> {
         let own = finding.recorded.as_ref();
         let in_force = own.filter(|own| own.row.in_force);
-        let moved = if in_force.is_none() || self.origins.completes(finding) { self.origins.0.get(&folded(&finding.key)) } else { None };
+        let moved = if in_force.is_none() || self.origins.completes(finding) { self.origin(finding, &change) } else { None };
         let (subject, target) = finding.key.clone();
         let from = own.map(|own| AccessState { status: own.row.status, version: own.row.version });
         let mut new = Present { subject, target, operation: OperationId::new(), change, expires_at: None, from, by_hand: None };
-        let mut edit = HandEdit { kind: HandChange::Added, by: finding.by.clone(), carried_from: None };
-        let mut has_returned = own.into_iter().chain(moved).any(|old| old.is_revoked() || old.row.written == Some(HandChange::Returned));
+        let mut edit = HandEdit { kind: HandChange::Added, by: finding.by.clone(), carried_from: None, unreviewed_since: None };
+        let mut has_returned = moved.or(own).is_some_and(|old| old.is_revoked() || old.row.written == Some(HandChange::Returned));
         let earlier = moved.into_iter().chain(own).find(|old| can_continue(old));
         match earlier {
             Some(old) if old.row.in_force || old.row.removed.is_some() || moved.is_some() => {
@@ -93,6 +70,7 @@ impl<'p> Past<'p> {
                 edit.kind = if self.is_unchanged(old, &new.change) { HandChange::Moved } else { HandChange::Changed };
                 if in_force.is_none() || moved.is_some() {
                     edit.carried_from.clone_from(&old.row.granted_by);
+                    edit.unreviewed_since = old.row.unreviewed_since;
                 } else if old.row.written == Some(HandChange::Added) {
                     edit.kind = HandChange::Added;
                 } else if new.change.listed.is_some() {
@@ -118,6 +96,13 @@ impl<'p> Past<'p> {
         let is_plain_adoption = edit.kind == HandChange::Added && edit.by.is_none();
         new.by_hand = (!is_plain_adoption).then_some(edit);
         Ok(new)
+    }
+
+    /// The file may have moved between the merge of a grant and its settlement. The entry then shows that grant.
+    fn origin(&self, finding: &Finding, found: &GrantChange) -> Option<&Recorded> {
+        let origin = self.origins.of(&finding.key)?;
+        let is_as_stored = origin.stored.row.in_force && self.is_unchanged(&origin.stored, found);
+        Some(origin.in_batch.as_ref().filter(|merged| !is_as_stored && self.is_unchanged(merged, found)).unwrap_or(&origin.stored))
     }
 
     fn under_linked_name(&self, (subject, target): &Key) -> Option<&Recorded> {

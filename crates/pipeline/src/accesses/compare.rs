@@ -93,12 +93,18 @@ pub async fn compare(store: &Store, places: &Places, part: &Part, expected: Vec<
             _ if part.accesses.contains_key(&key) => Difference::Unrecorded,
             _ => Difference::Same,
         };
-        let lacks_list = places.needs_texts() && !lists.contains(&key.1.folded());
+        let lacks_list = places.needs_texts()
+            && !lists.contains(&key.1.folded())
+            && !part.unreadable_paths.iter().any(|path| may_have(places, path, &key));
         Finding { key, recorded, entry: entry.cloned(), difference, lacks_list, by: None }
     };
     let mut findings: Vec<Finding> = all.into_iter().map(finding).collect();
     findings.sort_by(|one, other| one.key.1.cmp(&other.key.1));
     Ok(findings)
+}
+
+fn may_have(places: &Places, path: &str, access: &Key) -> bool {
+    places.is_source(path, Some(&Wish { access: named(access), attributes: None, skips_unreadable: false }))
 }
 
 fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry: Option<&BranchAccess>) -> Difference {
@@ -110,7 +116,7 @@ fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry: Option<&B
     };
     let may_hide = |path: &String| match entry {
         Some(entry) => granted.paths().contains(path.as_str()) && !entry.paths().contains(path.as_str()),
-        None => places.is_source(path, Some(&Wish { access: named(&recorded.key()), attributes: None, skips_unreadable: false })),
+        None => may_have(places, path, &recorded.key()),
     };
     let is_in_places = || granted.listed.is_some() || granted.paths().iter().any(|path| places.is_source(path, None));
     if difference != Difference::Same && part.unreadable_paths.iter().any(may_hide) && is_in_places() {

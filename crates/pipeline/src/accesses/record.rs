@@ -14,9 +14,10 @@ use shared::transactions::access::end_absent::{ACCESSES_MAX, Absent, EndAbsent, 
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::set_target::SetTarget;
 
-use super::carry::{Origins, Past};
+use super::carry::Past;
 use super::compare::Finding;
 use super::linked;
+use super::origins::Origins;
 use crate::forge::At;
 use crate::relay::EffectError;
 use crate::survey::{BranchAccess, changes};
@@ -107,6 +108,6 @@ fn ending(finding: &Finding) -> Option<Absent> {
     let (subject, target) = finding.key.clone();
     let granted_by = finding.recorded.as_ref()?.row.granted_by.clone()?;
     let kind = if finding.lacks_list { HandChange::ListRemoved } else { HandChange::Removed };
-    let by_hand = Some(HandEdit { kind, by: finding.by.clone(), carried_from: None });
+    let by_hand = Some(HandEdit { kind, by: finding.by.clone(), carried_from: None, unreviewed_since: None });
     Some(Absent { subject, target, granted_by, operation: OperationId::new(), by_hand })
 }

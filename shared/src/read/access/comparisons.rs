@@ -29,6 +29,7 @@ impl Comparison {
     }
 }
 
+/// Nothing ends a FAILED grant by itself, so its failure also makes the comparison due, once.
 const LIST_DUE: &str = sql!(
     "/* comparisons.list_due */ SELECT due.operation_id, due.partition_key, due.target_key, due.commit_sha, due.author \
     FROM due_comparison due FORCE INDEX (PRIMARY) \
@@ -36,7 +37,8 @@ const LIST_DUE: &str = sql!(
     LEFT JOIN operation awaited FORCE INDEX (PRIMARY) ON awaited.operation_id = due.operation_id \
     WHERE due.operation_id > '' AND settings.project = ? AND settings.target_branch = ? AND settings.closed_at IS NULL \
         AND due.due_at <= COALESCE(CAST(? AS DATETIME(6)), CURRENT_TIMESTAMP(6)) \
-        AND COALESCE(awaited.status, 0) NOT IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Failed}) \
+        AND (COALESCE(awaited.status, 0) NOT IN ({OperationStatus::Waiting}, {OperationStatus::InBatch}, {OperationStatus::Failed}) \
+            OR awaited.status = {OperationStatus::Failed} AND awaited.action = {Action::Grant} AND awaited.updated_at > due.due_at) \
     ORDER BY due.operation_id LIMIT ?"
 );
 

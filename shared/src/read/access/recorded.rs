@@ -26,6 +26,7 @@ macro_rules! recorded {
             " */ SELECT binding.subject_id, binding.target_key, binding.status, binding.version, binding.expires_at, binding.updated_at, \
                 CURRENT_TIMESTAMP(6) AS now, target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
                 newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
+                newest.requested_by = 'muster:expiry' AS is_expiring, newest.expires_at AS requested_until, binding.unreviewed_since, \
                 granted.operation_id AS granted_by, granted.code <=> 'adopted' AS is_adopted, \
                 granted.requested_by <=> 'muster:expiry' AS is_restored, content.content, COALESCE(",
             in_force!("binding", "granted"),
@@ -106,6 +107,12 @@ const READ_GRANT_BEFORE: &str = sql!(
         AND merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id DESC LIMIT 1"
 );
 
+const FIND_REMOVAL: &str = "/* recorded.find_removal */ SELECT 1 FROM hand_edit edit FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key \
+    LEFT JOIN hand_edit heir FORCE INDEX (idx_carried_from) ON heir.carried_from = binding.granted_by_operation_id \
+    WHERE edit.operation_id = ? AND edit.kind = ? AND heir.operation_id IS NULL";
+
 /// A person and a target.
 pub type Key = (SubjectId, TargetKey);
 
@@ -128,10 +135,15 @@ pub struct AccessRow {
     pub now: Moment,
     pub in_force: bool,
     pub last_request: OperationId,
-    last_action: Action,
-    last_status: OperationStatus,
+    pub last_action: Action,
+    pub last_status: OperationStatus,
     last_code: Option<String>,
     last_requested_at: Moment,
+    /// Muster has made the last request, at the end of the access.
+    pub is_expiring: bool,
+    /// The end that the last request asks for.
+    pub requested_until: Option<Moment>,
+    pub unreviewed_since: Option<Moment>,
     pub granted_by: Option<OperationId>,
     /// Its grant describes an entry that Muster has found.
     pub is_adopted: bool,
@@ -256,4 +268,9 @@ pub async fn attributes_before(store: &Store, row: &AccessRow) -> Result<Option<
     let before = store.first(READ_GRANT_BEFORE, (&row.subject_id, &row.target_key, &row.granted_by)).await?;
     let Some((content, role)) = before else { return Ok(None) };
     attributes_of(&row.subject_id, &row.target_key, content, role)
+}
+
+/// Whether this request stands for a commit that has removed an entry. It is not so if the entry has moved, or may have moved with its list.
+pub async fn is_removal_by_hand(store: &Store, request: &OperationId) -> Result<bool, StoreError> {
+    Ok(store.first::<i64>(FIND_REMOVAL, (request, HandChange::Removed)).await?.is_some())
 }

@@ -39,7 +39,8 @@ const LIST_FAILED_WITHDRAWN: &str = sql!(
     WHERE status = {OperationStatus::Failed} AND withdraw_requested_at IS NOT NULL ORDER BY operation_id LIMIT ? OFFSET ?"
 );
 
-/// A revoke is due one minute after its first failure. After each further failure the delay doubles, up to six hours.
+/// A revoke is due one minute after its first failure. After each further failure the delay doubles, up to six hours. A commit in the
+/// files of its target makes it due at once.
 const LIST_FAILED_REVOKES: &str = sql!(
     "/* expiry.list_failed_revokes */ \
     SELECT o.operation_id, o.version, r.retries, GREATEST(0, TIMESTAMPDIFF(SECOND, o.created_at, CURRENT_TIMESTAMP(6))) AS age_s \
@@ -47,7 +48,8 @@ const LIST_FAILED_REVOKES: &str = sql!(
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
     STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
     WHERE o.status = {OperationStatus::Failed} AND o.action = {Action::Revoke} AND o.withdraw_requested_at IS NULL \
-        AND p.closed_at IS NULL AND o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
+        AND p.closed_at IS NULL AND (o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
+            OR o.updated_at < (SELECT MAX(edited.due_at) FROM due_comparison edited WHERE edited.operation_id = o.operation_id)) \
     ORDER BY o.operation_id LIMIT ? OFFSET ?"
 );
 

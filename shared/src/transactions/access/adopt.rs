@@ -117,6 +117,10 @@ const CHANGE_READ_BINDING: &str = "/* adopt.change_read_binding */ \
         updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE subject_id = ? AND target_key = ? AND version = ?";
 
+/// The transaction has written this row already.
+const CARRY_REVIEW_TIME: &str =
+    "/* adopt.carry_review_time */ UPDATE binding SET confirmed_at = ?, version = version + 1 WHERE subject_id = ? AND target_key = ?";
+
 const INSERT_HISTORY: &str = sql!(
     "/* adopt.insert_binding_history */ INSERT INTO binding_history (subject_id, target_key, operation_id, from_status, to_status, actor) \
     VALUES (?, ?, ?, ?, {AccessStatus::Active}, ?)"
@@ -223,6 +227,11 @@ impl Adopt {
             let Some(from) = &one.from else { continue };
             let columns = (&one.operation, &one.operation, expires_at(one), &one.subject, &one.target, from.version);
             rows.extend(guarded(if one.changes() { CHANGE_READ_BINDING } else { TAKE_ENDED_BINDING }, columns));
+        }
+        for one in &accesses {
+            if let Some(since) = one.by_hand.as_ref().and_then(|edit| edit.unreviewed_since) {
+                rows.push((CARRY_REVIEW_TIME, (since.to_sql(), &one.subject, &one.target).into()));
+            }
         }
         let from = |one: &Present| one.from.as_ref().map(|from| from.status);
         let history = |one: &&Present| (&one.subject, &one.target, &one.operation, from(one), actor).into();

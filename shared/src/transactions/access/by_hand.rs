@@ -1,6 +1,7 @@
 //! What `adopt` and `end_absent` store about a person's edit, and their guard against a reader of an older head.
 
 use model::ids::{OperationId, TargetKey};
+use model::moment::Moment;
 use model::state::HandChange;
 
 use crate::packet::{Statement, insert};
@@ -23,6 +24,8 @@ pub struct HandEdit {
     pub by: Option<Committed>,
     /// The grant whose access the entry continues.
     pub carried_from: Option<OperationId>,
+    /// Since when nobody has reviewed that access.
+    pub unreviewed_since: Option<Moment>,
 }
 
 /// The head that a reader of the branch compares with the accesses.
@@ -54,7 +57,7 @@ pub(super) fn stored_author(author: Option<&str>) -> Option<String> {
 }
 
 pub(super) fn insert_edits<'e>(edits: impl Iterator<Item = (&'e OperationId, &'e TargetKey, &'e HandEdit)>) -> Vec<Statement> {
-    let rows = edits.map(|(operation, target, HandEdit { kind, by, carried_from })| {
+    let rows = edits.map(|(operation, target, HandEdit { kind, by, carried_from, .. })| {
         let commit = by.as_ref().map(|by| by.commit.clone());
         let author = stored_author(by.as_ref().and_then(|by| by.author.as_deref()));
         (operation, target, *kind, commit, author, carried_from, by.is_none()).into()

@@ -127,6 +127,47 @@ async fn a_renamed_file_keeps_the_end_the_approval_and_the_role_that_returns() {
 }
 
 #[tokio::test]
+async fn a_waiting_return_and_a_waiting_offboard_follow_a_renamed_file() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    ended(&journey, admin_for_a_time("ann")).await;
+    journey.world.sql("UPDATE binding SET expires_at = created_at, confirmed_at = '2020-01-01' WHERE subject_id = 'ann'", ()).await;
+    journey.sweep().await;
+    order(&journey, "offboard", json!({ "subject_id": "ben" })).await;
+    commit(&journey, &[(CORE, None), (BILLING, Some(&file(&journey, CORE)))]).await;
+    for _ in 0..2 {
+        finish(&journey).await;
+        journey.sweep().await;
+    }
+    assert_eq!((listed(&journey).await, file(&journey, BILLING)), (vec!["ann billing reader".to_owned()], team("ann: reader")));
+    assert_eq!(journey.world.count("binding WHERE target_key = 'billing' AND unreviewed_since = '2020-01-01'").await, 1);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn the_earlier_role_returns_when_its_file_is_repaired() {
+    let journey = promoted().await;
+    commit(&journey, &[(CORE, Some("members: {\n"))]).await;
+    for _ in 0..3 {
+        expire(&journey, "ann").await;
+    }
+    edit(&journey, "ann: admin").await;
+    expire(&journey, "ann").await;
+    assert_eq!(file(&journey, CORE), team("ann: reader"));
+}
+
+#[tokio::test]
+async fn a_failed_grant_does_not_hide_an_entry() {
+    let journey = adopted("ann: reader").await;
+    journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });
+    assert!(ended(&journey, with_role("ben", "core", "admin")).await.starts_with("FAILED"));
+    edit(&journey, "ann: reader, ben: reader").await;
+    journey.sweep().await;
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core reader", "ben core reader by dora?"]);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn a_file_that_is_broken_or_deleted_loses_no_end() {
     let journey = promoted().await;
     commit(&journey, &[(CORE, Some("members: {\n"))]).await;

@@ -5,13 +5,17 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{Principal, TargetKey};
+use model::ids::{OperationId, Principal, RequestKey, TargetKey};
+use model::request::Request;
 use places::Places;
-use shared::read::access::recorded::{self, Recorded};
+use shared::read::access::recorded::{self, Key, Recorded};
 use shared::read::partitions::Partition;
+use shared::read::standing::locked_out;
 use shared::read::{spellings, targets};
+use shared::transactions::access::adopt::Present;
 use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::note_comparison::NoteComparison;
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::Command;
 use shared::{BoxFuture, StoreError};
 
@@ -68,14 +72,18 @@ impl<'p> Pass<'p> {
             }
         }
         if preempted < ATTEMPTS - 1 {
-            let detail = format!("the branch {} has moved while its entries were read", self.moved.project.target_branch);
-            return Err(ForgeError::Busy { detail }.into());
+            return Err(self.outrun());
         }
         tracing::warn!(event = "entries_not_recorded", partition = %self.partition.key, error = "the accesses have changed at each attempt");
         let targets =
             self.touched.selected.iter().map(|(target, person)| (target.clone(), self.touched.commit_of(target, person.as_ref())));
         let targets = targets.collect();
         Ok(postponed::compare_later(&self.relay.store, self.partition, targets, RETRY_S).await?)
+    }
+
+    /// The read must begin again.
+    fn outrun(&self) -> EffectError {
+        ForgeError::Busy { detail: format!("the branch {} has moved while its entries were read", self.moved.project.target_branch) }.into()
     }
 
     async fn attempt(&self, head: &str) -> Result<Attempt, EffectError> {
@@ -90,6 +98,10 @@ impl<'p> Pass<'p> {
             Selection { places, prefixes: &partition.settings.allowed_prefixes, selected: &touched.selected, recorded: &recorded };
         let nothing = Known::new();
         let mut part = selection.read(at, if head == moved.head { &touched.known } else { &nothing }).await?;
+        // The file may have moved on. Only a read of both commits can carry its accesses there.
+        if head != moved.head && touched.moves.iter().any(|(new, _)| !part.accesses.contains_key(new)) {
+            return Err(self.outrun());
+        }
         part.accesses = spellings::as_stored(store, part.accesses).await?;
         let mut findings = compare(store, places, &part, recorded.clone()).await?;
         findings.retain(|one| !foreign.contains(&one.key.1) && self.is_in_places(one));
@@ -97,10 +109,8 @@ impl<'p> Pass<'p> {
         let origins = Origins::read(store, &touched.moves).await?;
         for finding in &mut findings {
             finding.by = touched.commit_of(&finding.key.1, Some(&finding.key.0));
-            if finding.difference == Difference::Same && finding.entry.is_some() && origins.completes(finding) {
-                finding.difference = Difference::Changed;
-            }
         }
+        origins.correct(&mut findings);
         findings.retain(|one| one.is_new() || matches!(one.difference, Difference::Absent | Difference::Underway));
         postponed::take_own_work(store, moved, partition, places, &mut findings).await?;
         if !findings.is_empty() {
@@ -159,11 +169,15 @@ async fn write(recorder: &Recorder<'_>, at: At<'_>, findings: &[Finding], origin
         if accesses.len() < some.len() {
             tracing::warn!(event = "entries_not_recorded", %partition, error = "a file is not valid; `muster adopt` names it");
         }
-        let returned: Vec<_> = accesses.iter().filter(|one| one.has_returned()).map(|one| one.operation.clone()).collect();
+        let returned: Vec<_> = accesses.iter().filter(|one| one.has_returned()).cloned().collect();
         if !recorder.store(accesses).await? {
             return Ok(Attempt::Preempted);
         }
-        for operation in returned {
+        for Present { subject, target, operation, .. } in returned {
+            let key = (subject, target);
+            if origins.is_being_revoked(&key) && revoke_moved(recorder, key, &operation).await? {
+                continue;
+            }
             tracing::error!(event = "alarm", alarm = "entry_returned", %partition, %operation);
         }
     }
@@ -173,4 +187,21 @@ async fn write(recorder: &Recorder<'_>, at: At<'_>, findings: &[Finding], origin
         }
     }
     Ok(Attempt::Done)
+}
+
+/// The revoke of an offboard follows its entry to the new target. Returns whether it is admitted there.
+async fn revoke_moved(recorder: &Recorder<'_>, (subject, target): Key, grant: &OperationId) -> Result<bool, StoreError> {
+    if locked_out(recorder.store, &[subject.as_str()]).await?.is_empty() {
+        return Ok(false);
+    }
+    let member = Member {
+        principal: Principal::muster(),
+        key: RequestKey::parse(format!("moved:{grant}"))?,
+        operation: OperationId::new(),
+        request: Request::offboarding(subject, target),
+        is_operator: true,
+        caller: None,
+        read_version: None,
+    };
+    Ok(matches!(admit_one(recorder.store, member, Terms::STRICT_TARGETS).await?, AdmitOutcome::Admitted(_)))
 }

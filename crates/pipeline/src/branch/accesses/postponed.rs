@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::render::Members;
-use model::ids::{ClaimToken, OperationId, TargetKey};
-use model::state::BatchStatus;
+use model::ids::{ClaimToken, OperationId, Principal, TargetKey};
+use model::state::{Action, BatchStatus, OperationStatus};
 use places::Places;
 use shared::StoreError;
 use shared::read::access::comparisons::Comparison;
@@ -13,6 +13,7 @@ use shared::read::settle::{batch, corrections};
 use shared::store::Store;
 use shared::transactions::access::by_hand::Committed;
 use shared::transactions::access::note_comparison::NoteComparison;
+use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
 use crate::accesses::{AT_ONCE, Difference, Finding};
 use crate::branch::Moved;
@@ -31,7 +32,7 @@ pub(super) async fn take_own_work(
 ) -> Result<(), StoreError> {
     let mut active = BTreeMap::new();
     let mut late = BTreeMap::new();
-    if findings.iter().any(|one| one.difference != Difference::Underway) {
+    if findings.iter().any(|one| one.difference != Difference::Underway || has_obsolete_failure(one)) {
         active = accesses_of(&implying_members(store, partition, places).await?);
         late = accesses_of(&members_of_failed_batches(store, moved).await?);
     }
@@ -42,6 +43,11 @@ pub(super) async fn take_own_work(
         let names = (subject.folded(), target.folded());
         let underway = finding.recorded.as_ref().filter(|own| own.is_underway()).map(|own| &own.row.last_request);
         if let Some(request) = underway.or(active.get(&names)) {
+            if has_obsolete_failure(&finding) && !late.contains_key(&names) {
+                // The sweep asks Git whether the request has landed, and then closes it.
+                let _ =
+                    store.run(&Withdraw { operation: request.clone(), actor: Principal::branch(), ending: WaitingEnd::Withdrawn }).await?;
+            }
             let by = if finding.is_edited(places) { finding.by.clone() } else { None };
             awaiting.push(comparison(request.clone(), partition, target.clone(), by));
         } else if late.contains_key(&names) {
@@ -52,6 +58,12 @@ pub(super) async fn take_own_work(
     }
     note(store, &awaiting, 0).await?;
     compare_later(store, partition, later, LATE_MERGE_S).await
+}
+
+/// Whether a FAILED request would hide the edit for ever: a grant whose person has an entry now, or an expiry whose list is gone.
+fn has_obsolete_failure(finding: &Finding) -> bool {
+    let Some(own) = finding.recorded.as_ref().filter(|own| own.row.last_status == OperationStatus::Failed) else { return false };
+    if own.row.last_action == Action::Grant { finding.entry.is_some() } else { own.row.is_expiring && finding.lacks_list }
 }
 
 pub(super) async fn compare_later(

@@ -22,6 +22,13 @@ pub(crate) const TARGETS_A_READ: usize = 100;
 /// Accesses of one target that one statement reads: a few more than the largest page.
 const ROWS_A_READ: usize = 110;
 
+/// When the access began. An entry that has moved keeps the time since which nobody has reviewed it.
+macro_rules! began_at {
+    () => {
+        concat!("IF(began.requested_by = 'muster:branch', LEAST(began.settled_at, COALESCE(binding.confirmed_at, began.settled_at)), began.settled_at)")
+    };
+}
+
 /// The joins and conditions that make a row of `binding` due. `asked.every_s` is the time between two reviews.
 macro_rules! where_due {
     () => {
@@ -35,8 +42,9 @@ macro_rules! where_due {
             in_force!("binding", "granted"),
             " AND NOT ",
             has_open_grant!("binding"),
-            " AND (binding.expires_at IS NULL OR binding.expires_at > CURRENT_TIMESTAMP(6)) \
-                AND began.settled_at <= CURRENT_TIMESTAMP(6) - INTERVAL asked.every_s SECOND \
+            " AND (binding.expires_at IS NULL OR binding.expires_at > CURRENT_TIMESTAMP(6)) AND ",
+            began_at!(),
+            " <= CURRENT_TIMESTAMP(6) - INTERVAL asked.every_s SECOND \
                 AND NOT EXISTS (SELECT 1 FROM review kept FORCE INDEX (idx_review_access) WHERE kept.began_by = began.operation_id \
                     AND kept.verdict = {ReviewVerdict::Keep} AND kept.decided_at > CURRENT_TIMESTAMP(6) - INTERVAL asked.every_s SECOND)"
         )
@@ -48,7 +56,9 @@ macro_rules! due_columns {
     () => {
         concat!(
             "binding.subject_id, binding.target_key, binding.version, granted.operation_id AS granted_by, \
-            began.operation_id AS began_by, began.settled_at AS began_at, CURRENT_TIMESTAMP(6) AS now, \
+            began.operation_id AS began_by, ",
+            began_at!(),
+            " AS began_at, CURRENT_TIMESTAMP(6) AS now, \
             (SELECT MAX(review.decided_at) FROM review FORCE INDEX (idx_review_access) \
                 WHERE review.began_by = began.operation_id AND review.verdict = {ReviewVerdict::Keep}) AS kept_at"
         )
