@@ -114,13 +114,14 @@ export function returnButton(value, entry, wasRolledBack) {
 /**
  * Nothing unless the server has a plan for it.
  * @param {Request} request
- * @param {boolean} isHeld release 0.3.0 does not say whether a plan undoes a rollback
+ * @param {boolean} isHeld a person can also roll back with `muster set --hold`, to a value that the history lacks
  */
 export async function undoButton({ status, action, operation_id }, isHeld) {
   if (status !== "MERGED" || action !== "change") return null;
   const query = { request: operation_id };
   const plan = await readSeldom("values/rollback", query).catch(() => null);
-  const verb = (plan?.undoes_rollback ?? isHeld) ? UNDO : "Roll back";
+  const otherwise = isHeld ? "Undo the held change" : "Roll back";
+  const verb = plan?.undoes_rollback ? UNDO : otherwise;
   return plan && button(`${verb}…`, { id: "undo", class: "danger" }, () => confirmPlan(verb, query));
 }
 

@@ -77,13 +77,14 @@ function presentRow(value) {
       mayAct && value.holds.length === 0 && value.value !== null && holdButton(value)));
 }
 
-/** @param {HistoryEntry} entry @param {PresentValue[]} present @param {HistoryEntry[]} later */
-function historyRow(entry, present, later) {
+/** @param {HistoryEntry} entry @param {PresentValue[]} present @param {HistoryEntry[]} changes */
+function historyRow(entry, present, changes) {
   const value = present.find(({ key }) => key === entry.key);
   const title = [present.length > 1 && `${entry.key} `, arrow(entry)];
-  const next = later.filter(({ key }) => key === entry.key).at(-1);
+  const own = changes.filter(({ key }) => key === entry.key);
+  const next = own[own.indexOf(entry) - 1];
   const isOther = entry.new === null ? Boolean(next && entry.merge_sha) : entry.new !== value?.value;
-  const wasRolledBack = Boolean(next?.is_hold) && (next?.new === null || next?.new !== next?.old);
+  const wasRolledBack = next?.is_hold && own.slice(own.indexOf(entry)).some(({ old }) => old === next.new);
   const back = value?.may_hold && value.key !== "" && isOther && returnButton(value, entry, wasRolledBack);
   if (!entry.operation_id) {
     const commit = entry.merge_sha && ["commit ", shortCommit(entry.merge_sha)];
@@ -104,7 +105,6 @@ export async function historyView(query) {
   return screenOf(withRepository(String(path), present[0]),
     key && link(historyAddress({ path: String(path), target_key: target }), "All keys of the file"),
     panel("Now", null, rows(present.map(presentRow))),
-    panel("History", null,
-      rows(changes.map((entry, at) => historyRow(entry, present, changes.slice(0, at))), "There are no older changes.")),
+    panel("History", null, rows(changes.map((entry) => historyRow(entry, present, changes)), "There are no older changes.")),
     nextPage("Older changes", next_cursor && { cursor: next_cursor }));
 }
