@@ -76,6 +76,22 @@ impl Branch {
         self.since(since).iter().any(|state| has(&state.files))
     }
 
+    /// Whether the entry has been absent at both paths of its file at once.
+    pub fn has_been_without(&self, entry: Place, since: Time) -> bool {
+        self.since(since).iter().any(|state| state.files.value(state.files.locate(entry)).is_none())
+    }
+
+    /// The states in which the place has got another value. It keeps its value if its file moves, or is deleted and comes back.
+    pub fn edits_of(&self, place: Place) -> Vec<&State> {
+        let with_file: Vec<&State> = self.0.iter().filter(|state| state.files.has(state.files.locate(place).file)).collect();
+        let differs = |old: &Files, new: &Files| old.values(old.locate(place)) != new.values(new.locate(place));
+        with_file.windows(2).filter(|pair| differs(&pair[0].files, &pair[1].files)).map(|pair| pair[1]).collect()
+    }
+
+    pub fn was_edited_by_hand(&self, place: Place, after: Time) -> bool {
+        self.edits_of(place).iter().any(|state| state.at > after && state.cause != Cause::Batch)
+    }
+
     pub fn has_lacked(&self, file: File, since: Time) -> bool {
         self.since(since).iter().any(|state| !state.files.has(file))
     }

@@ -8,6 +8,9 @@ use super::steps::{APPS, FILES, PERSONS};
 /// The only item of the list `hosts` that steps add and remove. As a key, it has its own name as its value.
 pub const ITEM: &str = "preview";
 
+/// With this last line, no parser can read a file.
+pub const BROKEN: &str = "unfinished: [\n";
+
 const APP: &str = "# The deploy jobs of NAME set these values.
 image:
   name: 'registry/NAME'   # not the mirror
@@ -103,6 +106,16 @@ impl Place {
         File::all().find(|file| file.stem() == target)?.places().find(|place| place.key.eq_ignore_ascii_case(subject))
     }
 
+    /// The same key or entry at the first path of its file, and at the other one.
+    pub fn at_each_path(self) -> [Self; 2] {
+        [false, true].map(|is_moved| Self { file: File { is_moved, ..self.file }, ..self })
+    }
+
+    /// Stands for the place wherever people move its file.
+    pub fn at_first_path(self) -> Self {
+        self.at_each_path()[0]
+    }
+
     /// As commands name it.
     pub fn full_key(self) -> String {
         format!("{}.{}", self.parent(), self.key)
@@ -153,6 +166,15 @@ impl Files {
     /// The file with this name at its present path. A deleted file has its first path.
     pub fn find(&self, name: &'static str) -> File {
         File { name, is_moved: self.has(File { name, is_moved: true }) }
+    }
+
+    /// The place at the present path of its file.
+    pub fn locate(&self, place: Place) -> Place {
+        Place { file: self.find(place.file.name), ..place }
+    }
+
+    pub fn is_broken(&self) -> bool {
+        self.0.values().any(|text| text.ends_with(BROKEN))
     }
 
     pub fn value(&self, place: Place) -> Option<&str> {

@@ -163,6 +163,11 @@ impl Installation {
         assert!(answer["outcome"] == "done" || answer["outcome"] == "already", "{action}: {answer}");
     }
 
+    /// `get` first reads the new commits.
+    pub async fn read_branch(&self) {
+        self.order("get", json!({ "target_key": "default", "path": "apps/eu/shop.yaml", "at": ["image", "tag"] })).await;
+    }
+
     /// The number of sweeps since the start of the server.
     pub async fn sweeps(&self) -> u64 {
         let metrics = self.read_text("/metrics").await;

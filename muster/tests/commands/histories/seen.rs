@@ -130,6 +130,7 @@ pub struct Seen {
     pub runs: Vec<Run>,
     /// By id, which is also by age. It includes the requests that Muster has made by itself.
     pub requests: BTreeMap<String, RequestAnswer>,
+    /// This field and the next two have each place at its first path.
     pub accesses: BTreeMap<Place, Access>,
     /// The accesses whose end has come, until a request for them is merged.
     pub due: BTreeSet<Place>,
@@ -142,6 +143,8 @@ pub struct Seen {
     pub rests: Vec<Time>,
     /// When a batch was last merged although people had touched a place of its members.
     pub disturbed_merge: Option<Time>,
+    /// When `adopt` last ran.
+    pub adopted: Time,
     pub is_linked: bool,
     pub is_split: bool,
 }
@@ -161,6 +164,7 @@ impl Seen {
             locked_out: BTreeSet::new(),
             rests: Vec::new(),
             disturbed_merge: None,
+            adopted: 0,
             is_linked: false,
             is_split: false,
         }
@@ -189,10 +193,10 @@ impl Seen {
     }
 
     pub fn requests_for(&self, access: Place) -> impl Iterator<Item = &RequestAnswer> {
-        let entries = self.entries_of(access);
+        let entries = self.entries_of(access.at_first_path());
         self.requests
             .values()
-            .filter(move |one| Place::of_access(&one.subject_id, &one.target_key).is_some_and(|own| entries.contains(&own)))
+            .filter(move |one| Place::of_access(&one.subject_id, &one.target_key).is_some_and(|own| entries.contains(&own.at_first_path())))
     }
 
     /// Whether the member is the request of this run, or may be one by which Muster sends its value again.
@@ -223,7 +227,7 @@ impl Seen {
     pub fn note_setback(&mut self, members: &[Member]) {
         let now = self.tick();
         for member in members {
-            self.setbacks.extend(self.places_of(member).into_iter().map(|place| (place, now)));
+            self.setbacks.extend(self.places_of(member).into_iter().map(|place| (place.at_first_path(), now)));
             for index in 0..self.runs.len() {
                 self.runs[index].had_setback |= self.may_carry(member, &self.runs[index]);
             }
@@ -231,6 +235,6 @@ impl Seen {
     }
 
     pub fn had_setback(&self, access: Place, after: Time) -> bool {
-        self.setbacks.get(&access).is_some_and(|at| *at > after)
+        self.setbacks.get(&access.at_first_path()).is_some_and(|at| *at > after)
     }
 }

@@ -47,6 +47,8 @@ pub enum Kind {
     Delete,
     /// A person brings the deleted files back.
     Restore,
+    /// A person commits a syntax error, and repairs it after Muster has read it.
+    Break,
     /// A force-push removes the last commit.
     Force,
     /// The team waits for a merge request, if one can come.
@@ -117,8 +119,9 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Entry, &[TEAMS, PERSONS, HAND_ROLES], [1, 12]),
     (Kind::Undo, &[], [5, 3]),
     (Kind::Copy, &[], [3, 2]),
-    (Kind::Move, &[FILES], [3, 2]),
-    (Kind::Delete, &[FILES], [2, 1]),
+    (Kind::Move, &[FILES], [5, 5]),
+    (Kind::Delete, &[FILES], [2, 2]),
+    (Kind::Break, &[FILES], [1, 2]),
     (Kind::Restore, &[], [0, 0]),
     (Kind::Force, &[], [3, 2]),
     (Kind::Open, &[], [0, 0]),

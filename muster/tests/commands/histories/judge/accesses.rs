@@ -3,36 +3,37 @@
 use api::requests::RequestAnswer;
 use model::state::{Action, OperationStatus};
 
-use super::{DONE, FAILED, Verdict, exempt, fault};
+use super::{DONE, FAILED, Verdict, fault};
 use crate::histories::files::Place;
 use crate::histories::seen::{Access, Batch, Run, Seen, Wish};
 
 /// Whether the manual and the merged requests say exactly which end this access has, and what follows it.
 ///
-/// They do not after Muster had to undo a grant that was merged against a withdrawal or a revoke, or if a person has two entries.
+/// They do not after Muster had to undo a grant that was merged against a withdrawal or a revoke, if a person has two entries,
+/// or if people have edited the entry itself. A moved or restored file changes nothing.
 pub fn is_predictable(seen: &Seen, access: Place) -> bool {
     let is_undone = |run: &Run| {
         let is_merged = !run.landed.is_empty() || seen.request_of(run).is_some_and(|request| request.status == OperationStatus::Merged);
         let was_overtaken = run.lifted.is_some_and(|at| seen.had_setback(access, at));
-        run.values.contains_key(&access) && (was_overtaken || (run.is_withdrawn && is_merged))
+        run.places().any(|own| own.at_first_path() == access.at_first_path()) && (was_overtaken || (run.is_withdrawn && is_merged))
     };
-    let names = seen.entries_of(access).into_iter().filter(|entry| seen.branch.0.iter().any(|state| state.files.value(*entry).is_some()));
-    !exempt::entry_by_hand(seen, access) && !seen.runs.iter().any(is_undone) && names.count() < 2
+    let names = seen
+        .entries_of(access)
+        .into_iter()
+        .filter(|entry| seen.branch.0.iter().any(|state| state.files.value(state.files.locate(*entry)).is_some()));
+    let is_edited = seen.entries_of(access).into_iter().any(|entry| seen.branch.was_edited_by_hand(entry, 0));
+    !is_edited && !seen.runs.iter().any(is_undone) && names.count() < 2
 }
 
 /// Muster shows a grant or a revoke for the first time that no run has sent.
 pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     let details = format!("{} {} {} by {}", request.action, request.subject_id, request.target_key, request.requested_by);
-    // `adopt` records what is on the branch, and changes no file.
-    if matches!(request.code.as_deref(), Some("adopted" | "absent")) {
-        return Ok(());
-    }
     let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else {
         return fault("Muster changes an access that nobody asked for", details);
     };
     let rest = seen.rest_before(seen.now);
     let is_revoke = request.action == Action::Revoke;
-    let entries = seen.entries_of(access);
+    let entries: Vec<Place> = seen.entries_of(access).into_iter().flat_map(Place::at_each_path).collect();
     let is_offboarded = entries.iter().any(|entry| seen.offboarded.get(entry.key).is_some_and(|at| *at > rest));
     let is_revoked = seen
         .accepted()
@@ -40,6 +41,7 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     if (is_revoke && (is_offboarded || is_revoked)) || !is_predictable(seen, access) {
         return Ok(());
     }
+    let access = access.at_first_path();
     if !seen.due.contains(&access) {
         return fault("Muster changes an access that nobody asked for", details);
     }
@@ -53,7 +55,7 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
 
 /// Notes what a MERGED grant or revoke means for its access.
 pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
-    let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else { return };
+    let Some(access) = Place::of_access(&request.subject_id, &request.target_key).map(Place::at_first_path) else { return };
     let was_due = seen.due.remove(&access);
     let before = seen.accesses.remove(&access);
     let after = match seen.run_of(&request.operation_id) {
@@ -76,7 +78,7 @@ pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
 pub fn judge_landing(seen: &Seen, batch: &Batch, entry: Place, role: Option<&str>) -> Verdict<Option<usize>> {
     for member in batch.members.iter().filter(|member| seen.places_of(member).contains(&entry)) {
         let index = seen.runs.iter().position(|run| run.request.as_ref() == Some(&member.operation_id));
-        let earlier = seen.accesses.get(&entry).and_then(|access| access.earlier.as_ref());
+        let earlier = seen.accesses.get(&entry.at_first_path()).and_then(|access| access.earlier.as_ref());
         let has_asked = match index {
             Some(index) => seen.runs[index].values.values().any(|wanted| wanted.as_deref() == role),
             None if member.action == Action::Revoke => role.is_none(),
@@ -96,7 +98,10 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     let (access, role) = run.values.first_key_value().expect("an access");
     match code {
         _ if run.id().is_none() => judge_refusal(seen, run, *access, details),
-        DONE if seen.branch.has_had(*access, role.as_deref(), run.sent) => Ok(()),
+        DONE if role.is_none() && !seen.branch.has_been_without(*access, run.sent) => {
+            fault("a revoke is MERGED, but its entry stays", details)
+        }
+        DONE if access.at_each_path().into_iter().any(|own| seen.branch.has_had(own, role.as_deref(), run.sent)) => Ok(()),
         DONE => fault("a request is MERGED, but never was on the branch", details),
         FAILED if may_fail(seen, run, *access) => Ok(()),
         _ => fault("a good grant or revoke was given up", details),
@@ -117,7 +122,7 @@ fn judge_refusal(seen: &Seen, run: &Run, access: Place, details: String) -> Verd
         let is_revoking = seen.requests_for(access).any(|request| request.action == Action::Revoke && is_unfinished(request));
         !has_entry || is_revoking || seen.had_setback(access, rest)
     };
-    if has_reason || exempt::entry_by_hand(seen, access) { Ok(()) } else { fault("a good grant or revoke was refused", details) }
+    if has_reason || !seen.branch.files().has(access.file) { Ok(()) } else { fault("a good grant or revoke was refused", details) }
 }
 
 fn may_fail(seen: &Seen, run: &Run, access: Place) -> bool {
@@ -128,7 +133,10 @@ fn may_fail(seen: &Seen, run: &Run, access: Place) -> bool {
         run.lacks_approval()
             || (run.is_grant() && other.action == Action::Revoke && Some(&other.operation_id) > run.proposal.as_ref().or(run.id()))
     });
-    run.had_setback || run.lifted.is_some() || is_unreadable || is_replaced || branch.was_rewritten(run.sent)
+    // A grant does not overwrite what a person may have written after it.
+    let is_edited =
+        run.is_grant() && seen.entries_of(access).into_iter().any(|entry| branch.was_touched(entry, seen.rest_before(run.sent)));
+    run.had_setback || is_edited || run.lifted.is_some() || is_unreadable || is_replaced || branch.was_rewritten(run.sent)
 }
 
 /// Nothing waits any more.
@@ -138,29 +146,14 @@ pub fn judge_rest(seen: &Seen) -> Verdict {
     }
     for entry in Place::all().filter(|entry| seen.branch.files().value(*entry).is_some()) {
         let Some(&at) = seen.offboarded.get(entry.key) else { continue };
-        let is_granted =
-            seen.accepted().any(|run| run.is_grant() && run.sent > at && run.places().any(|own| seen.entries_of(entry).contains(&own)));
-        if !is_granted && !seen.branch.was_touched(entry, at) && !seen.had_setback(entry, at) {
+        let is_granted = seen.accepted().any(|run| {
+            run.is_grant() && run.sent > at && run.places().any(|own| seen.entries_of(entry.at_first_path()).contains(&own.at_first_path()))
+        });
+        let has_returned =
+            seen.branch.was_edited_by_hand(entry, at) || (seen.branch.was_touched(entry, at) && seen.branch.has_been_without(entry, at));
+        if !is_granted && !has_returned && !seen.had_setback(entry, at) {
             return fault("an entry stays after `offboard`", entry);
         }
     }
     Ok(())
-}
-
-/// `adopt` has run at a rest, and then `drift` has ended with this code. Only the entry of a person who is locked out may still differ.
-pub fn judge_drift(seen: &Seen, code: i32, listed: &[api::accesses::Access]) -> Verdict {
-    let files = seen.branch.files();
-    let mut wanted = DONE;
-    for entry in Place::all().filter(|entry| !entry.file.is_app() && seen.branch.was_touched(*entry, 0)) {
-        let Some(role) = files.value(entry) else { continue };
-        let is_locked_out = seen.names_of(entry.key).iter().any(|name| seen.locked_out.contains(name));
-        let has_other_role = super::lists::find(listed, entry).is_some_and(|access| super::lists::role_of(access) != Some(role));
-        if (is_locked_out || has_other_role) && exempt::entry_by_hand(seen, entry) {
-            return Ok(());
-        }
-        if is_locked_out {
-            wanted = FAILED;
-        }
-    }
-    if code == wanted { Ok(()) } else { fault("`drift` has the wrong result after `adopt`", format!("it exits {code}")) }
 }

@@ -1,11 +1,13 @@
 //! Compares `get`, `history`, Deploys and `accesses` with Git, while nothing waits.
 
+use std::collections::BTreeSet;
+
 use api::accesses::{Access, AccessPage};
 use api::deploys::{HistoryPage, PresentValue, ValuePage};
 use serde_json::json;
 
 use super::accesses::is_predictable;
-use super::{Verdict, exempt, fault};
+use super::{Verdict, by_hand, fault};
 use crate::histories::branch::Cause;
 use crate::histories::files::{ITEM, Place};
 use crate::histories::installation::Installation;
@@ -27,31 +29,32 @@ pub async fn judge(seen: &Seen, muster: &Installation) -> Verdict {
     }
     let deploys: ValuePage = muster.read("/values").await;
     let deploys: Vec<PresentValue> = deploys.rows.into_iter().flat_map(|row| row.values).flatten().collect();
-    for place in keys.into_iter().filter(|place| !exempt::history(seen, *place)) {
+    if let Some(gone) = deploys.iter().find(|one| !files.0.contains_key(&one.path) && one.value.as_deref() != Some(NONE)) {
+        return fault("Deploys differs from Git", format!("it shows {} of {}, which is gone", gone.key, gone.path));
+    }
+    for place in keys {
         let history = muster.history(place).await;
         judge_history(seen, place, &history)?;
         judge_present(seen, place, &history.present, "`history` differs from Git")?;
         judge_present(seen, place, &deploys, "Deploys differs from Git")?;
     }
-    judge_accesses(seen, &accesses(muster).await)
-}
-
-/// The key at each path that its history covers.
-fn paths_of(place: Place) -> impl Iterator<Item = Place> {
-    let files = [place.file, place.file.at_other_path()].into_iter();
-    files.filter(move |file| !exempt::other_path(*file, place.file)).map(move |file| Place { file, ..place })
+    let listed = accesses(muster).await;
+    judge_accesses(seen, &listed)?;
+    by_hand::judge_marks(seen, muster, &listed).await?;
+    by_hand::judge_returns(seen, muster).await
 }
 
 /// The values that batches have given to the key, the oldest first.
 fn merged_values(seen: &Seen, place: Place) -> Vec<&str> {
     let merges = seen.branch.after(0).filter(|state| state.cause == Cause::Batch && !state.is_removed);
-    merges.filter_map(|state| state.files.value(paths_of(place).find(|own| state.changed.contains(own))?)).collect()
+    merges.filter_map(|state| state.files.value(place.at_each_path().into_iter().find(|own| state.changed.contains(own))?)).collect()
 }
 
 fn judge_present(seen: &Seen, place: Place, listed: &[PresentValue], rule: &'static str) -> Verdict {
     let in_git = seen.branch.files().value(place);
     match listed.iter().find(|one| one.path == place.file.path() && one.key == place.full_key()) {
-        None if in_git.is_none() || merged_values(seen, place).is_empty() => Ok(()),
+        // Muster knows each image tag, also if only people have set it.
+        None if in_git.is_none() || (place.key != "tag" && merged_values(seen, place).is_empty()) => Ok(()),
         Some(shown) if shown.value.as_deref() == Some(in_git.unwrap_or(NONE)) => Ok(()),
         shown => fault(rule, format!("{place} is {in_git:?}, but Muster shows {:?}", shown.map(|shown| &shown.value))),
     }
@@ -61,7 +64,9 @@ fn judge_history(seen: &Seen, place: Place, history: &HistoryPage) -> Verdict {
     let shown: Vec<&str> = history.changes.iter().rev().filter_map(|change| change.value.new.as_deref()).collect();
     let mut in_git = seen.branch.0.iter().peekable();
     for value in &shown {
-        while in_git.next_if(|state| paths_of(place).all(|own| state.files.value(own).unwrap_or(NONE) != *value)).is_some() {}
+        while in_git.next_if(|state| place.at_each_path().into_iter().all(|own| state.files.value(own).unwrap_or(NONE) != *value)).is_some()
+        {
+        }
         if in_git.peek().is_none() {
             return fault("`history` has a change that Git has not", format!("{place}: {value} in {shown:?}"));
         }
@@ -85,18 +90,26 @@ pub fn role_of(access: &Access) -> Option<&str> {
     access.attributes.as_ref()?.get("role")?.as_str()
 }
 
-fn judge_accesses(seen: &Seen, listed: &[Access]) -> Verdict {
-    for entry in Place::all().filter(|entry| !entry.file.is_app() && !exempt::entry_by_hand(seen, *entry)) {
+pub fn judge_accesses(seen: &Seen, listed: &[Access]) -> Verdict {
+    for entry in Place::all().filter(|entry| !entry.file.is_app()) {
         let in_git = seen.branch.files().value(entry);
         let shown = find(listed, entry);
-        if shown.map(role_of) != in_git.map(Some) {
+        if shown.map(role_of) != in_git.map(Some) && !is_under_other_name(seen, listed, entry) {
             return fault("`accesses` differs from Git", format!("{entry} is {in_git:?}, but Muster shows {:?}", shown.map(role_of)));
         }
         let end = shown.and_then(|access| access.expires_at.as_ref());
-        let has_end = seen.accesses.get(&entry).is_some_and(|access| access.has_end);
+        let has_end = seen.accesses.get(&entry.at_first_path()).is_some_and(|access| access.has_end);
         if shown.is_some() && is_predictable(seen, entry) && end.is_some() != has_end {
             return fault("an end has changed that nobody asked for", format!("{entry} ends at {end:?}"));
         }
     }
     Ok(())
+}
+
+/// One access can stand for the entries that people have written under both names of a person.
+fn is_under_other_name(seen: &Seen, listed: &[Access], entry: Place) -> bool {
+    let entries = seen.entries_of(entry);
+    let in_git: BTreeSet<&str> = entries.iter().filter_map(|own| seen.branch.files().value(*own)).collect();
+    let shown: BTreeSet<&str> = entries.iter().filter_map(|own| role_of(find(listed, *own)?)).collect();
+    entries.len() > 1 && entries.iter().any(|own| seen.branch.was_touched(*own, 0)) && shown == in_git
 }

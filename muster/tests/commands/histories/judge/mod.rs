@@ -4,13 +4,14 @@
 
 pub mod accesses;
 pub mod batches;
-pub mod exempt;
+pub mod by_hand;
 pub mod lists;
 pub mod values;
 
 /// Exit codes.
 pub const DONE: i32 = 0;
 pub const FAILED: i32 = 1;
+pub const AMBIGUOUS: i32 = 2;
 pub const NOT_FOUND: i32 = 4;
 pub const STILL_WAITS: i32 = 6;
 pub const LATE: i32 = 7;

@@ -1,6 +1,6 @@
 //! Judges changes, holds and rollbacks by the four promises of `docs/reference/ORDER.md`.
 
-use super::{DONE, FAILED, HELD, LATE, NOT_FOUND, Verdict, exempt, fault};
+use super::{AMBIGUOUS, DONE, FAILED, HELD, LATE, NOT_FOUND, Verdict, fault};
 use crate::histories::branch::Time;
 use crate::histories::files::Place;
 use crate::histories::seen::{Batch, Run, Seen, Wish};
@@ -23,7 +23,7 @@ fn is_later(seen: &Seen, one: &Run, other: &Run) -> bool {
 
 /// The accepted runs for this key, each with the place at which the key was then.
 fn runs_for(seen: &Seen, place: Place) -> impl Iterator<Item = (&Run, Place)> {
-    let is_same = move |own: &Place| (own.file.name, own.key) == (place.file.name, place.key) && !exempt::other_path(own.file, place.file);
+    let is_same = move |own: &Place| own.at_first_path() == place.at_first_path();
     seen.accepted().filter_map(move |run| Some((run, run.places().find(is_same)?)))
 }
 
@@ -91,7 +91,7 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     // One request cannot write to two partitions.
     let is_impossible = seen.is_split && run.request.is_none() && run.places().any(|one| run.places().any(|other| one.file != other.file));
     match code {
-        FAILED | NOT_FOUND if run.wish == Wish::Rollback && run.id().is_none() => Ok(()),
+        FAILED | AMBIGUOUS | NOT_FOUND if run.wish == Wish::Rollback && run.id().is_none() => Ok(()),
         DONE | LATE if is_complete => Ok(()),
         LATE if run.places().all(|place| is_served(seen, run, place) || seen.branch.was_touched(place, age(seen, run))) => Ok(()),
         DONE | LATE => fault("a job was told of a value that never was on the branch", details),
@@ -149,13 +149,12 @@ pub fn judge_acceptance(seen: &Seen, run: &Run) -> Verdict {
 fn judge_rollback(seen: &Seen, run: &Run) -> Verdict {
     for (place, value) in &run.values {
         let details = format!("{place} returns to {value:?}");
-        let paths = [place.file, place.file.at_other_path()];
-        if !paths.iter().any(|file| seen.branch.has_had(Place { file: *file, ..*place }, value.as_deref(), 0)) {
+        if !place.at_each_path().into_iter().any(|own| seen.branch.has_had(own, value.as_deref(), 0)) {
             return fault("a rollback goes to a value that never was on the branch", details);
         }
         let Some([before, last]) = seen.branch.0.windows(2).rfind(|pair| pair[1].changed.contains(place)) else { continue };
         let was_rollback = seen.runs.iter().any(|other| other.wish == Wish::Rollback && other.landed.get(place) == Some(&last.at));
-        if was_rollback && before.files.value(*place) == value.as_deref() {
+        if was_rollback && !run.line.contains("--to") && before.files.value(*place) == value.as_deref() {
             return fault("a rollback goes forward", details);
         }
     }

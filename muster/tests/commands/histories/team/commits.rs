@@ -7,8 +7,8 @@ use muster_tests::deadline::until;
 
 use super::Team;
 use crate::histories::branch::Cause;
-use crate::histories::files::{Files, Place};
-use crate::histories::judge::Verdict;
+use crate::histories::files::{BROKEN, Files, Place};
+use crate::histories::judge::{Verdict, lists};
 use crate::histories::steps::FILES;
 
 const DAY_S: u64 = 86_400;
@@ -82,7 +82,7 @@ impl Team {
     }
 
     pub(super) async fn undo(&mut self) {
-        let Some(parent) = self.seen.branch.parent() else { return };
+        let Some(parent) = self.seen.branch.parent().filter(|parent| !parent.files.is_broken()) else { return };
         self.commit(parent.files.clone(), None).await;
     }
 
@@ -99,11 +99,19 @@ impl Team {
         let Some(text) = files.0.remove(&from.path()) else { return };
         files.0.insert(from.at_other_path().path(), text);
         self.commit(files, None).await;
-        for (old, new) in from.places().zip(from.at_other_path().places()) {
-            if let Some(access) = self.seen.accesses.remove(&old) {
-                self.seen.accesses.insert(new, access);
-            }
-        }
+    }
+
+    /// No request waits meanwhile, so nothing at all may change.
+    pub(super) async fn break_file(&mut self, name: &'static str) -> Verdict {
+        self.rest().await?;
+        let whole = self.seen.branch.files().clone();
+        let mut broken = whole.clone();
+        broken.0.entry(whole.find(name).path()).or_default().push_str(BROKEN);
+        self.commit(broken, None).await;
+        self.muster.read_branch().await;
+        lists::judge_accesses(&self.seen, &lists::accesses(&self.muster).await)?;
+        self.commit(whole, None).await;
+        Ok(())
     }
 
     pub(super) async fn delete(&mut self, name: &'static str) {
@@ -122,7 +130,7 @@ impl Team {
     }
 
     pub(super) async fn force_push(&mut self) {
-        let Some(parent) = self.seen.branch.parent() else { return };
+        let Some(parent) = self.seen.branch.parent().filter(|parent| !parent.files.is_broken()) else { return };
         self.push(Cause::ForcePush, parent.commit.clone(), parent.files.clone()).await;
         self.repair().await;
     }

@@ -6,7 +6,7 @@ use api::requests::RequestAnswer;
 use model::state::{Action, BatchStatus, OperationStatus, ProposalStatus};
 
 use super::{Team, result_of};
-use crate::histories::judge::{STILL_WAITS, Verdict, accesses, batches, fault, values};
+use crate::histories::judge::{STILL_WAITS, Verdict, accesses, batches, by_hand, fault, values};
 use crate::histories::seen::{Batch, Run, Wish};
 
 impl Team {
@@ -16,7 +16,7 @@ impl Team {
             all.filter(|request| self.seen.requests.get(&request.operation_id) != Some(request)).cloned().collect();
         for request in changed {
             let before = self.seen.requests.insert(request.operation_id.clone(), request.clone());
-            if request.action == Action::Change {
+            if request.action == Action::Change || by_hand::is_record(&request) {
                 continue;
             }
             if before.is_none() && self.seen.run_of(&request.operation_id).is_none() {

@@ -116,6 +116,7 @@ impl Team {
             Kind::Move => self.move_file(words[0]).await,
             Kind::Delete => self.delete(words[0]).await,
             Kind::Restore => self.restore().await,
+            Kind::Break => self.break_file(words[0]).await?,
             Kind::Force => self.force_push().await,
             Kind::Open => drop(self.open_batch().await?),
             Kind::Pass | Kind::Rush | Kind::Fail | Kind::Merge | Kind::Close => self.end_batch(*kind).await?,

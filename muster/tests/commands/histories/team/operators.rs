@@ -8,7 +8,7 @@ use super::Team;
 use super::patience::Patience;
 use crate::histories::files::Place;
 use crate::histories::installation::Caller::Operator;
-use crate::histories::judge::{DONE, Verdict, accesses, batches, fault, lists};
+use crate::histories::judge::{DONE, Verdict, batches, by_hand, fault};
 
 const BAD_ADVICE: &str = "the advice of `why` does not end a stop";
 
@@ -70,8 +70,14 @@ impl Team {
         let ending: Vec<Place> =
             seen.accesses.iter().filter(|(_, access)| access.has_end).map(|(place, _)| *place).filter(is_calm).collect();
         for access in ending {
+            // A real end never changes between the read and the write that carry it to another target.
+            if self.seen.branch.has_lacked(access.file, 0) {
+                self.muster.read_branch().await;
+            }
             self.act(&format!("the end of {access} has come"));
-            self.muster.bring_end_forward(access).await;
+            for place in access.at_each_path() {
+                self.muster.bring_end_forward(place).await;
+            }
             self.seen.due.insert(access);
         }
         Ok(())
@@ -106,13 +112,13 @@ impl Team {
     /// The first `adopt` races with the open batch. The result of the second one is certain.
     pub(super) async fn adopt(&mut self) -> Verdict {
         self.command(Operator, "adopt --reason edited").await;
+        self.seen.adopted = self.seen.tick();
         self.rest().await?;
-        if self.command(Operator, "adopt --reason edited").await.0 != DONE {
-            return Ok(());
-        }
-        let (code, done) = self.command(Operator, "drift").await;
+        let (adopt, _) = self.command(Operator, "adopt --reason edited").await;
+        self.seen.adopted = self.seen.tick();
+        let (drift, done) = self.command(Operator, "drift").await;
         self.tell(&done.out.trim().replace('\n', " | "));
-        accesses::judge_drift(&self.seen, code, &lists::accesses(&self.muster).await)
+        by_hand::judge_adoption(&self.seen, adopt, drift)
     }
 
     /// The first command that `why` names among those with these verbs.

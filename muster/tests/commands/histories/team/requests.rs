@@ -10,7 +10,7 @@ use super::Team;
 use crate::histories::files::{ITEM, Place};
 use crate::histories::installation::Caller;
 use crate::histories::judge::lists::NONE;
-use crate::histories::judge::{DONE, STILL_WAITS, Verdict, fault, values};
+use crate::histories::judge::{AMBIGUOUS, DONE, STILL_WAITS, Verdict, fault, values};
 use crate::histories::seen::{Run, Wish};
 use crate::histories::steps::{APPS, KEYS, Kind};
 
@@ -67,15 +67,44 @@ impl Team {
 
     pub(super) async fn roll_back(&mut self, place: Place) -> Verdict {
         let line = format!("rollback {} {} --yes --reason incident", place.file.path(), place.full_key());
-        self.send(Run::new(Caller::Operator, line, Wish::Rollback, BTreeMap::new())).await
+        let sent = self.seen.runs.len();
+        self.send(Run::new(Caller::Operator, line.clone(), Wish::Rollback, BTreeMap::new())).await?;
+        if self.seen.runs.get(sent).and_then(|run| run.exit).is_some_and(|(code, _)| code == AMBIGUOUS) {
+            self.choose_reading(place, &line).await?;
+        }
+        match self.seen.runs[sent..].iter().flat_map(Run::places).find(|own| *own != place) {
+            Some(other) => fault("a rollback switches to another key", other),
+            None => Ok(()),
+        }
+    }
+
+    /// The operator takes one of the two values that the refusal of a rollback names.
+    async fn choose_reading(&mut self, place: Place, line: &str) -> Verdict {
+        if !self.seen.branch.was_edited_by_hand(place, 0) && !self.seen.branch.has_lacked(place.at_first_path().file, 0) {
+            return fault("a rollback has two readings without a commit by hand", line);
+        }
+        let refusal = self.muster.command(Caller::Operator, &format!("{line} --dry-run")).await.err;
+        let commands = refusal.lines().filter(|text| text.contains("muster rollback"));
+        let mut values = commands.filter_map(|text| text.split_once("--to ")?.1.split_whitespace().next());
+        // A settlement can have ended the doubt meanwhile.
+        let Some(value) = values.nth(self.seen.runs.len() % 2) else { return Ok(()) };
+        self.send(Run::new(Caller::Operator, format!("{line} --to {value}"), Wish::Rollback, BTreeMap::new())).await
     }
 
     /// If Muster answers that there is no hold, that must stay true as well.
     pub(super) async fn release(&mut self) {
         let is_held = |run: &Run| run.is_hold() && run.lifted.is_none();
         let Some(place) = self.seen.accepted().filter(|run| is_held(run)).flat_map(Run::places).next() else { return };
-        self.command(Caller::Operator, &format!("release {} {} --reason repaired", place.file.path(), place.full_key())).await;
-        self.lift(|run| run.is_hold() && run.values.contains_key(&place));
+        let mut paths = vec![place];
+        if self.seen.branch.has_lacked(place.file, 0) {
+            // A hold that has landed moves with its file. One that waits stays at the old path.
+            self.muster.read_branch().await;
+            paths = place.at_each_path().into();
+        }
+        for own in &paths {
+            self.command(Caller::Operator, &format!("release {} {} --reason repaired", own.file.path(), own.full_key())).await;
+        }
+        self.lift(|run| run.is_hold() && run.places().any(|own| paths.contains(&own)));
     }
 
     pub(super) fn lift(&mut self, is_meant: impl Fn(&Run) -> bool) {
