@@ -82,6 +82,14 @@ class Repository(Gitea):
         with self.unprotected():
             self.api("PUT", route, {"sha": self.api("GET", route)["sha"], "content": base64.b64encode(text.encode()).decode()})
 
+    def create(self, path: str, text: str, instead_of: str | None = None) -> None:
+        """With `instead_of`, the same commit deletes that file."""
+        files = [{"operation": "create", "path": path, "content": base64.b64encode(text.encode()).decode()}]
+        if instead_of is not None:
+            files.append({"operation": "delete", "path": instead_of, "sha": self.api("GET", f"{self.path}/contents/{instead_of}")["sha"]})
+        with self.unprotected():
+            self.api("POST", f"{self.path}/contents", {"files": files})
+
     def report_on_head(self, check: str, state: str) -> None:
         [head] = self.api("GET", f"{self.path}/git/refs/heads/main")
         self.api("POST", f"{self.path}/statuses/{head['object']['sha']}", {"context": check, "state": state})

@@ -18,7 +18,7 @@ rules:
     actions: [change]
     targets: [default]
     subjects: ["*"]
-    paths: [apps/shop.yaml]
+    paths: [apps/shop.yaml, apps/eu/, apps/europe/]
     callers: [operators]
     hold: true
   - name: deploy-shop

@@ -188,6 +188,36 @@ def a_hotfix_stays_while_no_round_runs_and_a_later_job_lands(site: Deployment) -
 
 
 @step
+def an_entry_by_hand_is_listed_but_is_no_approval(site: Deployment) -> None:
+    olga = site.person("olga")
+    before = site.repository.text(BILLING)
+    site.repository.commit(BILLING, before + "  finn@example.com: admin\n")
+
+    def entry_of_finn() -> Any:
+        return next((one for one in site.person("rita").answer("accesses") if one["subject_id"] == "finn@example.com"), None)
+
+    access = eventually("Finn's entry in the list", entry_of_finn)
+    same((access["attributes"], access["by_hand"]["confirmed"]), ({"role": "admin"}, False))
+    olga.muster("drift", exits=REFUSED, says="finn@example.com")
+    olga.muster("adopt -m 'Bob agrees'")
+
+
+@step
+def a_moved_folder_keeps_its_hold_and_its_history(site: Deployment) -> None:
+    olga = site.person("olga")
+    old, new = "apps/eu/values.yaml", "apps/europe/values.yaml"
+    site.repository.create(old, shop_with("e1"))
+    olga.muster(f"get {old} image.tag", says="e1")
+    olga.muster(f"set {old} image.tag=e2 --hold -m incident --wait")
+    site.repository.create(new, shop_with("e2"), instead_of=old)
+    site.repository.report_on_head("deploy", "success")
+    eventually("the hold at the new path", lambda: new in olga.muster("holds") or None)
+    olga.muster(f"set {new} image.tag=e3 --wait", exits=HELD)
+    olga.muster(f"history {new}", says="e1")
+    olga.muster(f"release {new} image.tag")
+
+
+@step
 def an_operator_cannot_link_a_name_to_herself(site: Deployment) -> None:
     site.person("olga").muster("link olga@example.com bob-gh -m mine", exits=REFUSED, says="another operator")
 
