@@ -2957,6 +2957,41 @@
   replacement: "crate::tx::Inserted::New(0)"
   killers: [lockouts::links::races::a_lockout_covers_a_new_name]
 
+- id: R-typed-link
+  what: "offboard covers the login of a stored link such as @owl42"
+  file: functions/ops/src/names/typed.rs
+  text: "person.has(&link.typed)"
+  replacement: "false"
+  killers: [lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
+
+- id: R-typed-other-person
+  what: "offboard takes no login of another person"
+  file: functions/ops/src/names/typed.rs
+  text: "!are_two && "
+  replacement: ""
+  killers: [lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
+
+- id: R-verdict-of-all-parts
+  what: "the verdict of an offboarding counts its earlier parts"
+  file: functions/ops/src/offboard.rs
+  text: "from.obstacles"
+  replacement: "Obstacles::default()"
+  killers: [lockouts::links::typed::an_unknown_name_is_not_gone_while_a_similar_one_has_access]
+
+- id: R-typed-grant
+  what: "no grant goes to a login that is not linked to its person"
+  file: shared/src/transactions/admit/linked.rs
+  text: "!state.persons.are_one(subject, name.as_str())"
+  replacement: "false"
+  killers: [lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
+
+- id: R-typed-second-entry
+  what: "@login is not added beside its login"
+  file: crates/model/src/decide/render/entries/checks.rs
+  text: "grant.listed.is_none() || !start"
+  replacement: "true || !start"
+  killers: [lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
+
 - id: R-names-doubt
   what: "a doubtful link is not stored"
   file: functions/ops/src/names.rs

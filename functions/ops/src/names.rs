@@ -1,8 +1,10 @@
 //! link and unlink: the names of a person.
 
 mod doubt;
+pub mod typed;
 
 use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
+use model::decide::typed_name::meant;
 use model::ids::SubjectId;
 use pipeline::accesses::linked;
 use pipeline::relay::Relay;
@@ -25,22 +27,29 @@ pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     if texts.is_empty() {
         fields.wrong("other_names must list at least one name");
     }
-    let mut names = Vec::new();
+    let mut others = Vec::new();
     for text in texts {
         match SubjectId::parse(text) {
-            Ok(name) => names.push(name),
+            Ok(name) => others.push(name),
             Err(why) => fields.wrong(why.to_string()),
         }
     }
     let (command, person) = fields.checked(command.zip(person))?;
+    let store = &relay.store;
+    let mut names = Vec::new();
     // After the link, Muster knows each of these names.
     let mut unknown_names = Vec::new();
-    for name in [std::slice::from_ref(&person), names.as_slice()].concat() {
-        if !is_known(relay, &name).await? {
-            unknown_names.push(name.to_string());
+    for given in [vec![person], others].concat() {
+        let forms = typed::to_link(store, given.clone()).await?;
+        let is_known_as_typed = is_known(relay, &given).await?;
+        for name in &forms {
+            if !is_known_as_typed && meant(name.as_str()).is_empty() && !is_known(relay, name).await? {
+                unknown_names.push(name.to_string());
+            }
         }
+        names.extend(forms);
     }
-    let store = &relay.store;
+    let person = names.remove(0);
     let present = names_of(store, &person).await?;
     let mut all = present.clone();
     for name in &names {
@@ -77,6 +86,16 @@ pub async fn unlink(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("unlink");
     let name = fields.needed_id("subject_id", SubjectId::parse);
     let (command, name) = fields.checked(command.zip(name))?;
-    let outcome = relay.store.run(&UnlinkName { name, command }).await?;
+    let mut forms = typed::to_unlink(&relay.store, name.clone()).await?.into_iter();
+    let first = UnlinkName { name: forms.next().unwrap_or(name), command };
+    let outcome = relay.store.run(&first).await?;
+    if matches!(outcome, CommandOutcome::Done { .. }) {
+        for name in forms {
+            let next = relay.store.run(&UnlinkName { name, command: first.command.causing("unlink", &first.command.reason) }).await?;
+            if !matches!(next, CommandOutcome::Done { .. } | CommandOutcome::Already { .. }) {
+                return Ok(OpsAnswer::from_outcome(next, |why| OpsAnswer::refused(why, Value::Null)));
+            }
+        }
+    }
     Ok(OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null)))
 }

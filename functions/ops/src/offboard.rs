@@ -10,6 +10,7 @@ mod search;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use api::ops::obstacles::Obstacles;
 use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
 use api::ops::texts;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -21,8 +22,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::read::access::logins;
 use shared::read::partitions::{Partition, partitions};
-use shared::read::persons::names_of;
-use shared::read::spellings;
 use shared::read::sweep::obsolete_proposals::{Obsolete, obsolete_proposals};
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
@@ -31,6 +30,7 @@ use crate::answer::{Answered, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope};
 use crate::clashes::Owners;
 use crate::fields::Fields;
+use crate::names::typed::Person;
 use crate::rules;
 use entries::read_branch;
 use revokes::revoke_all;
@@ -44,6 +44,11 @@ struct Position {
     search: Option<search::Cursor>,
     #[serde(default)]
     planned_targets: Owners,
+    /// What the earlier parts have found.
+    #[serde(default)]
+    obstacles: Obstacles,
+    #[serde(default)]
+    similar: BTreeSet<String>,
 }
 
 #[derive(Debug, Default)]
@@ -51,6 +56,8 @@ struct Report {
     requests: Vec<Revoke>,
     entries: Vec<Entry>,
     probable: Vec<ProbableEntry>,
+    /// The names of entries that differ from an unknown name by a typing error.
+    similar: BTreeSet<String>,
     /// The targets that a dry run would have stored.
     planned_targets: Owners,
     mentions: search::Mentions,
@@ -69,24 +76,32 @@ struct Report {
 pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
     let command = fields.command("offboard");
     let subject = fields.needed_id("subject_id", SubjectId::parse);
-    let other_persons = fields.texts("other_persons").unwrap_or_default();
+    let other_persons: BTreeSet<String> = fields.texts("other_persons").iter().flatten().map(|name| edits::folded(name)).collect();
     let from = branch::after::<Position>(&mut fields);
     let (command, subject) = fields.checked(command.zip(subject))?;
+    let store = &relay.store;
+    let person = Person::read(store, &subject, &other_persons).await?;
     // After the lock-out, the person cannot add an access or a proposal that the later steps would miss.
-    let lockout = match crate::persons::lock_out(relay, &subject, &command).await? {
+    let lockout = match crate::persons::lock_out(relay, &person, &command).await? {
         Ok(lockout) => lockout,
         Err(refusal) => return Ok(refusal),
     };
     // The names do not change while the person is locked out.
-    let names = names_of(&relay.store, &subject).await?;
+    let person = Person::read(store, &subject, &other_persons).await?;
+    let names = &person.names;
     // Proposals end first. One that is approved meanwhile has become an access, which the revokes then find.
-    let ended = if command.dry_run {
-        obsolete_proposals(&relay.store, Obsolete::Offboarded(&subject)).await?
-    } else {
-        end_obsolete(&relay.store, Obsolete::Offboarded(&subject), &command.actor, stop_at).await?
-    };
-    let likeness = logins::likeness(&relay.store, &names).await?;
-    let mut report = Report { planned_targets: from.planned_targets.clone(), ..Report::default() };
+    let mut ended = Vec::new();
+    for name in &person.subjects {
+        ended.extend(if command.dry_run {
+            obsolete_proposals(store, Obsolete::Offboarded(name)).await?
+        } else {
+            end_obsolete(store, Obsolete::Offboarded(name), &command.actor, stop_at).await?
+        });
+    }
+    let mut likeness = logins::likeness(store, names).await?;
+    likeness.may_be_misspelt = person.is_unknown(store).await?;
+    let earlier = from.obstacles;
+    let mut report = Report { planned_targets: from.planned_targets.clone(), similar: from.similar.clone(), ..Report::default() };
     let mut next = None;
     let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
     for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {
@@ -96,25 +111,25 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
             next = Some(Position {
                 partition: scope.partition.key.to_string(),
                 branch,
-                search: None,
                 planned_targets: report.planned_targets.clone(),
+                ..Position::default()
             });
             break;
         }
-        revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
+        revoke_all(relay, &scope.partition.key, &person.subjects, &command, &mut report).await?;
         // A settlement may record a required access during the first pass, before it can see the revokes.
         if scope.places.has_requirements() {
-            revoke_all(relay, &scope.partition.key, &subject, &command, &mut report).await?;
+            revoke_all(relay, &scope.partition.key, &person.subjects, &command, &mut report).await?;
         }
     }
     if next.is_none() {
-        next = search::all_branches(relay, &open, &names, from, stop_at, &mut report).await?;
+        next = search::all_branches(relay, &open, names, from, stop_at, &mut report).await?;
     }
-    let is_unknown = names.len() == 1 && lockout.sub.is_none() && !spellings::is_stored(&relay.store, &subject).await?;
-    let Report { mut requests, entries, mut probable, mentions, unreadable, not_searched, refused, transient, .. } = report;
+    let is_unknown = person.is_unknown(store).await?;
+    let Report { mut requests, entries, mut probable, similar, mentions, unreadable, not_searched, refused, transient, .. } = report;
     // A dry run lists the unrecorded accesses first.
     requests.sort_by_cached_key(|one| (one.partition.clone(), one.target_key.clone(), one.subject_id.clone()));
-    let is_dismissed = |one: &mut ProbableEntry| other_persons.iter().any(|other| edits::folded(other) == edits::folded(&one.name));
+    let is_dismissed = |one: &mut ProbableEntry| other_persons.contains(&edits::folded(&one.name));
     let dismissed: BTreeSet<String> = probable.extract_if(.., is_dismissed).map(|one| one.name).collect();
     let is_idle = requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && dismissed.is_empty();
     let state = json!(OffboardState { subject_id: subject.to_string(), revokes: requests.len(), other_persons: texts(dismissed) });
@@ -124,9 +139,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         let change = Change { before: Value::Null, after: state };
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
     };
-    let named_in_rules = texts(rules::naming(&relay.store, &subject).await?);
-    let not_applied = shared::read::values::apply::unapplied_revokes(&relay.store, &subject).await?;
-    Ok(OpsAnswer::of_record(outcome).and(&Offboarded {
+    let mut found = Offboarded {
         requests,
         entries,
         probable,
@@ -138,13 +151,32 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         refused,
         transient,
         lockout: Some(lockout),
-        not_applied,
         ended_proposals: texts(ended),
         other_names: texts(&names[1..]),
-        named_in_rules,
-        next: branch::next(next),
-        ended: None,
-    }))
+        ..Offboarded::default()
+    };
+    let mut similar: BTreeSet<String> =
+        similar.into_iter().filter(|name| !other_persons.contains(&edits::folded(name))).take(logins::SIMILAR_MAX).collect();
+    let so_far = earlier + Obstacles::of(&found);
+    if next.is_none() && is_unknown && so_far.entries == 0 && so_far.probable == 0 {
+        similar.extend(texts(logins::similar(store, &subject, &other_persons).await?));
+        found.similar = texts(&similar);
+    }
+    add_stored(relay, &person, &mut found).await?;
+    found.next = branch::next(next.map(|position| Position { obstacles: so_far, similar, ..position }));
+    found.judge(earlier + Obstacles::of(&found));
+    Ok(OpsAnswer::of_record(outcome).and(&found))
+}
+
+/// Adds what each part of the answer repeats.
+async fn add_stored(relay: &Relay, person: &Person, found: &mut Offboarded) -> Answered<()> {
+    let mut partitions = BTreeSet::new();
+    for name in &person.subjects {
+        partitions.extend(texts(rules::naming(&relay.store, name).await?));
+        found.not_applied.extend(shared::read::values::apply::unapplied_revokes(&relay.store, name).await?);
+    }
+    found.named_in_rules = texts(partitions);
+    Ok(())
 }
 
 impl Report {

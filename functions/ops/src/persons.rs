@@ -1,17 +1,20 @@
 //! Actions on who may call: the lock-out of `offboard`, `unlock` and `bind`.
 
+use std::collections::BTreeSet;
+
 use api::ops::persons::Lockout;
 use model::ids::{Principal, SubjectId};
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::StoreError;
-use shared::read::standing::{Account, LOCKED_OUT, Standing, principal_of, standing};
+use shared::read::standing::{Account, LOCKED_OUT, Standing, standing};
 use shared::transactions::access::bind::Bind;
 use shared::transactions::access::set_lockout::SetLockout;
 use shared::transactions::command::{Command, CommandOutcome};
 
 use crate::answer::{Answered, OpsAnswer};
 use crate::fields::Fields;
+use crate::names::typed::Person;
 
 const OWN_LOCKOUT: &str = "the actor is this person, or is locked out; another operator must order it";
 
@@ -27,21 +30,32 @@ pub async fn refusal(relay: &Relay, action: &str, actor: Option<&Value>) -> Resu
 }
 
 /// The first step of `offboard`. Returns the member `lockout` of its answer, or its refusal.
-pub async fn lock_out(relay: &Relay, person: &SubjectId, order: &Command) -> Result<Result<Lockout, OpsAnswer>, StoreError> {
-    let command = order.causing("lock_out", &order.reason);
-    let is_new = match relay.store.run(&SetLockout { person: person.clone(), is_locked: true, command }).await? {
-        CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } => true,
-        CommandOutcome::Already { .. } => false,
-        other => return Ok(Err(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
-    };
-    Ok(Ok(Lockout { is_new, sub: principal_of(&relay.store, person).await? }))
+pub async fn lock_out(relay: &Relay, person: &Person, order: &Command) -> Result<Result<Lockout, OpsAnswer>, StoreError> {
+    let mut is_new = false;
+    for name in &person.subjects {
+        let command = order.causing("lock_out", &order.reason);
+        match relay.store.run(&SetLockout { person: name.clone(), is_locked: true, command }).await? {
+            CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } => is_new = true,
+            CommandOutcome::Already { .. } => {}
+            other => return Ok(Err(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
+        }
+    }
+    Ok(Ok(Lockout { is_new, sub: person.account.clone() }))
 }
 
+/// Lifts the lock-outs that `offboard` sets for the same name.
 pub async fn unlock(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("unlock");
-    let person = fields.needed_id("subject_id", SubjectId::parse);
-    let (command, person) = fields.checked(command.zip(person))?;
-    let outcome = relay.store.run(&SetLockout { person, is_locked: false, command }).await?;
+    let typed = fields.needed_id("subject_id", SubjectId::parse);
+    let (command, typed) = fields.checked(command.zip(typed))?;
+    let others = Person::read(&relay.store, &typed, &BTreeSet::new()).await?.subjects.split_off(1);
+    let mut outcome = relay.store.run(&SetLockout { person: typed, is_locked: false, command: command.clone() }).await?;
+    for person in others {
+        let next = relay.store.run(&SetLockout { person, is_locked: false, command: command.causing("unlock", &command.reason) }).await?;
+        if !matches!(next, CommandOutcome::Already { .. }) {
+            outcome = next;
+        }
+    }
     Ok(OpsAnswer::from_outcome(outcome, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))
 }
 

@@ -6,6 +6,7 @@ mod verdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use api::ops::obstacles::Obstacles;
 use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke};
 use api::ops::{Outcome, orders};
 use clap::Args;
@@ -29,7 +30,7 @@ pub struct Offboard {
     subject: String,
     #[command(flatten)]
     signed: Signed,
-    /// A login that looks like the person's, but belongs to another person; repeat the option for several logins
+    /// A name that looks like the person's, but belongs to another person; repeat the option for several names
     #[arg(long = "not", value_name = "LOGIN")]
     other_persons: Vec<String>,
     /// Do not wait for the revokes, and do not confirm that the person is gone
@@ -74,7 +75,9 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
             });
             show(answer, &subject, screen);
         });
-        return verdict(obstacles(&ordered.typed.more), &format!("Muster cannot remove {subject} everywhere"));
+        // The revokes will remove these.
+        let lasting = Obstacles { entries: 0, requests: 0, not_applied: 0, ..obstacles(&ordered.typed.more) };
+        return verdict(lasting, &format!("Muster cannot remove {subject} everywhere"));
     }
     let OffboardAnswer { outcome, more: ordered, .. } = ordered.typed;
     let started = Instant::now();
@@ -88,13 +91,12 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         join(ordered.refused, &mut answer.more.refused);
         answer.more.ended = Some(ended);
         answer.more.ended_proposals = ordered.ended_proposals;
+        let found = &mut answer.more;
+        found.judge(Obstacles { not_applied: found.not_applied.len(), refused: found.refused.len(), ..obstacles(found) });
     });
     name_repositories(client, &mut confirmed.json, screen).await;
     let left = &confirmed.typed.more;
-    let mut counts = vec![(left.entries.len(), "entry", "on the branch"), (left.requests.len(), "access", "not revoked")];
-    counts.push((left.not_applied.len(), "revoke", "not applied"));
-    counts.extend(obstacles(left));
-    let done = verdict(counts, &format!("{subject} may still have access"));
+    let done = verdict(obstacles(left), &format!("{subject} may still have access"));
     confirmed.print(screen, |answer, screen| {
         let ended = left.ended.as_deref().unwrap_or_default();
         show_ended(ended, screen);
@@ -199,8 +201,8 @@ impl InParts for orders::Offboard {
         join(earlier.entries, &mut sum.entries);
         join(earlier.mentions, &mut sum.mentions);
         join(earlier.probable, &mut sum.probable);
-        join_counted(earlier.unexplained, &mut sum.unexplained);
-        join_counted(earlier.unreadable, &mut sum.unreadable);
+        join_counted(&earlier.unexplained, &mut sum.unexplained);
+        join_counted(&earlier.unreadable, &mut sum.unreadable);
         join(earlier.not_searched, &mut sum.not_searched);
         join(earlier.refused, &mut sum.refused);
         join(earlier.transient, &mut sum.transient);
@@ -242,6 +244,7 @@ fn show(answer: &OffboardAnswer, subject: &str, screen: &Screen) {
     section(&format!("{subject} has entries in these files:"), found.entries.iter().map(entry), screen);
     mentions::show_probable(found, subject, screen);
     mentions::show(found, subject, screen);
+    mentions::show_similar(found, subject, screen);
     section("Muster cannot read these files, and they may give access:", found.unreadable.iter().map(|one| without_default(one)), screen);
     if !found.unreadable.is_empty() {
         screen.say("Repair each file of a place. Check the others yourself, and list them under `no_access` in the places.");

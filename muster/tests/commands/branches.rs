@@ -89,6 +89,8 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
     for _ in 0..2 {
         expect(server.run(&["offboard", "anm", "-m", "left"]).await, 0, "Neither Muster nor a target branch knows the name anm");
     }
+    expect(server.run(&["offboard", "bem", "-m", "left"]).await, 1, "muster offboard bem --not ben -m REASON");
+    expect(server.run(&["offboard", "bem", "--not", "ben", "-m", "left"]).await, 0, "knows the name bem");
 
     push(&journey, "teams/core.yaml", Some("members: [ben\n")).await;
     let refused = server.run(&["offboard", "ben", "-m", "left"]).await;

@@ -6,6 +6,7 @@ pub mod batches;
 pub mod branch;
 pub mod checks;
 pub mod log;
+pub mod obstacles;
 pub mod orders;
 pub mod partitions;
 pub mod persons;

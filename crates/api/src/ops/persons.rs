@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Changed;
+use super::obstacles::Obstacles;
 use crate::apply::UnappliedRevoke;
 
 pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
@@ -23,6 +24,13 @@ pub struct OffboardState {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Offboarded {
+    /// The verdict: this is the last part, and no part has found an obstacle.
+    pub complete: bool,
+    /// Those of this part and of all earlier ones. Release 0.3.0 does not count them.
+    pub obstacles: Option<Obstacles>,
+    /// Only for an unknown name: the similar names that have access.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub similar: Vec<String>,
     pub requests: Vec<Revoke>,
     /// The person's entries on the target branches.
     pub entries: Vec<Entry>,

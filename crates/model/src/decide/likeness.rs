@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use edits::folded;
 
+use super::typed_name::{is_similar, meant, possible_logins};
 use crate::ids::SubjectId;
 use crate::invisible::is_invisible;
 
@@ -19,6 +20,10 @@ pub struct Likeness {
     logins: BTreeSet<String>,
     /// The first parts of the domains of the person's addresses.
     companies: BTreeSet<String>,
+    /// Folded. The logins that the person's names contain, as `@owl42` does.
+    typed: BTreeSet<String>,
+    /// Muster does not know the person, so the name may have a typing error.
+    pub may_be_misspelt: bool,
 }
 
 impl Likeness {
@@ -36,6 +41,9 @@ impl Likeness {
             likeness.companies.extend(domain.split('.').next().map(str::to_owned));
         }
         likeness.logins.remove("");
+        for name in names.iter().map(SubjectId::as_str) {
+            likeness.typed.extend(meant(name).iter().map(SubjectId::folded).chain(possible_logins(name).into_iter().map(folded)));
+        }
         likeness
     }
 
@@ -43,8 +51,18 @@ impl Likeness {
         self.names.contains(&folded(name))
     }
 
-    /// Whether it is one of the person's names, or probably a login of the person.
+    /// Whether one of the person's names contains this login.
+    pub fn is_typed(&self, name: &str) -> bool {
+        self.typed.contains(&folded(name))
+    }
+
+    /// Whether an offboarding must look at an entry with this name.
     pub fn fits(&self, name: &str) -> bool {
+        self.is_typed(name) || self.is_probable(name) || self.may_be_misspelt && self.names.iter().any(|own| is_similar(own, name))
+    }
+
+    /// Whether it is one of the person's names, or probably a login of the person.
+    pub fn is_probable(&self, name: &str) -> bool {
         let name = without_tag(&folded(name).replace(is_invisible, ""));
         let mut words = words(name.trim_start_matches('@'));
         if self.names.iter().any(|own| without_tag(&own.replace(is_invisible, "")) == name) || self.logins.contains(&words.concat()) {

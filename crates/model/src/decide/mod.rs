@@ -17,6 +17,7 @@ pub mod reserved;
 pub mod route;
 pub mod settlement;
 pub mod twins;
+pub mod typed_name;
 pub mod used_name;
 pub mod values;
 pub mod wanted;

@@ -1,10 +1,33 @@
 //! Chooses the name of a person that a place uses, by the names that the place already has.
 
+use super::typed_name::{is_mention, meant};
 use crate::ids::SubjectId;
 
-/// The domain of an address, or `None` for a login.
-fn kind_of(name: &SubjectId) -> Option<String> {
-    name.folded().rsplit_once('@').map(|(_, domain)| domain.to_owned())
+#[derive(PartialEq, Eq)]
+enum Kind {
+    Login,
+    /// `@login`
+    Mention,
+    /// With its domain.
+    Address(String),
+    /// A profile's address, or a list of names.
+    Wrapped,
+}
+
+fn kind_of(name: &SubjectId) -> Kind {
+    match name.folded().rsplit_once('@') {
+        _ if is_mention(name.as_str()) => Kind::Mention,
+        _ if !meant(name.as_str()).is_empty() => Kind::Wrapped,
+        Some((_, domain)) => Kind::Address(domain.to_owned()),
+        None => Kind::Login,
+    }
+}
+
+/// Whether a place with these names takes a name such as `@login` as it is typed. `@login` stays unless the place has a name without `@`.
+pub fn takes_as_typed(typed: &SubjectId, examples: &[SubjectId]) -> bool {
+    let kind = kind_of(typed);
+    examples.iter().any(|example| kind_of(example) == kind)
+        || kind == Kind::Mention && examples.iter().all(|example| kind_of(example) != Kind::Login)
 }
 
 /// `names`: the names of the person that the place allows. `examples`: other names in the place.
@@ -13,7 +36,7 @@ fn kind_of(name: &SubjectId) -> Option<String> {
 pub fn fitting<'n>(asked: &SubjectId, names: &'n [SubjectId], examples: &[SubjectId]) -> Vec<&'n SubjectId> {
     // A grant before the link may have written the wrong kind of name, so the names of other persons come first.
     let is_of_other = |example: &&SubjectId| names.iter().all(|name| name.folded() != example.folded());
-    let mut kinds: Vec<Option<String>> = examples.iter().filter(is_of_other).map(kind_of).collect();
+    let mut kinds: Vec<Kind> = examples.iter().filter(is_of_other).map(kind_of).collect();
     if !names.iter().any(|name| kinds.contains(&kind_of(name))) {
         kinds = examples.iter().map(kind_of).collect();
     }
@@ -47,6 +70,8 @@ mod tests {
             ("ann-gl ann-gh", "bob ann-gh", "ann-gl"),
             ("ann@x.org ann-gh", "bob@z.org", ""),
             ("ann@x.org ann-gh", "", ""),
+            ("ann@x.org @ann ann", "bob @org/team", "ann"),
+            ("ann@x.org @ann ann", "@bob", "@ann"),
         ] {
             let own = names(own);
             let found: Vec<SubjectId> = fitting(&own[0], &own, &names(examples)).into_iter().cloned().collect();

@@ -42,6 +42,11 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         let problem = format!("these logins have accesses, and are not linked to their probable persons: {}", first_of(&pairs));
         checks.push(Check::warning("names", problem, "link each login to its person with `muster link`"));
     }
+    let typed = texts(logins::typed_links(store).await?.iter().map(|link| format!("{} ({})", link.login, link.person)));
+    if !typed.is_empty() {
+        let problem = format!("these logins are linked only in a form such as @login, which gives no rights: {}", first_of(&typed));
+        checks.push(Check::warning("links", problem, "run `muster link PERSON LOGIN` for each, or link your file again"));
+    }
     Ok(checks)
 }
 

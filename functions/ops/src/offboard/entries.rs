@@ -39,7 +39,10 @@ pub(super) async fn read_branch(
                 report.planned_targets.insert(target.folded(), key.clone());
             }
             for ((name, target), found) in &branch.probable {
-                if !logins::has_owner(&relay.store, name).await? {
+                let is_typed = scope.person.as_ref().is_some_and(|person| person.is_typed(name.as_str()));
+                if !is_typed && scope.person.as_ref().is_some_and(|person| !person.is_probable(name.as_str())) {
+                    report.similar.insert(name.to_string());
+                } else if is_typed || !logins::has_owner(&relay.store, name).await? {
                     let probable = |entry| ProbableEntry { name: name.to_string(), entry };
                     report.probable.extend(entries_of(key, target, found).into_iter().map(probable));
                 }

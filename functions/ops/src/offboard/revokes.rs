@@ -16,11 +16,14 @@ use super::{Report, listed_revoke};
 pub(super) async fn revoke_all(
     relay: &Relay,
     partition: &PartitionKey,
-    subject: &SubjectId,
+    subjects: &[SubjectId],
     command: &Command,
     report: &mut Report,
 ) -> Result<(), StoreError> {
-    let mut accesses = unended(&relay.store, subject).await?;
+    let mut accesses = Vec::new();
+    for subject in subjects {
+        accesses.extend(unended(&relay.store, subject).await?);
+    }
     accesses.retain(|access| access.partition == *partition && report.seen.insert((access.subject.clone(), access.target.clone())));
     let has_revoke = |access: &Unended| {
         access.action == Action::Revoke

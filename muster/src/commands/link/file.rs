@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::decide::typed_name::{meant, possible_logins};
 use model::ids::SubjectId;
 
 use crate::commands::import::headings::{Chosen, Column, is_same, plain};
@@ -48,14 +49,15 @@ pub fn rows(file: &Text, chosen: &[Chosen]) -> Result<(Vec<Row>, Vec<String>), S
             notes.push(format!("Row {number} is ignored, because it has headings."));
             continue;
         }
-        let names = names_in(&sheet, line).map_err(|why| format!("row {number}: {why}"))?;
+        let names = names_in(&sheet, line, chosen).map_err(|why| format!("row {number}: {why}"))?;
         let Some(first) = names.first().map(SubjectId::folded) else { continue };
         let own = seen.get(&first).copied().filter(|at| edits::folded(&rows[*at].names[0]) == first).unwrap_or(rows.len());
         if own == rows.len() {
             rows.push(Row { number, names: Vec::new() });
         }
         for name in names {
-            match seen.insert(name.folded(), own) {
+            let of_other = meant(name.as_str()).iter().filter_map(|login| seen.insert(login.folded(), own)).find(|at| *at != own);
+            match of_other.or(seen.insert(name.folded(), own)) {
                 None => rows[own].names.push(name.to_string()),
                 Some(at) if at == own => {}
                 Some(at) => {
@@ -99,7 +101,7 @@ fn columns(cells: &[String], chosen: &[Chosen]) -> Option<Result<Vec<Column>, St
     Some(cells.iter().map(column).collect())
 }
 
-fn names_in(sheet: &Sheet, line: &Line) -> Result<Vec<SubjectId>, String> {
+fn names_in(sheet: &Sheet, line: &Line, chosen: &[Chosen]) -> Result<Vec<SubjectId>, String> {
     if line.cells.iter().skip(sheet.columns.len()).any(|cell| !cell.is_empty()) {
         return Err("it has more cells than headings".to_owned());
     }
@@ -110,8 +112,14 @@ fn names_in(sheet: &Sheet, line: &Line) -> Result<Vec<SubjectId>, String> {
         if *column == Column::Ignored || is_empty {
             continue;
         }
-        if let Some(why) = damage(column, cell) {
+        let logins = meant(cell);
+        let has_only_logins = !logins.is_empty() && logins.iter().all(|login| !login.as_str().contains('@'));
+        if let Some(why) = damage(if has_only_logins { &Column::Ignored } else { column }, cell) {
             return Err(why);
+        }
+        let is_for_logins = ["login", "handle", "git", "forgejo"].iter().any(|word| plain(heading).contains(word));
+        if is_for_logins && !possible_logins(cell).is_empty() && !chosen.iter().any(|(named, _)| is_same(named, heading)) {
+            return Err(format!("{cell:?} is not one login; put commas between logins, or add --column \"{heading}=name\" for one name"));
         }
         if ["mail", "address"].iter().any(|word| plain(heading).ends_with(word)) && !cell.contains('@') {
             return Err(format!("{cell:?} in the column {heading:?} is no address"));
@@ -152,6 +160,8 @@ mod tests {
             ("address,login\nann@x.org,x\nbob@x.org,X", "the rows 2 and 3 both have X"),
             ("address,login\nann@x.org,..", "row 2: a name is not valid"),
             ("address,login\nann@x.org,#N/A", "formula"),
+            ("address,login\nann@x.org,x\nbob@x.org,@x @y", "the rows 2 and 3 both have"),
+            ("address,login\nann@x.org,elk1 elk2", "not one login"),
             ("address,login\nTotal,2", "no address"),
             ("address,login\nann@x.org,\"ann\nbob@x.org,bob", "never closed"),
         ] {

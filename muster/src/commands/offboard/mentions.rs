@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use api::ops::persons::{Mention, Offboarded, ProbableEntry};
 
 use super::{section, without_default};
+use crate::commands::setup::quoted;
 use crate::screen::Screen;
 
 /// The lines that are printed of a list that does not change the exit code.
@@ -39,6 +40,16 @@ pub fn show_probable(found: &Offboarded, subject: &str, screen: &Screen) {
         screen.say(&format!("If it is this person, run `muster link {subject} {name} -m REASON`, and offboard again."));
         screen.say(&format!("If it is another person, offboard again with `--not {name}`."));
     }
+}
+
+pub fn show_similar(found: &Offboarded, subject: &str, screen: &Screen) {
+    if found.similar.is_empty() {
+        return;
+    }
+    let commands = found.similar.iter().map(|name| format!("muster offboard {} -m REASON", quoted(name)));
+    section(&format!("{subject} is unknown, but a similar name has access. If you meant that one, run:"), commands, screen);
+    let others: Vec<String> = found.similar.iter().map(|name| format!("--not {}", quoted(name))).collect();
+    screen.say(&format!("If {subject} is another person, run:\n  muster offboard {} {} -m REASON", quoted(subject), others.join(" ")));
 }
 
 fn short_section(heading: &str, mut lines: Vec<String>, screen: &Screen) {

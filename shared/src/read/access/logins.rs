@@ -1,9 +1,13 @@
 //! The logins that a person probably has, although nobody has linked them.
 
+use std::collections::BTreeSet;
+
 use model::decide::likeness::Likeness;
+use model::decide::typed_name::{is_similar, meant};
 use model::ids::SubjectId;
 
 use crate::error::StoreError;
+use crate::read::access::accesses::unended;
 use crate::read::persons::names_of;
 use crate::read::standing::principal_of;
 use crate::sql::sql;
@@ -21,6 +25,13 @@ const LIST_UNLINKED: &str = sql!(
         AND (SELECT 1 FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = spelling.spelled AND status = {AccessStatus::Active} LIMIT 1)"
 );
 
+const LIST_LINKED: &str = "/* logins.list_linked */ SELECT spelled, person FROM person_name FORCE INDEX (PRIMARY) WHERE name > ?";
+
+const LIST_SUBJECTS: &str =
+    sql!("/* logins.list_subjects */ SELECT spelled FROM spelling FORCE INDEX (PRIMARY) WHERE kind = {Spelling::Subject} AND twin = 0");
+
+/// Names that [`similar`] returns.
+pub const SIMILAR_MAX: usize = 10;
 /// Accounts that [`unlinked`] looks at.
 const ACCOUNTS_MAX: u32 = 10_000;
 
@@ -46,4 +57,38 @@ pub async fn has_owner(store: &Store, login: &SubjectId) -> Result<bool, StoreEr
 /// Persons who have signed in, each with a login that has an access and no link.
 pub async fn unlinked(store: &Store) -> Result<Vec<(String, String)>, StoreError> {
     store.rows(LIST_UNLINKED, ("", ACCOUNTS_MAX)).await
+}
+
+/// A linked name such as `@owl42`, whose login is not linked to the same person. Release 0.3.0 has stored names as they were typed.
+#[derive(Debug)]
+pub struct TypedLink {
+    pub typed: SubjectId,
+    pub login: SubjectId,
+    /// The folded main name.
+    pub person: String,
+}
+
+pub async fn typed_links(store: &Store) -> Result<Vec<TypedLink>, StoreError> {
+    let rows: Vec<(SubjectId, String)> = store.rows(LIST_LINKED, ("",)).await?;
+    let linked: BTreeSet<(String, &String)> = rows.iter().map(|(name, person)| (name.folded(), person)).collect();
+    let mut found = Vec::new();
+    for (typed, person) in &rows {
+        let missing = meant(typed.as_str()).into_iter().filter(|login| !linked.contains(&(login.folded(), person)));
+        found.extend(missing.map(|login| TypedLink { typed: typed.clone(), login, person: person.clone() }));
+    }
+    Ok(found)
+}
+
+/// The names that are similar to this one, and whose persons have an access. `except` has folded names.
+pub async fn similar(store: &Store, typed: &SubjectId, except: &BTreeSet<String>) -> Result<Vec<SubjectId>, StoreError> {
+    let mut names: BTreeSet<SubjectId> = store.rows::<SubjectId>(LIST_SUBJECTS, ()).await?.into_iter().collect();
+    names.extend(store.rows::<(SubjectId, String)>(LIST_LINKED, ("",)).await?.into_iter().map(|(name, _)| name));
+    names.retain(|name| is_similar(typed.as_str(), name.as_str()) && !except.contains(&name.folded()));
+    let mut found = Vec::new();
+    for name in names {
+        if found.len() < SIMILAR_MAX && !unended(store, &name).await?.is_empty() {
+            found.push(name);
+        }
+    }
+    Ok(found)
 }

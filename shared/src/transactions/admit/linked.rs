@@ -3,9 +3,10 @@
 //! Guard: the links that were read still exist.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::used_name::fitting;
+use model::decide::typed_name::meant;
+use model::decide::used_name::{fitting, takes_as_typed};
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::Request;
 use model::request::subject::without_secret_items;
@@ -16,7 +17,7 @@ use super::Member;
 use super::stored_state::StoredState;
 use crate::error::StoreError;
 use crate::packet::Statement;
-use crate::read::persons::{AskedNames, add_rows};
+use crate::read::persons::{AskedNames, add_rows, persons_in};
 use crate::read::spellings::TARGET;
 use crate::sql::sql;
 use crate::tx::{Tx, typed};
@@ -42,7 +43,9 @@ const READ_EXAMPLES_BEFORE: &str = "/* admit.read_examples_before */ \
 /// The names of the callers and of their subjects. Muster's own requests name their accesses exactly.
 pub(super) fn parties(members: &[Member]) -> AskedNames {
     let of_callers = members.iter().filter_map(|member| Some([member.caller.as_ref()?.name(), member.request.subject.as_str()]));
-    AskedNames::of(of_callers.flatten())
+    let for_accesses = members.iter().filter(|member| member.caller.is_some() && member.request.change.is_none());
+    let logins: Vec<SubjectId> = for_accesses.flat_map(|member| meant(member.request.subject.as_str())).collect();
+    AskedNames::of(of_callers.flatten().chain(logins.iter().map(SubjectId::as_str)))
 }
 
 /// A link that is new after the read only gives rights, and a decision checks the links again. So only links that were read need a guard.
@@ -75,10 +78,16 @@ pub(super) async fn with_used_names<'m>(tx: &mut Tx<'_>, members: &'m [Member], 
             renamed.members.to_mut()[at].request = request.spelled(subject, request.target.clone());
         }
         // A request's own change has its names in its text.
-        if caller.is_none() || request.change.is_some() || !state.persons.is_linked(request.subject.as_str()) {
+        let subject = request.subject.as_str();
+        if caller.is_none() || request.change.is_some() || !state.persons.is_linked(subject) && meant(subject).is_empty() {
             continue;
         }
         match &used_names(tx, request, state).await?[..] {
+            // The person could approve a grant for a login that is not linked.
+            [name] if request.action == Action::Grant && is_only_in_link(name, subject, state) => {
+                let reason = format!("{subject} is not linked to the login {name} itself; an operator runs `muster link {subject} {name}`");
+                renamed.unclear.insert(operation.clone(), reason);
+            }
             [name] if *name != request.subject => {
                 renamed.members.to_mut()[at].request = request.spelled(name.clone(), request.target.clone());
             }
@@ -109,22 +118,60 @@ async fn used_names(tx: &mut Tx<'_>, request: &Request, state: &StoredState) -> 
     let Some((key, partition)) = state.route(request, &target).ok().and_then(|key| state.partitions.get_key_value(&key)) else {
         return Ok(Vec::new());
     };
-    let mut names = state.persons.names_of(&request.subject);
+    let logins = meant(request.subject.as_str());
+    let mut names = candidates(tx, &request.subject, &logins, state).await?;
     let mut reads = Vec::from([READ_EXAMPLES_FROM, READ_EXAMPLES_BEFORE].map(|sql| (sql, (&target, key).into())));
     reads.extend(names.iter().map(|name| (FIND_UNENDED_ACCESS, (&target, name.folded()).into())));
     let mut answers = tx.look(reads).await?;
     let accesses = answers.split_off(2);
-    if let Some((name, _)) = names.iter().zip(accesses).find(|(_, rows)| !rows.is_empty()) {
+    if let Some((name, _)) = names.iter().zip(accesses).find(|(_, rows)| !rows.is_empty())
+        && (logins.len() < 2 || *name == request.subject)
+    {
         return Ok(vec![name.clone()]);
     }
     let places = partition.layout.places();
     names.retain(|name| places.allows_name(&Access { subject: name.to_string(), target: target.to_string() }));
     let near: Vec<(SubjectId, TargetKey)> = typed(READ_EXAMPLES_FROM, answers.concat())?;
-    let found = fitting(&request.subject, &names, &examples(&places, &target, &near));
-    if found.is_empty() && !names.contains(&request.subject) {
-        return Ok(names);
+    let examples = examples(&places, &target, &near);
+    // `@web` can be a team: a place says so by `not_persons`, or a target has that name.
+    let is_team = |login: &SubjectId| {
+        let is_target = near.iter().any(|(_, other)| other.folded() == login.folded());
+        !state.persons.is_linked(request.subject.as_str()) && (is_target || !names.contains(&request.subject))
+    };
+    let asked = match &logins[..] {
+        [] => &request.subject,
+        [login] if is_team(login) => return Ok(Vec::new()),
+        _ if takes_as_typed(&request.subject, &examples) => &request.subject,
+        [login] => login,
+        _ => return Ok(logins),
+    };
+    Ok(match &fitting(asked, &names, &examples)[..] {
+        [] if names.contains(asked) => vec![asked.clone()],
+        [] => names.clone(),
+        found => found.iter().copied().cloned().collect(),
+    })
+}
+
+/// The subject, the `logins` that it contains, and the names that are linked to these. A link of release 0.3.0 can have `@owl42` without
+/// `owl42`. That login counts too, unless it is linked to another person.
+async fn candidates(tx: &mut Tx<'_>, subject: &SubjectId, logins: &[SubjectId], state: &StoredState) -> Result<Vec<SubjectId>, StoreError> {
+    let mut names = state.persons.names_of(subject);
+    if names.len() == 1 {
+        names.extend(logins.iter().flat_map(|login| state.persons.names_of(login)));
     }
-    Ok(found.into_iter().cloned().collect())
+    let mut more: Vec<SubjectId> = names.iter().flat_map(|name| meant(name.as_str())).collect();
+    let mut seen: BTreeSet<String> = names.iter().map(SubjectId::folded).collect();
+    more.retain(|login| seen.insert(login.folded()));
+    if !more.is_empty() {
+        let others = persons_in(tx, &AskedNames::of(more.iter().map(SubjectId::as_str))).await?;
+        names.extend(more.into_iter().filter(|login| !others.is_linked(login.as_str())));
+    }
+    Ok(names)
+}
+
+/// Whether the subject has a link such as `@owl42`, but none to this name.
+fn is_only_in_link(name: &SubjectId, subject: &str, state: &StoredState) -> bool {
+    state.persons.is_linked(subject) && !state.persons.are_one(subject, name.as_str())
 }
 
 fn stored_target(request: &Request, state: &StoredState) -> Result<TargetKey, StoreError> {

@@ -2,6 +2,7 @@
 
 mod places;
 mod races;
+mod typed;
 
 use std::time::Instant;
 

@@ -10,6 +10,7 @@ use crate::decide::order::CHANGED_BY_OTHERS;
 use crate::decide::render::encrypted::encrypted;
 use crate::decide::render::rollback::restored;
 use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, render};
+use crate::decide::typed_name::meant;
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Base, Change, GrantChange, Purpose, RevokeChange, Undoing, is_same_attribute};
@@ -40,10 +41,21 @@ pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &
         Change::Grant(grant) if grant.is_restore => {
             restores_lost_access(places, grant, start, base).or_else(|| overwrites_edit(places, grant, start))
         }
-        Change::Grant(grant) => overwrites_edit(places, grant, start),
+        Change::Grant(grant) => overwrites_edit(places, grant, start).or_else(|| repeats_login(grant, start)),
         Change::Revoke(_) => adds_access(places, member, start, base),
     };
     members.iter().filter_map(|member| Some(expel(&member.0, misfit(member)?))).collect()
+}
+
+/// Admission takes `@fox9` for `fox9` only if Muster has recorded the entries of the target.
+fn repeats_login(grant: &GrantChange, start: &Listed) -> Option<Misfit> {
+    let access = &grant.purpose.as_ref()?.access;
+    if grant.listed.is_none() || !start.of(access).is_empty() {
+        return None;
+    }
+    let is_listed = |login: &String| !start.of(&places::Access { subject: login.clone(), target: access.target.clone() }).is_empty();
+    let login = meant(&access.subject).iter().map(ToString::to_string).find(is_listed)?;
+    Some(("edit_refused", format!("{} already has {login}, so {} would be a second entry; ask for {login}", access.target, access.subject)))
 }
 
 /// An access that a person has removed from the branch gets no earlier state back.
