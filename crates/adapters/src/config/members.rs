@@ -68,6 +68,21 @@ impl MemberClaims {
         Some(Self(claims))
     }
 
+    /// The text of the setting, with `new` in the place of the claim `old`. The other claims stay.
+    pub fn replaced(mut self, old: &str, new: Self) -> String {
+        self.0.remove(old);
+        self.0.extend(new.0);
+        let pairs: Vec<String> =
+            self.0.iter().flat_map(|(name, values)| values.iter().map(move |value| format!("{name}={value}"))).collect();
+        let text = pairs.join(",");
+        if Self::parse(&text).as_ref() == Some(&self) {
+            return text;
+        }
+        let pairs: Vec<String> =
+            self.0.into_iter().map(|(name, values)| format!("{} = {}", Value::from(name), Value::from(values))).collect();
+        format!("{{ {} }}", pairs.join(", "))
+    }
+
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }
@@ -128,6 +143,13 @@ mod tests {
         {
             assert_eq!(MemberClaims::parse(wrong), None, "{wrong}");
         }
+    }
+
+    #[test]
+    fn new_groups_leave_a_claim_that_needs_quotes() {
+        let read = |text: &str| MemberClaims::parse(text).expect(text);
+        let text = read(r#"{ groups = "dev", "org.name" = "Acme, Inc" }"#).replaced("groups", read("groups=qa"));
+        assert_eq!(read(&text), read(r#"{ groups = "qa", "org.name" = "Acme, Inc" }"#));
     }
 
     #[test]

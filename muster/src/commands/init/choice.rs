@@ -37,6 +37,8 @@ pub struct Choice {
     declined: Vec<Option<String>>,
     /// The files that may have accesses and have no place, by the reason.
     paths: BTreeMap<String, BTreeSet<String>>,
+    /// Files with accesses or roles that neither `found` nor `paths` must have.
+    other_files: BTreeSet<String>,
     /// Sentences about the folders and places that are left out.
     others: Vec<String>,
     prefix: Option<String>,
@@ -77,6 +79,13 @@ impl Choice {
         Ok(Self::survey(folder)?.found.iter().map(|one| json!(one.place)).collect())
     }
 
+    /// Each file that names persons or binds roles, also if no place can read it. It prints nothing.
+    pub(super) fn files_with_persons(folder: &Path) -> Result<BTreeSet<String>, Failure> {
+        let Self { found, paths, other_files, .. } = Self::survey(folder)?;
+        let listed = found.into_iter().flat_map(|one| one.listed).map(|entry| entry.path);
+        Ok(listed.chain(paths.into_values().flatten()).chain(other_files).collect())
+    }
+
     fn survey(folder: &Path) -> Result<Self, Failure> {
         let checkout = Checkout::open(folder).map_err(|why| Failure::new(Kind::Usage, format!("{}: {why}", folder.display())))?;
         let (lists, mut evidence) = evidence::gather(&checkout);
@@ -101,7 +110,8 @@ impl Choice {
             found[at].notes.extend(note);
         }
         evidence.leave_out_others(&checkout, &found.iter().flat_map(|one| &one.listed).map(|entry| &entry.path).collect());
-        Ok(Self { files: checkout.paths.len(), found, declined: Vec::new(), paths: evidence.left_out, others, prefix: None })
+        let other_files = &evidence.files | &evidence.role_bindings;
+        Ok(Self { files: checkout.paths.len(), found, declined: Vec::new(), paths: evidence.left_out, other_files, others, prefix: None })
     }
 
     /// Puts the prefix before the name of each target, also in the places that are not taken.

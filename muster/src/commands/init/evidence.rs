@@ -29,6 +29,8 @@ pub struct Evidence {
     in_use: BTreeSet<String>,
     /// The files of Helm, Kubernetes and Compose.
     deployments: BTreeSet<String>,
+    /// The files that give roles in a cluster, to persons or to others.
+    pub role_bindings: BTreeSet<String>,
     pub leavers: Vec<List>,
     /// The files that look like accesses and have no place, by the reason.
     pub left_out: BTreeMap<String, BTreeSet<String>>,
@@ -141,6 +143,9 @@ impl Evidence {
         if words::is_deployment(stem, &text) {
             self.deployments.insert(path.to_owned());
         }
+        if text.lines().any(binds_role) {
+            self.role_bindings.insert(path.to_owned());
+        }
         let has_address = || text.split([',', ';', '\t', '"', '\r', '\n']).any(|cell| words::is_address(cell.trim()));
         if matches!(extension, ".csv" | ".tsv") && lists.iter().all(|list| !list.is_named && list.heading.is_none()) && has_address() {
             self.leave_out("a table with e-mail addresses; if its rows are accesses, write its place by hand", path);
@@ -219,6 +224,12 @@ impl Evidence {
         }
         model::paths::check_path(&list.path).err().map(|_| "Muster never changes this file".to_owned())
     }
+}
+
+/// Whether the line belongs to a binding of Kubernetes, to the users of EKS, or to a policy of Argo CD.
+fn binds_role(line: &str) -> bool {
+    let key = line.trim_start_matches([' ', '-', '"']).split(['"', ':']).next().unwrap_or_default();
+    matches!(key, "roleRef" | "mapUsers" | "mapRoles" | "policy.csv") || key == "kind" && line.contains("RoleBinding")
 }
 
 /// The files that a word in their path marks as samples. `teams/docs.yaml` is none if other teams are beside it.

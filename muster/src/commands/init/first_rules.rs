@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::checkout::Checkout;
+use super::choice::Choice;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 
@@ -48,6 +49,8 @@ pub struct RulesFor<'a> {
     pub jobs: &'a [Value],
     /// The callers who may change and hold a value at once, beside the operators.
     pub on_call: &'a [String],
+    /// Says whether each member may read values, and propose changes. It is called only if there are files for deploys.
+    pub members_read_values: &'a dyn Fn() -> Result<bool, Failure>,
 }
 
 impl RulesFor<'_> {
@@ -70,7 +73,7 @@ impl RulesFor<'_> {
         .concat()
     }
 
-    fn changes(&self, paths: &[String]) -> String {
+    fn changes(&self, paths: &[String], is_open: bool) -> String {
         if paths.is_empty() {
             return "  # No files for deploys were found, so no rule allows `muster set` or `muster rollback`.\n".to_owned();
         }
@@ -89,9 +92,18 @@ impl RulesFor<'_> {
                 "",
             ),
             rule(&format!("Deploy jobs change values without approval.{hint}"), "deploy-jobs", &keys(&jobs), ""),
-            self.with_approval("Every other person may read these values, and propose a change.", "propose", &keys("[everyone]")),
+            self.propose(&keys("[everyone]"), is_open),
         ]
         .concat()
+    }
+
+    fn propose(&self, keys: &str, is_open: bool) -> String {
+        let comment = "Every other person may propose a change, and read these values: also the secrets that Muster does not recognize.";
+        if is_open || self.approvers.is_empty() {
+            return self.with_approval(comment, "propose", keys);
+        }
+        let comment = format!("{comment}\n  # To allow that, remove the # from these lines.");
+        rule(&comment, "propose", &format!("{keys}\napprovers: {}", list(self.approvers)), "# ")
     }
 
     fn with_approval(&self, comment: &str, name: &str, keys: &str) -> String {
@@ -118,19 +130,43 @@ pub struct FirstRules {
     content: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    /// The files in the folders for deploys that no rule allows, because they name persons or give roles.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    files_with_persons: Vec<String>,
+    #[serde(skip)]
+    paths: Vec<String>,
+    #[serde(skip)]
+    is_open: bool,
     /// The file, if the command has written it.
     output: Option<String>,
 }
 
 impl FirstRules {
-    /// Reads the names of the checkout's files, and writes nothing.
+    /// Reads the checkout's files, and writes nothing.
     pub fn new(wanted: &RulesFor<'_>) -> Result<Self, Failure> {
         let wrong = |why: String| Failure::new(Kind::Usage, why);
         let checkout = Checkout::open(wanted.checkout).map_err(|why| wrong(format!("{}: {why}", wanted.checkout.display())))?;
-        let paths = paths::without_accesses(wanted.allowed, wanted.places, &checkout.paths);
-        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&paths).trim_end());
+        let files_with_persons = paths::outside_places(wanted.allowed, wanted.places, Choice::files_with_persons(wanted.checkout)?);
+        let paths = paths::without_accesses(wanted.allowed, wanted.places, &files_with_persons, &checkout.paths);
+        let is_open = !paths.is_empty() && (wanted.members_read_values)()?;
+        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&paths, is_open).trim_end());
         let rules = Rules::parse(&content).map_err(|problems| wrong(format!("the first rules are not valid: {}", problems.join("; "))))?;
-        Ok(Self { content, warnings: rules.mistaken_teams(), output: None })
+        Ok(Self { content, warnings: rules.mistaken_teams(), files_with_persons, paths, is_open, output: None })
+    }
+
+    /// What the rules for deploys allow, as lines of a plan.
+    pub fn describe(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if !self.paths.is_empty() {
+            lines.push(format!("deploy jobs and operators may change {}", self.paths.join(", ")));
+            lines.push(if self.is_open {
+                "EACH MEMBER MAY READ the values there, also the secrets that Muster does not recognize".to_owned()
+            } else {
+                "members may neither read nor change values; --members-read-values lets them read and propose".to_owned()
+            });
+        }
+        lines.extend(self.files_with_persons.iter().map(|path| format!("no deploy may change {path}, which names persons or gives roles")));
+        lines
     }
 
     pub fn content(&self) -> &str {
@@ -146,6 +182,7 @@ impl FirstRules {
             return Ok(None);
         }
         screen.say(&format!("Rules for {name}\n{}", self.content()));
+        self.describe().iter().for_each(|line| screen.say(&format!("note: {line}")));
         self.warnings.iter().for_each(|warning| screen.say(&format!("warning: {warning}")));
         if is_accepted() {
             let file = OpenOptions::new().write(true).create_new(true).open(&path);

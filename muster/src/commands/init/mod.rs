@@ -46,6 +46,9 @@ pub struct Init {
     /// Who approves in the first rules: a person, or group:NAME; repeat the option for several [default: the rules allow no grant]
     #[arg(long = "approver", value_name = "PERSON", value_parser = |name: &str| SubjectId::parse(name))]
     approvers: Vec<SubjectId>,
+    /// In the first rules, let each member read the values of the files for deploys, and propose changes
+    #[arg(long, requires = "approvers")]
+    members_read_values: bool,
     /// Ask nothing: take the rules, and each place that reads all its files and has no generated one
     #[arg(long, short)]
     yes: bool,
@@ -65,6 +68,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
             approvers: &api::ops::texts(&init.approvers),
             jobs: &[],
             on_call: &[],
+            members_read_values: &|| Ok(init.members_read_values),
         })?;
         rules.propose(&init.folder, || init.yes || asks && is_confirmed("Write these rules"), screen)
     };

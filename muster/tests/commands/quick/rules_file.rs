@@ -53,7 +53,7 @@ async fn the_first_rules_allow_deploys_but_no_change_of_a_list_of_persons() {
     for words in [["init", "-q"], ["add", "."]] {
         assert!(std::process::Command::new("git").args(words).current_dir(folder).status().expect("git runs").success());
     }
-    assert_eq!(command(folder, "init --yes --approver group:acme:leads").await.code, Some(0));
+    assert_eq!(command(folder, "init --yes --approver group:acme:leads --members-read-values").await.code, Some(0));
     for (caller, approvals) in [("--operator", 0), ("--token deploy-jobs", 0), ("--person ann", 1)] {
         let line = format!("rules check --json --target default --action change --subject shop {caller} --path");
         let answer = command(folder, &format!("{line} envs/prod/shop.yaml")).await.json();

@@ -95,13 +95,19 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     let issuer = Issuer::start().await;
     olga.write_settings(&format!("{}\n{}", olga.settings(), admit::bearer::tokens::Token::of("ci", "of-the-job").to_toml()));
     let line = olga.team(&issuer, "--provider dex --client-id page --members acme:dev --operators acme:ops --chat slack");
+    let binding = "apiVersion: v1\nkind: ClusterRoleBinding\nsubjects: [{kind: User, name: zed}]\n";
+    for (path, text) in [("apps/rbac.yaml", binding), ("apps/wiki.yaml", "superuser: ben\n")] {
+        std::fs::write(olga.checkout.root().join(path), text).expect("it can be written");
+    }
     let mut first = olga.command(&line);
     first.env("NOTIFY_URL", format!("{}/hunter2", olga.public_url));
     let done = run(first).await;
     for said in ["ACCEPTS NO REQUEST", "logins as names", "(CORS)", "API tokens that may deploy: ci.", "Restart `muster serve`"] {
         expect(&done, 0, said);
     }
-    expect(&done, 0, "add --login-client-id");
+    for said in ["add --login-client-id", "no deploy may change apps/rbac.yaml", "no deploy may change apps/wiki.yaml"] {
+        expect(&done, 0, said);
+    }
     assert_eq!(olga.missing().await, "settings");
     let settings = olga.settings();
     let rules = olga.rules().expect("the first rules") + "# Ours.\n";
@@ -130,6 +136,19 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     until("the access", async || journey.file_on_main("teams/core.yaml").filter(|list| list.contains("ann"))).await;
     expect(&with_token(&server, "of-the-job", "set apps/shop.yaml tag=v2").await, 0, "Request");
     olga.says("set apps/shop.yaml tag=v3", 0, "Request").await;
+    expect(&with_token(&server, "of-the-job", "set apps/rbac.yaml kind=x").await, 3, "allows only the paths");
+    expect(&with_token(&server, &ann, "get apps/shop.yaml tag").await, 3, "may not read");
+    olga.says("setup --team --yes --members-read-values", 2, "remove the #").await;
+    olga.says("partition set default --secret tag -m hidden", 0, "secret values: none → tag").await;
+    olga.says("set apps/shop.yaml tag=hunter2", 0, "tag = (not shown)").await;
+
+    let own = [("member_claims", "tenant=t1,"), ("jwt_audience", "portal,"), ("page_scope", "more "), ("operator_claim", "own_")];
+    for (name, start) in own {
+        olga.write_settings(&olga.settings().replace(&format!("{name} = \""), &format!("{name} = \"{start}")));
+    }
+    olga.says("setup --team --yes --provider dex --members qa", 0, "member_claims = groups=qa,tenant=t1 (before: tenant=t1,").await;
+    let settings = olga.settings();
+    assert!(["page,portal", "more openid", "own_groups"].iter().all(|kept| settings.contains(kept)), "{settings}");
     server.end().await;
 }
 

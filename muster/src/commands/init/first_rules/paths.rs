@@ -9,13 +9,25 @@ use serde_json::Value;
 /// Where a partition without places keeps its accesses.
 const WITHOUT_PLACES: &str = "access/**";
 
-/// The allowed folders. If a folder can have files with accesses, only the parts that have its other `files`.
-pub fn without_accesses(allowed: &[String], places: &[Value], files: &[String]) -> Vec<String> {
-    let written = places.iter().flat_map(|place| [&place["path"], &place["leavers"]["path"], &place["record"]["path"]]);
-    let mut of_accesses: Vec<Pattern> = written.filter_map(Value::as_str).map(pattern).collect();
+/// The allowed files among these that no place covers.
+pub fn outside_places(allowed: &[String], places: &[Value], files: BTreeSet<String>) -> Vec<String> {
+    let of_places = patterns(places);
+    let is_open = |file: &String| is_allowed(file, allowed) && check_path(file).is_ok();
+    files.into_iter().filter(|file| is_open(file) && !of_places.iter().any(|path| path.matches_path(file))).collect()
+}
+
+fn patterns(places: &[Value]) -> Vec<Pattern> {
     if places.is_empty() {
-        of_accesses.push(Pattern::new(WITHOUT_PLACES));
+        return vec![Pattern::new(WITHOUT_PLACES)];
     }
+    let written = places.iter().flat_map(|place| [&place["path"], &place["leavers"]["path"], &place["record"]["path"]]);
+    written.filter_map(Value::as_str).map(pattern).collect()
+}
+
+/// The allowed folders. If a folder can have files with accesses or persons, only the parts that have its other `files`.
+pub fn without_accesses(allowed: &[String], places: &[Value], with_persons: &[String], files: &[String]) -> Vec<String> {
+    let mut of_accesses = patterns(places);
+    of_accesses.extend(with_persons.iter().map(Pattern::new));
     let is_free = |part: &str| {
         let is_folder = part.is_empty() || part.ends_with('/');
         !of_accesses.iter().any(|path| if is_folder { path.matches_below(part) } else { path.matches_path(part) })
@@ -83,7 +95,7 @@ mod tests {
         ] {
             let allowed: Vec<String> = allowed.split(' ').map(String::from).collect();
             let places = Vec::from_iter(place.map(|path| json!({ "path": path })));
-            assert_eq!(without_accesses(&allowed, &places, &files).join(" "), expected, "{place:?}");
+            assert_eq!(without_accesses(&allowed, &places, &[], &files).join(" "), expected, "{place:?}");
         }
     }
 }

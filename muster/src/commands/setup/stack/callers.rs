@@ -77,6 +77,19 @@ pub async fn check_stored(account: &Account, stack: &Stack, screen: &Screen) -> 
     }
 }
 
+/// The names of the stored API tokens. The setup needs no right to this secret, so a failure is only a warning.
+pub async fn token_names(account: &Account, stack: &Stack, screen: &Screen) -> Vec<String> {
+    let Some(secret) = stack.output(OUTPUT) else { return Vec::new() };
+    let text = account.text(secret).await.map_err(|failure| failure.message().to_owned());
+    match text.and_then(|text| parse(&text, stack).map_err(|mistakes| mistakes.description)) {
+        Ok(entries) => entries.tokens.iter().map(|token| token.name.clone()).collect(),
+        Err(why) => {
+            screen.progress(&format!("Warning: the stack's API tokens were not read, so first rules do not name them. {why}"));
+            Vec::new()
+        }
+    }
+}
+
 pub fn command(stack: &Stack) -> String {
     format!("muster setup --stack {} --callers FILE", quoted(&stack.name))
 }

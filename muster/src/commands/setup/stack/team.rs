@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::aws::{Account, SecretKey};
 use super::deployed::Stack;
-use super::sam;
+use super::{callers, sam};
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
 use crate::commands::setup::team::{Before, TeamPlan, say_steps};
@@ -24,7 +24,7 @@ pub async fn setup(account: &Account, stack: &Stack, options: &Setup, remote: &R
     } else {
         stack.output("NotifyUrlSecret").and_then(SecretKey::parse)
     };
-    let before = read(account, stack, chat_secret.as_ref()).await?;
+    let before = read(account, stack, chat_secret.as_ref(), screen).await?;
     let client = Client::without_credentials(&Connection { url: Some(stack.url.clone()), profile: None })?;
     let client = client.invoking(&stack.name, &stack.api_id, account.region()).await?;
 
@@ -73,7 +73,7 @@ pub async fn setup(account: &Account, stack: &Stack, options: &Setup, remote: &R
     Ok(())
 }
 
-async fn read(account: &Account, stack: &Stack, chat_secret: Option<&SecretKey>) -> Result<Before, Failure> {
+async fn read(account: &Account, stack: &Stack, chat_secret: Option<&SecretKey>, screen: &Screen) -> Result<Before, Failure> {
     let token = account.read(&stack.forge_token).await?;
     let token = token.ok_or_else(|| wrong("nothing was done, because the stack is not set up; run this command without --team first"))?;
     let given = |name: &str| Some((name.to_owned(), stack.parameter(&parameter(name))?.to_owned()));
@@ -85,7 +85,7 @@ async fn read(account: &Account, stack: &Stack, chat_secret: Option<&SecretKey>)
     if let Some(at) = chat_secret {
         settings.insert("NOTIFY_URL".to_owned(), account.read(at).await?.unwrap_or_default());
     }
-    Ok(Before { settings, api_tokens: Vec::new() })
+    Ok(Before { settings, api_tokens: callers::token_names(account, stack, screen).await })
 }
 
 /// `JwtIssuer` for `JWT_ISSUER`.

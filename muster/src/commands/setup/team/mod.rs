@@ -2,6 +2,7 @@
 
 mod at_forge;
 mod lists;
+mod own_settings;
 mod providers;
 mod questions;
 mod rules;
@@ -46,6 +47,9 @@ pub struct TeamOptions {
     /// The group that operates Muster, and approves in the first rules; for Google, one address [default: ORG:owners on Gitea]
     #[arg(long, value_name = "GROUP", requires = "team")]
     operators: Option<String>,
+    /// In the first rules, let each member read the values of the files for deploys, and propose changes
+    #[arg(long, requires = "team")]
+    members_read_values: bool,
     /// How Muster names people [default: as most entries of your lists do]
     #[arg(long, value_name = "KIND", requires = "team")]
     names: Option<Names>,
@@ -115,7 +119,7 @@ impl TeamPlan {
         let public_url = questions.public_url(before)?;
         let names = lists::kind_of_names(&remote.root, &rules.own);
         let sign_in = SignInPlan::ask(&questions, before, &public_url, rules.organization(), names).await?;
-        rules.propose(remote, sign_in.approver(before), &before.api_tokens)?;
+        rules.propose(remote, sign_in.approver(before), &before.api_tokens, &questions)?;
         let mut settings = questions.chat(before)?;
         settings.insert("PUBLIC_URL", public_url.clone());
         Ok(Self { public_url, settings, warnings: Vec::new(), sign_in, rules })
@@ -137,7 +141,8 @@ impl TeamPlan {
         screen.say(if changes.is_empty() { "The settings stay as they are." } else { "Settings" });
         for (name, value) in &changes {
             let shown = if *name == "NOTIFY_URL" { "(hidden)" } else { value };
-            screen.say(&format!("  {} = {}", name.to_lowercase(), if value.is_empty() { "(removed)" } else { shown }));
+            let old = before.get(name).filter(|_| *name != "NOTIFY_URL").map(|old| format!(" (before: {old})")).unwrap_or_default();
+            screen.say(&format!("  {} = {}{old}", name.to_lowercase(), if value.is_empty() { "(removed)" } else { shown }));
         }
     }
 

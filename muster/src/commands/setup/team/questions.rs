@@ -32,6 +32,18 @@ impl<'q> Questions<'q> {
         self.ask(&Question { text: "The address at which people open Muster", option: "--public-url", given, default }, address)
     }
 
+    pub fn members_read_values(&self) -> Result<bool, Failure> {
+        let text = "May each member read the values in your files for deploys, and propose changes: yes or no";
+        let given = self.options.members_read_values.then_some("yes");
+        self.ask(&Question { text, option: "--members-read-values", given, default: Some("no") }, |answer| {
+            match answer.to_lowercase().as_str() {
+                "y" | "yes" => Ok(true),
+                "n" | "no" => Ok(false),
+                _ => Err("give yes or no".to_owned()),
+            }
+        })
+    }
+
     /// The address is a secret, so it has no option, and no message repeats it.
     pub fn chat(&self, before: &Before) -> Result<Changes, Failure> {
         let given = self.options.chat.as_deref();

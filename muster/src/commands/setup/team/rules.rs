@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use api::ops::orders::{ListPartitions, ListRules, SetRules};
 use api::ops::partitions::PartitionView;
-use model::rules::FILE;
+use model::rules::{FILE, Rules};
 use serde_json::{Value, json};
 
+use super::questions::Questions;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::init::{FirstRules, RulesFor};
@@ -35,7 +36,7 @@ struct Branch {
 
 struct NewFile {
     path: PathBuf,
-    content: String,
+    rules: FirstRules,
     approver: String,
     /// The API tokens that may deploy.
     tokens: String,
@@ -84,9 +85,19 @@ impl RulesPlan {
     }
 
     /// Rules that exist, in the checkout or on the branch, are never replaced.
-    pub fn propose(&mut self, remote: &Remote, approver: Option<String>, api_tokens: &[String]) -> Result<(), Failure> {
+    pub fn propose(
+        &mut self,
+        remote: &Remote,
+        approver: Option<String>,
+        api_tokens: &[String],
+        asking: &Questions<'_>,
+    ) -> Result<(), Failure> {
         let path = remote.root.join(FILE);
         if self.branches[&branch_of(&self.own[0])].has_valid_file || path.symlink_metadata().is_ok() {
+            if asking.options.members_read_values && !has_propose(&path) {
+                let why = format!("nothing was done, because --members-read-values changes no {FILE} that exists");
+                return Err(wrong(why).then("Add the rule `propose` to that file, or remove the # from its lines."));
+            }
             return Ok(());
         }
         let advice = "Write the first rules with `muster init --approver NAME`, and run this command again.";
@@ -105,9 +116,10 @@ impl RulesPlan {
             approvers,
             jobs: &jobs,
             on_call: &[],
+            members_read_values: &|| asking.members_read_values(),
         })?;
         let tokens = if api_tokens.is_empty() { "deploy-jobs".to_owned() } else { api_tokens.join(", ") };
-        self.new_file = Some(NewFile { path, content: rules.content().to_owned(), approver, tokens });
+        self.new_file = Some(NewFile { path, rules, approver, tokens });
         Ok(())
     }
 
@@ -123,12 +135,12 @@ impl RulesPlan {
             (None, true) => format!("keeps the rules of {name}"),
             (None, false) => format!("{name} still waits for its rules"),
         });
-        file.chain(branches).collect()
+        file.chain(self.new_file.iter().flat_map(|file| file.rules.describe())).chain(branches).collect()
     }
 
     pub fn write(&self) -> Result<(), Failure> {
-        let Some(NewFile { path, content, .. }) = &self.new_file else { return Ok(()) };
-        let written = std::fs::File::create_new(path).and_then(|mut file| file.write_all(content.as_bytes()));
+        let Some(NewFile { path, rules, .. }) = &self.new_file else { return Ok(()) };
+        let written = std::fs::File::create_new(path).and_then(|mut file| file.write_all(rules.content().as_bytes()));
         written.map_err(|why| wrong(format!("cannot write {}: {why}", path.display())))
     }
 
@@ -153,6 +165,10 @@ impl RulesPlan {
         };
         self.branches.iter().filter(|(_, branch)| !branch.has_valid_file).map(|(name, _)| step(name)).collect()
     }
+}
+
+fn has_propose(path: &Path) -> bool {
+    Rules::parse(&crate::input::unicode(path).unwrap_or_default()).is_ok_and(|rules| rules.named("propose").is_some())
 }
 
 /// For a template, only its paths: the rules must keep other changes out of these files.

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use super::at_forge::{AtForge, Registration, forge_provider};
 use super::providers::{LOGIN_CLAIM, Provider};
 use super::questions::{self, Questions};
-use super::{Before, Names};
+use super::{Before, Names, own_settings};
 use crate::client::failure::Failure;
 use crate::commands::operate::sign_in::{Discovered, origin};
 use crate::commands::setup::question::Question;
@@ -44,7 +44,10 @@ impl SignInPlan {
         let provider = chosen.or_else(|| plan.forge.as_ref().map(AtForge::provider));
         plan.settings.insert("JWT_ISSUER", plan.issuer.clone());
         plan.settings.extend(chosen.into_iter().flat_map(Provider::settings).map(|(name, value)| (name, value.replace("{url}", url))));
-        if plan.kept(before, "JWT_ISSUER").is_none() {
+        let is_same_issuer = plan.kept(before, "JWT_ISSUER").is_some();
+        if is_same_issuer {
+            own_settings::keep(&mut plan.settings, before, asking.options.client_id.as_deref());
+        } else {
             // These settings trust the claims of one provider.
             plan.settings.extend(["NAMES_CLAIM", "PAGE_ISSUER"].map(|name| (name, String::new())));
             plan.settings.extend(before.get("ASSUME_EMAIL_VERIFIED").map(|_| ("ASSUME_EMAIL_VERIFIED", "false".to_owned())));
@@ -54,6 +57,9 @@ impl SignInPlan {
         match chosen {
             Some(provider) => plan.ask_clients(asking, before, provider, url).await?,
             None => Self::refuse_other_clients(asking, before)?,
+        }
+        if is_same_issuer {
+            own_settings::keep_audiences(&mut plan.settings, before);
         }
         if plan.kept(before, "PUBLIC_URL").is_some_and(|old| old.trim_end_matches('/') != url) {
             plan.steps.push(format!("At the provider, add the redirect address {url}/ to Muster's client."));
@@ -129,7 +135,8 @@ impl SignInPlan {
         let kept = self.kept(before, "OPERATOR_VALUE");
         let given = asking.options.operators.as_deref();
         let are_same = given.is_none_or(|given| group(given).ok().as_deref() == kept) && asking.options.members.is_none();
-        if kept.is_some() && are_same && before.get("GROUPS_CLAIM").unwrap_or("groups") == groups_claim {
+        let old_claim = before.get("GROUPS_CLAIM").unwrap_or("groups");
+        if kept.is_some() && are_same && old_claim == groups_claim {
             return Ok(());
         }
 
@@ -142,7 +149,12 @@ impl SignInPlan {
         let owners = format!("{organization}:owners");
         let default = kept.or((is_gitea && self.forge.is_some()).then_some(owners.as_str()));
         let text = if is_google { "The address of the operator" } else { "The group of the operators, in which you are" };
+        // A person has chosen another claim for the operators, so their value is no group.
+        let own_claim = self.kept(before, "OPERATOR_CLAIM").filter(|claim| *claim != old_claim && !is_google);
         let operators = asking.ask(&Question { text, option: "--operators", given, default }, |text| {
+            if own_claim.is_some() && Some(text) == kept {
+                return Ok(text.to_owned());
+            }
             let name = group(text)?;
             if is_gitea && name.split_once(':').is_none_or(|(_, team)| team.is_empty()) {
                 return Err(format!("name a team as ORG:TEAM, such as {owners}"));
@@ -152,8 +164,9 @@ impl SignInPlan {
             }
             Ok(name)
         })?;
+        let own_claim = if Some(operators.as_str()) == kept { own_claim } else { None };
         // An operator who is no member could not sign in.
-        if !is_google && !members.contains(&operators) {
+        if !is_google && own_claim.is_none() && !members.contains(&operators) {
             members.push(operators.clone());
         }
         if let Some(forge) = &self.forge {
@@ -163,11 +176,12 @@ impl SignInPlan {
                 }
             }
         }
-        let (member_claim, operator_claim) = if is_google { ("hd", "email") } else { (groups_claim.as_str(), groups_claim.as_str()) };
+        let (member_claim, operator_claim) =
+            if is_google { ("hd", "email") } else { (groups_claim.as_str(), own_claim.unwrap_or(&groups_claim)) };
         let members = members.iter().map(|name| format!("{member_claim}={name}")).collect::<Vec<_>>().join(",");
-        if MemberClaims::parse(&members).is_none() {
-            return Err(wrong(format!("--members: Muster cannot require {members}")));
-        }
+        let wanted = MemberClaims::parse(&members).ok_or_else(|| wrong(format!("--members: Muster cannot require {members}")))?;
+        let stored = self.kept(before, "MEMBER_CLAIMS").and_then(MemberClaims::parse).unwrap_or_default();
+        let members = stored.replaced(if is_google { member_claim } else { old_claim }, wanted);
         self.settings.extend([("MEMBER_CLAIMS", members), ("OPERATOR_CLAIM", operator_claim.to_owned()), ("OPERATOR_VALUE", operators)]);
         Ok(())
     }

@@ -40,7 +40,8 @@ pub async fn on_this_machine(connection: &Connection, options: &Setup, screen: &
         let mut plan = TeamPlan::make(&client, &before, options, &remote).await?;
         let public_url = plan.public_url.clone();
         let direct = direct_address(&public_url);
-        let listen = direct.as_deref().or(before.get("LISTEN")).unwrap_or(BEHIND_PROXY);
+        let kept = if before.get("PUBLIC_URL") == Some(public_url.as_str()) { before.get("LISTEN") } else { None };
+        let listen = kept.or(direct.as_deref()).or(before.get("LISTEN")).unwrap_or(BEHIND_PROXY);
         plan.settings.insert("LISTEN", listen.to_owned());
         plan.show(&before, screen);
         if options.dry_run {
