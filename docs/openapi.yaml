@@ -1079,7 +1079,7 @@ paths:
                 only_values: { type: [boolean, "null"], description: "For `adopt`: records image tags and chart versions, and no accesses." }
                 is_one_person: { type: [boolean, "null"], description: "For `link`: confirms names that look like two persons." }
                 other_persons:
-                  description: "For `offboard`: the probable logins that belong to somebody else."
+                  description: "For `offboard`: the probable logins and similar names that belong to somebody else."
                   type: [array, "null"]
                   items: { type: string }
                 take_back:

@@ -14,6 +14,7 @@ step = ALL.append
 MARK = "marked-"
 NEW_VALUES = {
     "db.password": "marked-new-1",
+    "db.pin": "marked-new-0",
     "db.url": "postgres://shop:marked-new-2@db/shop",
     "env[name=API_TOKEN].value": "marked-new-3",
     "extraObjects.db.data.address": "marked-new-4",
@@ -39,6 +40,7 @@ def assert_unmarked(where: str, text: str, has: str) -> None:
 @step
 def get_refuses_a_secret_but_not_its_name(site: Deployment) -> None:
     olga = site.person("olga")
+    olga.muster(f"partition set default --secret {VAULT}:pin -m 'the guess misses it'", says="secret values")
     for key in NEW_VALUES:
         olga.muster(f"get {VAULT} {key}", exits=NOT_ALLOWED, says="secret")
     same(olga.muster(f"get {VAULT} db.secretName"), "first\n")
@@ -68,7 +70,7 @@ def secrets_reach_their_files_unless_git_encrypts_these(site: Deployment) -> Non
     olga.muster("round")
     for proposal in (first, second):
         ann.muster(f"watch {proposal}", says="MERGED")
-    same((site.repository.text(VAULT) + site.repository.text("apps/vault-mail.yaml")).count("marked-new-"), 7)
+    same((site.repository.text(VAULT) + site.repository.text("apps/vault-mail.yaml")).count("marked-new-"), 8)
 
 
 @step

@@ -2,6 +2,7 @@
 db:
   secretName: first
   password: marked-old-1
+  pin: marked-old-0
   url: postgres://shop:marked-old-2@db/shop
   adminToken: marked-old-3
 env:
