@@ -3,7 +3,7 @@
 //! The name of the order is marked first, which stops all changes of the person's links. It is removed last, so a repeated order finds the
 //! names that are left.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -25,6 +25,7 @@ use shared::transactions::command::{Change, Command, CommandOutcome};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
+use crate::names::typed::Person;
 use crate::rules;
 
 /// Requests that an answer lists.
@@ -95,6 +96,14 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         }
     }
     let (command, subject) = fields.checked(command.zip(subject))?;
+    // The links end with the person, so nothing would lead to this name afterwards.
+    if from.is_none()
+        && names.len() > 1
+        && let Some(login) = Person::read(store, &subject, &BTreeSet::new()).await?.subjects.get(1)
+    {
+        let cure = format!("run `muster link {subject} {login} -m REASON` first, so that Muster forgets it, too");
+        return Err(Halt::refused(format!("a link of {subject} names {login} in another form; {cure}")));
+    }
     let dry_run = command.dry_run;
     let goes_on = from.is_some();
     let named_in_rules = texts(rules::naming(store, &subject).await?);

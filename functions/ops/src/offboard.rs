@@ -31,6 +31,7 @@ use crate::branch::{self, Branch, Cursor, Scope};
 use crate::clashes::Owners;
 use crate::fields::Fields;
 use crate::names::typed::Person;
+use crate::persons::lock_out;
 use crate::rules;
 use entries::read_branch;
 use revokes::revoke_all;
@@ -81,11 +82,11 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let (command, subject) = fields.checked(command.zip(subject))?;
     let store = &relay.store;
     let person = Person::read(store, &subject, &other_persons).await?;
+    // A name that may be a typing error is locked out only when Muster finds something of it.
+    let recorded_similar =
+        if person.is_unknown(store).await? { logins::similar(store, &subject, &other_persons).await? } else { Vec::new() };
     // After the lock-out, the person cannot add an access or a proposal that the later steps would miss.
-    let lockout = match crate::persons::lock_out(relay, &person, &command).await? {
-        Ok(lockout) => lockout,
-        Err(refusal) => return Ok(refusal),
-    };
+    let mut lockout = if recorded_similar.is_empty() { Some(lock_out(relay, &person, &command).await?) } else { None };
     // The names do not change while the person is locked out.
     let person = Person::read(store, &subject, &other_persons).await?;
     let names = &person.names;
@@ -131,9 +132,14 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     requests.sort_by_cached_key(|one| (one.partition.clone(), one.target_key.clone(), one.subject_id.clone()));
     let is_dismissed = |one: &mut ProbableEntry| other_persons.contains(&edits::folded(&one.name));
     let dismissed: BTreeSet<String> = probable.extract_if(.., is_dismissed).map(|one| one.name).collect();
+    let has_entries = earlier.entries > 0 || earlier.probable > 0 || !entries.is_empty() || !probable.is_empty();
+    let may_be_misspelt = is_unknown && !has_entries && ended.is_empty();
+    if lockout.is_none() && !may_be_misspelt {
+        lockout = Some(lock_out(relay, &person, &command).await?);
+    }
     let is_idle = requests.is_empty() && entries.is_empty() && refused.is_empty() && ended.is_empty() && dismissed.is_empty();
     let state = json!(OffboardState { subject_id: subject.to_string(), revokes: requests.len(), other_persons: texts(dismissed) });
-    let outcome = if is_idle && !lockout.is_new {
+    let outcome = if is_idle && lockout.as_ref().is_none_or(|lockout| !lockout.is_new) {
         CommandOutcome::Already { state }
     } else {
         let change = Change { before: Value::Null, after: state };
@@ -150,7 +156,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         is_unknown,
         refused,
         transient,
-        lockout: Some(lockout),
+        lockout,
         ended_proposals: texts(ended),
         other_names: texts(&names[1..]),
         ..Offboarded::default()
@@ -158,8 +164,8 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let mut similar: BTreeSet<String> =
         similar.into_iter().filter(|name| !other_persons.contains(&edits::folded(name))).take(logins::SIMILAR_MAX).collect();
     let so_far = earlier + Obstacles::of(&found);
-    if next.is_none() && is_unknown && so_far.entries == 0 && so_far.probable == 0 {
-        similar.extend(texts(logins::similar(store, &subject, &other_persons).await?));
+    if next.is_none() && may_be_misspelt {
+        similar.extend(texts(recorded_similar));
         found.similar = texts(&similar);
     }
     add_stored(relay, &person, &mut found).await?;

@@ -12,7 +12,7 @@ use shared::transactions::access::bind::Bind;
 use shared::transactions::access::set_lockout::SetLockout;
 use shared::transactions::command::{Command, CommandOutcome};
 
-use crate::answer::{Answered, OpsAnswer};
+use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 use crate::names::typed::Person;
 
@@ -30,17 +30,17 @@ pub async fn refusal(relay: &Relay, action: &str, actor: Option<&Value>) -> Resu
 }
 
 /// The first step of `offboard`. Returns the member `lockout` of its answer, or its refusal.
-pub async fn lock_out(relay: &Relay, person: &Person, order: &Command) -> Result<Result<Lockout, OpsAnswer>, StoreError> {
+pub async fn lock_out(relay: &Relay, person: &Person, order: &Command) -> Answered<Lockout> {
     let mut is_new = false;
     for name in &person.subjects {
         let command = order.causing("lock_out", &order.reason);
         match relay.store.run(&SetLockout { person: name.clone(), is_locked: true, command }).await? {
             CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } => is_new = true,
             CommandOutcome::Already { .. } => {}
-            other => return Ok(Err(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
+            other => return Err(Halt::Refused(OpsAnswer::from_outcome(other, |_| OpsAnswer::refused(OWN_LOCKOUT, Value::Null)))),
         }
     }
-    Ok(Ok(Lockout { is_new, sub: person.account.clone() }))
+    Ok(Lockout { is_new, sub: person.account.clone() })
 }
 
 /// Lifts the lock-outs that `offboard` sets for the same name.

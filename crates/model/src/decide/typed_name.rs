@@ -22,9 +22,10 @@ pub fn is_mention(name: &str) -> bool {
 
 /// The words of `elk1 elk2` or `elk1/elk2 (old)`. They can be logins, or parts of one name. `Ann Lee` and `@org/team` have none.
 pub fn possible_logins(typed: &str) -> Vec<&str> {
-    let words: Vec<&str> = typed.split([' ', '/', ',', ';', '(', ')']).filter(|word| !word.is_empty()).collect();
+    let words: Vec<&str> = typed.split([' ', '/', ',', ';', '|', ':', '&', '+', '(', ')']).filter(|word| !word.is_empty()).collect();
     let is_team = typed.starts_with('@') && !typed.contains(' ') && typed.matches('@').count() == 1;
-    if words.len() < 2 || is_team || words.iter().all(|word| is_capitalized(word)) || !meant(typed).is_empty() {
+    let is_full_name = words.join(" ") == typed && words.iter().all(|word| is_capitalized(word));
+    if words.len() < 2 || is_team || is_full_name || is_address(typed) || !meant(typed).is_empty() {
         return Vec::new();
     }
     words.into_iter().map(|word| word.trim_start_matches('@')).filter(|word| is_login(word)).collect()
@@ -63,7 +64,7 @@ fn listed(typed: &str) -> Option<Vec<String>> {
     if typed.split_whitespace().all(|word| unwrapped(word).is_some() || is_address(word)) {
         parts = typed.split_whitespace().collect();
     }
-    // `Lee, Ann` is one name.
+    // `Lee, Ann` can be one name.
     if parts.iter().all(|part| is_capitalized(part)) {
         return None;
     }
@@ -98,10 +99,11 @@ mod tests {
         for typed in ["mailto:ann@x.org", "Lee, Ann <ann@x.org>"] {
             assert_eq!(read(typed), "ann@x.org", "{typed}");
         }
-        for plain in ["owl", "ann@x.org", "@org/team", "@ann:x.org", "Lee, Ann", "Domain Users", "cn=a,ou=b", "auth0|12", "@", ","] {
+        for plain in ["owl", "ann@x.org", "@org/team", "@ann:x.org", "Domain Users", "cn=a,ou=b", "a+b@x.org", "@", ","] {
             assert_eq!((read(plain).as_str(), possible_logins(plain).len()), ("", 0), "{plain}");
         }
-        for unclear in ["elk1 elk2", "elk1/elk2", "@elk1 (elk2)"] {
+        assert_eq!((read("Lee, Ann").as_str(), possible_logins("Lee, Ann")), ("", vec!["Lee", "Ann"]));
+        for unclear in ["elk1 elk2", "elk1/elk2", "elk1|elk2", "@elk1 (elk2)"] {
             assert_eq!((read(unclear).as_str(), possible_logins(unclear)), ("", vec!["elk1", "elk2"]), "{unclear}");
         }
     }

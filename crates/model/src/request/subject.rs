@@ -28,8 +28,7 @@ pub fn without_secret_items(request: &Request, patterns: &Patterns) -> Option<Su
     if hidden == sent || SubjectId::parse(shortened(&sent)).ok()? != request.subject {
         return None;
     }
-    // The hash keeps the requests for different items apart.
-    SubjectId::parse(shortened(&format!("{hidden}~{}", &hex::encode(Sha256::digest(sent))[..HASH_DIGITS]))).ok()
+    SubjectId::parse(shortened(&hidden)).ok()
 }
 
 fn by_patterns(edits: &[FileEdit], patterns: &Patterns) -> String {

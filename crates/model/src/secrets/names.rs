@@ -129,7 +129,8 @@ fn is_plain_by_value(parent: &str, name: &str, text: &str) -> bool {
     let above = words(parent);
     let is_below = |list: &str| above.last().is_some_and(|last| is_one_of(list, last));
     let names_object = |kind: &str| {
-        let is_named = is_one_of(CONTENTS, kind) || is_one_of(REFERENCES, kind) && !is_one_of("credentials password", kind);
+        let is_named = is_one_of(CONTENTS, kind) && (text.contains('-') || kind == "vars")
+            || is_one_of(REFERENCES, kind) && !is_one_of("credentials password", kind);
         forms::is_object_name(text) && (is_named || OBJECT_ENDS.split(' ').any(|end| text.ends_with(end)))
     };
     let own = words(name);
@@ -138,6 +139,8 @@ fn is_plain_by_value(parent: &str, name: &str, text: &str) -> bool {
         [first, _, ..] if is_below(IMAGE_MAPS) && !is_one_of("registry pull", first) => forms::is_image(text),
         _ if is_below(IMAGE_MAPS) => forms::is_commit(text),
         ["max" | "min" | "num", _, ..] => forms::is_number(text),
+        // A variable of an application has the secret itself.
+        _ if !name.contains(char::is_lowercase) => false,
         [.., kind, "secret", "key"] if is_one_of(ENTRIES, kind) => forms::is_entry_name(text) && !forms::is_like_password(text),
         [.., kind, "secret"] => names_object(kind),
         ["secret"] => names_object(if is_below(REFERENCES) { above.last().map_or("", String::as_str) } else { "" }),

@@ -156,7 +156,7 @@ fn the_value_decides_if_the_name_leaves_a_doubt() {
         TOKEN_GITHUB=hunter2 DB_PASSWORD_EU=hunter2 clientKey=RANDOM tls.key=RANDOM cookie=RANDOM passwordSecret=RANDOM configSecret=RANDOM
         storageKey=0f8fad5b-d9cb-469f-a165-70867728950e ["env",{"name":"MAPS_KEY"},"value"]=RANDOM clientSecret=my-secret secret=change-me
         images.password=hunter2 images.registry-password=hunter2 images.auth-token=RANDOM tokenSecretKey=RANDOM password=123.456
-        password=1.2.3-RANDOM credentials.|yaml.tls.secret=shop"#;
+        REGISTRY_SECRET=my-word keystoreSecret=changeit password=1.2.3-RANDOM credentials.|yaml.tls.secret=shop"#;
     let plain = "images.reset-password=77aa0cd images.reset-password.|tag=latest auth-token=1.4.256 tags.reset-password=2026.10.1 token=v42
         token=1.2.3-rc.1 llm.maxToken=4096 ingress.tls.secret=shop extraEnvVarsSecret=shop-env-2 passwordSecretKey=key-password
         ldapSecret=ldap-creds secretKeys.password=db-password privateKey=/etc/tls/a.key publicKey=RANDOM tag=RANDOM keyId=RANDOM

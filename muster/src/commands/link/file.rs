@@ -119,7 +119,9 @@ fn names_in(sheet: &Sheet, line: &Line, chosen: &[Chosen]) -> Result<Vec<Subject
         }
         let is_for_logins = ["login", "handle", "git", "forgejo"].iter().any(|word| plain(heading).contains(word));
         if is_for_logins && !possible_logins(cell).is_empty() && !chosen.iter().any(|(named, _)| is_same(named, heading)) {
-            return Err(format!("{cell:?} is not one login; put commas between logins, or add --column \"{heading}=name\" for one name"));
+            return Err(format!(
+                "{cell:?} is not one login; write logins as \"@one, @two\", or add --column \"{heading}=name\" for one name"
+            ));
         }
         if ["mail", "address"].iter().any(|word| plain(heading).ends_with(word)) && !cell.contains('@') {
             return Err(format!("{cell:?} in the column {heading:?} is no address"));

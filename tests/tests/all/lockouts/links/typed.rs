@@ -37,6 +37,7 @@ async fn an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_p
     assert_eq!((&left["complete"], &left["obstacles"]["probable"]), (&json!(false), &json!(1)), "{left}");
     assert_eq!(verdict(&journey, ANN, &["elk2"]).await["complete"], true);
     assert_eq!(journey.world.count("lockout").await, 7);
+    assert!(order(&journey, "forget", json!({ "subject_id": ANN })).await.to_string().contains("muster link ann@example.com owl42"));
     order(&journey, "unlock", json!({ "subject_id": ANN })).await;
     assert_eq!(journey.world.count("lockout").await, 0);
 }
@@ -50,6 +51,8 @@ async fn an_unknown_name_is_not_gone_while_a_similar_one_has_access() {
     order(&journey, "adopt", json!({ "partition": "default" })).await;
     link(&journey.world, ANN, "fox9").await;
     assert_eq!(verdict(&journey, "ann@exmaple.com", &[]).await["similar"], json!([ANN]));
+    order(&journey, "offboard", json!({ "subject_id": "eric" })).await;
+    assert_eq!(journey.world.count("lockout").await, 0);
     assert_eq!(verdict(&journey, "eric", &["Erik"]).await["complete"], true);
     assert_eq!(verdict(&journey, "@erik", &[]).await["requests"][0]["subject_id"], "erik");
 
