@@ -69,7 +69,8 @@ fn problem(command: &Command, matches: &ArgMatches) -> Option<String> {
         }
         let allowed: &[char] = if WITH_LINES.contains(&id) { &['\n', '\r', '\t'] } else { &[] };
         let found = values.find_map(|value| control_in(&value.to_string_lossy().replace(allowed, "")))?;
-        Some(format!("the value for '{argument}' contains {found}; remove it"))
+        let other = if (command.get_name(), id) == ("set", "words") { r#", or write the text as JSON: KEY:='"one\ntwo\n"'"# } else { "" };
+        Some(format!("the value for '{argument}' contains {found}; remove it{other}"))
     });
     here.or_else(|| matches.subcommand().and_then(|(name, matches)| problem(command.find_subcommand(name)?, matches)))
 }

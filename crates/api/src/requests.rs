@@ -91,6 +91,9 @@ pub struct Details {
     /// The keys that a change has added because they were missing, each with its file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub added: Vec<String>,
+    /// The items that a change has not added, because their lists had them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub left_out: Vec<String>,
     /// The keys that a change has left as they were, because they had later values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub skipped: Vec<String>,

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::locate::{follow, values_of};
+use crate::read::items_of;
 use crate::tree::{Id, Kind, Tree};
 use crate::values::same;
 use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, distance, documents, embedded, parts, syntax};
@@ -10,6 +11,11 @@ use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, distance, docu
 const BOOLEANS: [&str; 6] = ["true", "false", "yes", "no", "on", "off"];
 /// Shorter keys, such as `x` and `y`, all differ by one letter.
 const SLIP_CHARS_MIN: usize = 3;
+
+/// A key with such an end names a release. Its value is a text, also if the last one had only digits.
+const RELEASE_KEYS: &str = "tag version image release build buildnumber build_number revision rev ref commit sha hash digest id";
+/// So does each key of such a map.
+const RELEASE_MAPS: &str = "tags versions images releases builds revisions";
 
 /// For each member, the refusal of its first wrong edit. An edit that [`apply`](crate::apply) refuses may have none.
 pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refusal>> {
@@ -110,11 +116,68 @@ impl EditSite<'_> {
             is_alike && distance(&key.to_lowercase(), &other.to_lowercase()) <= 1 || key.split('|').next() == Some(*other)
         };
         let is_meant = self.edit.create || self.edit.was == Some(None);
-        let near = self.keys(last).filter(is_near).find(|other| !is_meant && !self.is_edited(found, other))?;
+        if is_meant {
+            return None;
+        }
+        let Some(near) = self.keys(last).filter(is_near).find(|other| !self.is_edited(found, other)) else {
+            return self.deeper_key(key);
+        };
         if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
         }
         Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or send \"create\" if it is right"))
+    }
+
+    /// A new `tag` beside `image.tag` would deploy nothing.
+    fn deeper_key(&self, key: &str) -> Option<String> {
+        if !matches!(self.edit.action, Action::Set(_)) {
+            return None;
+        }
+        let parent = [&self.at[..self.at.len() - 1], &way_to(self.tree, self.parent?, key)?].concat();
+        if self.is_edited(&parent, key) {
+            return None;
+        }
+        let deeper = describe::place(&[parent, vec![Step::Key(key.to_owned())]].concat());
+        Some(format!("there is no key {key:?}, but there is {deeper}; set that key, or send \"create\" for a new one"))
+    }
+
+    /// A list gets no item twice. So of `--workers` and `3`, only one may be added, which changes the meaning of the arguments.
+    fn half_of_option(&self) -> Option<String> {
+        let list = self.old?;
+        let mut following = self.all.iter().skip_while(|other| *other != self.edit).skip(1);
+        let next = following.find(|other| self.is_in_document(other) && other.at == self.edit.at)?;
+        let (Action::Add { value: Value::String(option), .. }, Action::Add { value, .. }) = (&self.edit.action, &next.action) else {
+            return None;
+        };
+        let is_pair = option.starts_with('-') && !option.contains('=') && !value.as_str().is_some_and(|text| text.starts_with('-'));
+        let [options, values] = [self.edit, next].map(|edit| items_of(self.tree, list, edit));
+        let removes = self.all.iter().any(|other| other.at == self.edit.at && matches!(other.action, Action::Remove { .. }));
+        if !is_pair || removes || options.is_empty() == values.is_empty() {
+            return None;
+        }
+        let known = if options.is_empty() { format!("the value of {option}") } else { option.clone() };
+        Some(format!("the list already has {known}, so that item would be left out; add {option}=VALUE as one item, or set the whole list"))
+    }
+
+    /// Whether a text would replace a number that is no tag or version.
+    fn loses_number(&self, key: &str, old: &str, new: &str) -> bool {
+        let ends = |key: &str, words: &str| words.split(' ').any(|word| key.to_lowercase().ends_with(word));
+        if crate::number(old).is_none() || key.is_empty() || ends(key, "tag version cpu") {
+            return false;
+        }
+        let are_whole = old.parse::<i64>().is_ok() && new.parse::<i64>().is_ok();
+        // Kubernetes refuses a text in the place of a number.
+        if !values_of(self.tree, self.root, "apiVersion").is_empty() && are_whole {
+            return true;
+        }
+        let is_release =
+            ends(key, RELEASE_KEYS) && !ends(key, "uid gid") || matches!(self.at, [.., Step::Key(map), _] if ends(map, RELEASE_MAPS));
+        let knows_type = matches!(self.edit.was, Some(Some(Value::Number(_))));
+        // Under another key, a number with a dot may be a version, as in `python: 3.9`.
+        let is_number = crate::number(new).is_some() && (are_whole || ends(key, "weight ratio rate factor percent percentage threshold"));
+        let is_count = ends(key, "count replicas") && !ends(key, "account");
+        // A variable or a template can still give a number.
+        !knows_type && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !is_release }
     }
 
     fn wrong_result(&self) -> Option<String> {
@@ -125,10 +188,11 @@ impl EditSite<'_> {
             (Action::Set(new), Some(old)) if same(tree, old, new) => return None,
             (Action::Unset, None) => return None,
             (Action::Set(new), _) => new,
-            _ => return encrypted(tree, self.root, self.at, old),
+            _ => return encrypted(tree, self.root, self.at, old).or_else(|| self.half_of_option()),
         };
         encrypted(tree, self.root, self.at, old)
             .or_else(|| self.old_digest(&key, old, new))
+            .or_else(|| self.tag_as_number(&key, new))
             .or_else(|| self.wrong_text(&key, old, new.as_str()?))
     }
 
@@ -150,19 +214,25 @@ impl EditSite<'_> {
         Some(format!("{digest:?} beside the tag would still select the old image; set it too, or remove it with \"unset\""))
     }
 
+    /// Helm reads the number `1.10` as `1.1`.
+    fn tag_as_number(&self, key: &str, new: &Value) -> Option<String> {
+        let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && (key.ends_with("tag") || key.ends_with("version"));
+        let is_number = new.is_number() || crate::written(new).is_some();
+        let why = "the value is a text, and the new one is a number; write KEY=TEXT, or confirm the number with \"was\"";
+        (is_tag && is_number && self.edit.was.is_none()).then(|| why.to_owned())
+    }
+
     fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<String> {
         let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
         let is_boolean = |text: &str| BOOLEANS.contains(&text.to_lowercase().as_str());
-        // Kubernetes refuses a text in the place of a number. Tags and versions are texts, also if the last one had only digits.
-        let is_typed =
-            !values_of(self.tree, self.root, "apiVersion").is_empty() && !["tag", "version", "cpu"].iter().any(|end| key.ends_with(end));
         let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
         let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
             Some(format!("the value is a boolean, and {new:?} is a text; write KEY:=true or KEY:=false"))
-        } else if is_plain && is_typed && old.parse::<i64>().is_ok() && new.parse::<i64>().is_ok() {
-            Some(format!("the value is a number, and {new:?} is a text; write KEY:={new}"))
+        } else if is_plain && self.loses_number(key, old, new) {
+            let number = if crate::number(new).is_some() { new } else { "NUMBER" };
+            Some(format!("the value is a number, and {new:?} is a text; write KEY:={number}"))
         } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
             Some(format!("a part of {new:?} is empty; check the variable that gives it"))
         } else if self.edit.was.is_none() && is_only_tag && key.ends_with("image") && has_tag(old) && !old.starts_with(new) {
@@ -183,11 +253,31 @@ impl EditSite<'_> {
         self.tree.live_pairs(map).filter_map(move |pair| self.tree.text(pair.key))
     }
 
+    fn is_in_document(&self, other: &Edit) -> bool {
+        (other.document, &other.named) == (self.edit.document, &self.edit.named)
+    }
+
     /// Whether the member also changes this key of the map at `parent`.
     fn is_edited(&self, parent: &[Step], key: &str) -> bool {
-        let in_document = self.all.iter().filter(|other| (other.document, &other.named) == (self.edit.document, &self.edit.named));
+        let in_document = self.all.iter().filter(|other| self.is_in_document(other));
         in_document.filter_map(|other| other.at.strip_prefix(parent)).any(|below| matches!(below, [Step::Key(own)] if own == key))
     }
+}
+
+/// The fewest steps from a node to a map with this key.
+fn way_to(tree: &Tree, id: Id, key: &str) -> Option<Vec<Step>> {
+    if !values_of(tree, id, key).is_empty() {
+        return Some(Vec::new());
+    }
+    // Another pair than the name could be a secret.
+    let selector = |item: Id| {
+        let name = values_of(tree, item, "name").pop().and_then(|name| tree.text(name));
+        let (key, value) = name.map_or(("KEY", "VALUE"), |name| ("name", name));
+        Step::Item([(key.to_owned(), value.into())].into_iter().collect())
+    };
+    let pairs = tree.live_pairs(id).filter_map(|pair| Some((Step::Key(tree.text(pair.key)?.to_owned()), pair.value)));
+    let children = pairs.chain(tree.live_items(id).map(|item| (selector(item), item)));
+    children.filter_map(|(step, child)| Some([vec![step], way_to(tree, child, key)?].concat())).min_by_key(Vec::len)
 }
 
 /// Whether a text ends with the name of a file that can be edited, or with the name of the file at `path`. `#` may start a document.

@@ -76,6 +76,11 @@ impl Orders {
         if names.named(names.sequence.iter()).take(MIN_SORTED_ENTRIES).count() < MIN_SORTED_ENTRIES {
             return false;
         }
+        // Options sort before other words, so a command line is often sorted by chance.
+        if matches!(names.named(names.sequence.iter()).next(), Some((_, Name::Text(first))) if first.starts_with('-') && first.parse::<f64>().is_err())
+        {
+            return false;
+        }
         if std::mem::replace(&mut self.undone, names.tree.undone) != names.tree.undone {
             self.known.clear();
         }

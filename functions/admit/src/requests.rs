@@ -166,6 +166,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
         && request.status == OperationStatus::Merged
     {
         details.added = model::decide::words::added(change);
+        details.left_out = model::decide::words::left_out(change, patterns);
         details.skipped = skipped(&state.store, operation, change).await.map_err(problems::store)?;
     }
     let granted = change.as_ref().and_then(Change::as_grant);

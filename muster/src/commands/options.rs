@@ -44,6 +44,7 @@ const HINTS: &[(&str, &str)] = &[
     ("send \"anchors\"", "add --anchors"),
     ("send \"change\"", "add --change"),
     ("only if \"was\" contains", "add --was KEY:=JSON"),
+    ("the number with \"was\"", "add --was OLD"),
     ("with \"unset\"", "remove it with KEY-"),
     ("submit it whole", "use `muster submit`"),
     ("not of the form NAME=VALUE", "for a file with another format, add --format"),

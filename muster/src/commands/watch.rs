@@ -223,6 +223,9 @@ fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) 
     for key in &request.details.added {
         screen.progress(&format!("This key was missing, and has been added: {key}"));
     }
+    for item in &request.details.left_out {
+        screen.progress(&format!("The list already had this item, so it was left out: {item}"));
+    }
     for key in &request.details.skipped {
         screen.progress(&format!("This key has a later value, and keeps it: {key}"));
     }

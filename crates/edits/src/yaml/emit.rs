@@ -7,7 +7,7 @@ use crate::rewrite::Change;
 use crate::tree::{Id, Kind, Shape};
 
 /// Indentation below a key, if the file has no example.
-const USUAL_STEP: usize = 2;
+pub(super) const USUAL_STEP: usize = 2;
 
 /// A list item from its dash on, or a pair from its key on.
 pub(super) fn entry(change: &Change<'_>, new: New, indent: usize) -> String {

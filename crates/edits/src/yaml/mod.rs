@@ -1,5 +1,6 @@
 //! YAML.
 
+mod block;
 mod emit;
 mod lines;
 mod place;
@@ -74,6 +75,12 @@ fn fill(change: &mut Change<'_>, parent: Option<Parent>, old: Id, new: Id) {
         change.splice.cut(place.after..place.end);
         change.splice.put(place.after, header);
         return change.splice.put_lines_after(source, place.end, lines);
+    }
+    if let (Shape::BlockText, Kind::Text(text)) = (place.shape, &tree.nodes[new.value].kind)
+        && let Some((old, block)) = block::replaced(source, place, text)
+    {
+        change.splice.cut(old);
+        return change.splice.put(place.start, block);
     }
     let text = if in_lines {
         emit::inline(change, new, source.indent_of(place.mark).len())

@@ -67,7 +67,7 @@ pub(super) fn needs_quotes(text: &str) -> bool {
     quote(text, Shape::Plain, Context::Brackets) != text
 }
 
-fn must_escape(c: char) -> bool {
+pub(super) fn must_escape(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 

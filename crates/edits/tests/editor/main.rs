@@ -6,6 +6,7 @@ mod cases;
 mod chains;
 mod limits;
 mod lists;
+mod mistakes;
 mod names;
 mod places;
 mod releases;

@@ -142,14 +142,22 @@ fn with_undo(change: &Change, mut undo: Vec<FileEdit>) -> Option<Change> {
     let lacks_old_value = || change.edits().iter().any(|file| !tells_its_opposite(file));
     match change {
         Change::Value(value) => {
+            let left_out = if change.is_rollback() { Vec::new() } else { left_out(change.edits(), &undo) };
             undo.retain(is_unset);
-            (undo != value.undo).then(|| Change::Value(ValueChange { undo, ..value.clone() }))
+            (undo != value.undo || left_out != value.left_out).then(|| Change::Value(ValueChange { undo, left_out, ..value.clone() }))
         }
         Change::Grant(grant) => lacks_old_value().then(|| Change::Grant(GrantChange { undo, ..grant.clone() })),
         Change::Revoke(revoke) => {
             (revoke.behind.is_some() || lacks_old_value()).then(|| Change::Revoke(RevokeChange { undo, behind: None, ..revoke.clone() }))
         }
     }
+}
+
+/// The positions of the edits that add an item, and have left nothing to undo.
+fn left_out(asked: &[FileEdit], undo: &[FileEdit]) -> Vec<usize> {
+    let is_left_out =
+        |file: &FileEdit| matches!(file.edit.action, edits::Action::Add { .. }) && !undo.iter().any(|back| back.collides(file));
+    (0..asked.len()).filter(|number| is_left_out(&asked[*number])).collect()
 }
 
 /// The object at this path, unless it is a folder.

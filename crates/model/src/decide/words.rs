@@ -6,6 +6,7 @@ use edits::Edit;
 use places::Wish;
 use serde::{Deserialize, Serialize};
 
+use crate::decide::order::ChangedPlace;
 use crate::decide::render::RenderedFile;
 use crate::decide::values::secrets::{SecretFiles, origin_by_values};
 use crate::moment::Moment;
@@ -84,6 +85,21 @@ pub fn recorded(request: &Request, patterns: &Patterns) -> Content {
 /// The keys that a change has added, such as `apps/shop.yaml: image.tag`.
 pub fn added(change: &Change) -> Vec<String> {
     change.undo().iter().map(|file| format!("{}: {}", file.path, edits::place(&file.edit.at))).collect()
+}
+
+/// The items that a change has not added, because their lists had them, such as `apps/shop.yaml: hosts[db]`.
+pub fn left_out(change: &Change, patterns: &Patterns) -> Vec<String> {
+    let Change::Value(value) = change else { return Vec::new() };
+    let files = value.left_out.iter().filter_map(|number| change.edits().get(*number));
+    files
+        .map(|file| {
+            format!(
+                "{}: {}",
+                file.path,
+                ChangedPlace(Some(&shown_edit(&file.edit, patterns.in_file(&file.path, Origin::Unread)))).key_with_item()
+            )
+        })
+        .collect()
 }
 
 fn listed(edits: &[Edit]) -> String {

@@ -30,6 +30,8 @@ pub struct ValueChange {
     pub writes: Writes,
     /// The edits that remove the keys which it added. Known only after a round has rendered it.
     pub undo: Vec<FileEdit>,
+    /// The positions of the edits whose lists had their items already. Known only after a round has rendered it.
+    pub left_out: Vec<usize>,
     /// Only of a rollback: one for each edit.
     pub written_in: Vec<WrittenIn>,
 }

@@ -5,7 +5,7 @@ use places::Attributes;
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::Request;
 use super::change::{Change, GrantChange, RevokeChange, ValueChange};
@@ -16,8 +16,9 @@ use crate::ids::OperationId;
 use crate::secrets::{InFile, NOT_SHOWN, Origin, shown_entry};
 use crate::state;
 
-/// A rollback stores this member inside `entries`. Release 0.2.0 refuses an unknown member, but ignores the entries of a change.
+/// A change stores these members inside `entries`. Release 0.2.0 refuses an unknown member, but ignores the entries of a change.
 const WRITTEN_IN: &str = "written_in";
+const LEFT_OUT: &str = "left_out";
 
 /// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
 ///
@@ -87,11 +88,13 @@ impl From<Stored> for Writes {
 
 impl From<Stored> for ValueChange {
     fn from(Stored { files, edits, undo, entries, .. }: Stored) -> Self {
-        let written_in = match entries {
-            Some(Entries::Listed(members)) => members.get(WRITTEN_IN).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default(),
-            Some(Entries::Removed) | None => Vec::new(),
+        let members = match entries {
+            Some(Entries::Listed(members)) => members,
+            Some(Entries::Removed) | None => Attributes::new(),
         };
-        Self { writes: Writes { files, edits }, undo, written_in }
+        let written_in = members.get(WRITTEN_IN).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
+        let left_out = members.get(LEFT_OUT).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
+        Self { writes: Writes { files, edits }, undo, left_out, written_in }
     }
 }
 
@@ -134,9 +137,11 @@ impl From<RevokeChange> for Stored {
 impl From<Change> for Stored {
     fn from(change: Change) -> Self {
         match change {
-            Change::Value(ValueChange { writes, undo, written_in }) => {
-                let members = || Attributes::from_iter([(WRITTEN_IN.to_owned(), serde_json::json!(written_in))]);
-                Self { undo, entries: (!written_in.is_empty()).then(members).map(Entries::Listed), ..writes.into() }
+            Change::Value(ValueChange { writes, undo, left_out, written_in }) => {
+                let mut members =
+                    Attributes::from_iter([(WRITTEN_IN.to_owned(), json!(written_in)), (LEFT_OUT.to_owned(), json!(left_out))]);
+                members.retain(|_, all| *all != json!([]));
+                Self { undo, entries: (!members.is_empty()).then_some(Entries::Listed(members)), ..writes.into() }
             }
             Change::Grant(grant) => grant.into(),
             Change::Revoke(revoke) => revoke.into(),

@@ -36,6 +36,13 @@ pub fn list_edit(mut text: &str) -> Option<Result<(Vec<Step>, Action), String>> 
     Some(assigned(text).map(|value| (at, if adds { Action::Add { value, by: None } } else { Action::Remove { value, by: None } })))
 }
 
+/// The place and the text of `KEY=TEXT` or `KEY[+]=TEXT`. `None`: the word writes JSON, or nothing.
+pub fn written_text(mut word: &str) -> Option<(Vec<Step>, &str)> {
+    let at = steps(&mut word).ok()?;
+    take(&mut word, ADD);
+    Some((at, word.strip_prefix('=')?))
+}
+
 fn assigned(mut rest: &str) -> Result<Value, String> {
     if take(&mut rest, ":=") {
         let raw = serde_json::from_str::<Value>(rest).and_then(|_| as_written(rest));

@@ -4,10 +4,11 @@ use std::path::Path;
 
 use api::admissions::NewRequest;
 use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
-use model::decide::words::added;
+use model::decide::words::{added, left_out};
 use model::ids::OperationId;
 use model::paths::folders_above;
 use model::request::{Change, Request};
+use model::secrets::Patterns;
 use serde_json::json;
 
 use super::location::Location;
@@ -68,6 +69,9 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
     }
     for key in rendered.learnt.iter().flat_map(|(_, change)| added(change)) {
         screen.progress(&format!("This key is missing, and would be added: {key}"));
+    }
+    for item in rendered.learnt.iter().flat_map(|(_, change)| left_out(change, Patterns::NONE)) {
+        screen.progress(&format!("The list already has this item, so it would be left out: {item}"));
     }
     let mut diffs = String::new();
     for (path, before) in base {

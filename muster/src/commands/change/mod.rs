@@ -9,9 +9,11 @@ mod history;
 mod holds;
 mod location;
 pub(super) mod operands;
+mod ordered;
 mod rollback;
 mod set;
 mod submit;
+mod variables;
 mod working_tree;
 
 use api::admissions::{Admitted, NewRequest};
@@ -133,7 +135,7 @@ impl Options {
         let target = &to.target;
         let later = screen.id(facts.operation_id.as_deref().unwrap_or_default());
         match failure.name() {
-            "stale-sequence" if facts.without_value.is_some() => failure.then("Start a new job, or set these keys by another command."),
+            "stale-sequence" if facts.without_value.is_some() => failure.then("Start a new job with a higher number, or set these keys by another command."),
             "stale-sequence" if facts.sequence == body.sequence => {
                 let message = format!(
                     "this job is late, so nothing was changed: a later change was sent after its first run\n\

@@ -3,17 +3,18 @@
 use std::path::Path;
 
 use clap::Args;
-use edits::{Action, Edit, Format, Step};
+use edits::{Action, Edit, Format, Order, Step};
 use model::decide::words::asked;
 use model::invisible;
 use model::request::{Change, FileEdit, Writes, subject};
 use model::secrets::Patterns;
 use serde_json::{Value, json};
 
-use super::assignment::{Assignment, list_edit, place, text_value};
+use super::assignment::{Assignment, list_edit, place, text_value, written_text};
 use super::location::Location;
 use super::operands::Reading;
-use super::{Options, dry_run, wrong};
+use super::ordered::is_ordered;
+use super::{Options, dry_run, variables, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::repository::Files;
@@ -41,7 +42,7 @@ pub struct Set {
     /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
     #[arg(long, value_name = "[KEY=]VALUE")]
     was: Vec<String>,
-    /// Create a missing file and the parents of a key, and add a key that looks like a typing error
+    /// Create a missing file and the parents of a key, and add a key that looks like a typing error, or that the file has deeper
     #[arg(long)]
     create: bool,
     /// Also change a value with a YAML anchor, or inside one; its aliases then repeat the change
@@ -65,7 +66,11 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         let is_expected = |file: &&FileEdit| !set.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
-        return set.options.send(&client, &to, body, &asked, &expected, screen).await;
+        set.options.send(&client, &to, body, &asked, &expected, screen).await?;
+        if !set.options.sending.wait && change.edits().iter().any(|file| file.edit.order.is_some()) {
+            screen.progress("An item that its list already has will be left out. With --wait, the command names it.");
+        }
+        return Ok(());
     }
     let diff = dry_run::rendered(&location, &change, screen)?;
     dry_run::show(connection, &set.options.which, files, body, &asked, diff.as_deref(), screen).await
@@ -78,6 +83,9 @@ fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
     }
     if !word.contains('=') || is_file(word) {
         return Ok(None);
+    }
+    if let Some((at, text)) = written_text(word) {
+        variables::check(&at, text)?;
     }
     if let Some(edit) = list_edit(word) {
         return edit.map(Some).map_err(|why| format!("{word}: {why}"));
@@ -141,7 +149,17 @@ impl Set {
         for typed in &self.was {
             expect(&mut edits, typed).map_err(|why| format!("--was {typed}: {why}"))?;
         }
+        append_to_ordered_lists(&mut edits);
         Ok(edits)
+    }
+}
+
+/// One item can show that the order of its list matters. Then all new items of that list go to its end.
+fn append_to_ordered_lists(edits: &mut [FileEdit]) {
+    let shows_order = |edit: &&Edit| matches!(&edit.action, Action::Add { value, .. } if is_ordered(&edit.at, value));
+    let lists: Vec<Vec<Step>> = edits.iter().map(|file| &file.edit).filter(shows_order).map(|edit| edit.at.clone()).collect();
+    for file in edits.iter_mut().filter(|file| matches!(file.edit.action, Action::Add { .. }) && lists.contains(&file.edit.at)) {
+        file.edit.order = Some(Order::Append);
     }
 }
 

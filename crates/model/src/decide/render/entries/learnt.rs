@@ -7,7 +7,7 @@ use places::{Outcome, Places, Wish};
 use super::{Listed, Outcomes, by_hand};
 use crate::decide::render::{BaseFiles, Members};
 use crate::ids::{OperationId, SubjectId, TargetKey};
-use crate::request::{Change, Earlier, GrantChange, Implied, RevokeChange, ValueChange};
+use crate::request::{Change, Earlier, GrantChange, Implied, RevokeChange};
 
 /// The changes that differ from the stored ones. `of_edits`: the changes with the inverses of their own edits.
 pub(super) fn learnt(
@@ -25,7 +25,7 @@ pub(super) fn learnt(
         let outcome = outcomes.get(operation);
         let implied = outcome.map_or_else(|| stored.implied().to_vec(), |(_, outcome)| implied(places, stored, outcome, end));
         let change = match stored {
-            Change::Value(stored) => Change::Value(ValueChange { undo, ..stored.clone() }),
+            Change::Value(_) => of_edits.get(operation).unwrap_or(stored).clone(),
             Change::Revoke(stored) => Change::Revoke(RevokeChange { undo, implied, ..stored.clone() }),
             Change::Grant(stored) => {
                 let mut grant = GrantChange { undo, implied, ..stored.clone() };

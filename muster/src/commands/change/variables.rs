@@ -1,0 +1,40 @@
+//! Finds a variable that a CI or a shell should have replaced. Other variables are values: Flux and Compose replace `${DOMAIN}` later.
+
+use edits::Step;
+
+/// All variables of a CI begin so.
+const PREFIXES: &str = "CI_ CIRCLE_ BUILDKITE_ DRONE_COMMIT DRONE_BUILD_ TRAVIS_ CODEBUILD_ GITHUB_REF GITHUB_RUN_ GITEA_REF GITEA_RUN_ \
+    FORGEJO_REF FORGEJO_RUN_ BUILD_SOURCE Build. System. Pipeline.";
+/// Applications have variables with the same prefixes, such as `GITHUB_CLIENT_ID`.
+const NAMES: &str = "GITHUB_SHA GITHUB_HEAD_REF GITHUB_BASE_REF GITHUB_REPOSITORY GITHUB_REPOSITORY_OWNER GITHUB_ACTOR GITEA_SHA FORGEJO_SHA \
+    DRONE_TAG DRONE_BRANCH BITBUCKET_COMMIT BITBUCKET_TAG BITBUCKET_BRANCH BITBUCKET_BUILD_NUMBER BUILD_NUMBER BUILD_ID BUILD_TAG \
+    BUILD_BUILDID BUILD_BUILDNUMBER GIT_COMMIT GIT_BRANCH BRANCH_NAME TAG_NAME COMMIT_SHA SHORT_SHA";
+/// The expressions of GitHub, GitLab and CircleCI.
+const EXPRESSIONS: [&str; 6] = ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters."];
+
+/// The message quotes only a known name, because the text may be a secret.
+pub fn check(at: &[Step], text: &str) -> Result<(), String> {
+    let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
+    let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
+    let Some(found) = found.or_else(|| is_in_release(at, text).then(|| "a variable".to_owned())) else { return Ok(()) };
+    let key = if at.is_empty() { ".".to_owned() } else { edits::place(at) };
+    Err(format!("the value of {key} has {found}, which was not replaced; check its quotes, or write KEY:='\"TEXT\"' to keep it as it is"))
+}
+
+/// Reads `$NAME`, `${NAME}`, `$(NAME)`, `$env:NAME`, `${env.NAME}` and `%NAME%`.
+fn of_ci(text: &str) -> Option<&str> {
+    let mut names = text.split(['$', '%']).skip(1).filter_map(|rest| {
+        let is_dotted = rest.starts_with('(');
+        let rest = rest.trim_start_matches(['{', '(']).trim_start_matches("env:").trim_start_matches("env.");
+        rest.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_' || c == '.' && is_dotted)).next()
+    });
+    names.find(|name| NAMES.split(' ').any(|known| known == *name) || PREFIXES.split(' ').any(|prefix| name.starts_with(prefix)))
+}
+
+/// No tag has `$TAG` or `$(git describe)`. But Argo CD replaces its own variables without braces.
+fn is_in_release(at: &[Step], text: &str) -> bool {
+    let Some(Step::Key(key)) = at.last() else { return false };
+    let is_of_shell = |rest: &str| rest.starts_with(|c: char| c.is_ascii_alphabetic() || c == '(') && !rest.starts_with("ARGOCD_");
+    ["tag", "version", "revision", "digest", "image"].iter().any(|end| key.to_lowercase().ends_with(end))
+        && text.split('$').skip(1).any(is_of_shell)
+}
