@@ -83,12 +83,13 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
             let facts = Facts { sequence: Some(sequence), merged: Some(is_merged), ..about_request(&operation) };
             Err(with_facts(problems::STALE_SEQUENCE.because(why), facts))
         }
-        AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value } => {
-            let why = format!(
-                "the later change {operation} has the same subject or a part of the same keys, and the rest of this change cannot land \
-                 alone; nothing was done, so these keys have no value of either change: {}",
-                without_value.join(", ")
-            );
+        AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value, doubt } => {
+            let cause = match doubt {
+                Some(doubt) => format!("may have set the same keys: {doubt}"),
+                None => "has the same subject or a part of the same keys, and the rest of this change cannot land alone".to_owned(),
+            };
+            let keys = without_value.join(", ");
+            let why = format!("the later change {operation} {cause}; nothing was done, so these keys have no value of either change: {keys}");
             let without_value = Some(without_value.to_vec());
             let facts = Facts { sequence: Some(sequence), merged: Some(is_merged), without_value, ..about_request(&operation) };
             Err(with_facts(problems::STALE_SEQUENCE.because(why), facts))

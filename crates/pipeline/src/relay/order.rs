@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::order::verdict::{Split, Verdict, has_skipped, held_by, landed_run};
+use model::decide::order::verdict::{Split, Verdict, has_skipped, held_by, held_in_words, landed_run};
 use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
 use model::decide::render::{Expelled, Members};
 use model::decide::values::changed::Landed;
@@ -147,7 +147,7 @@ async fn judged(
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
     if let Some(hold) = held_by(own, all) {
-        return Ok(Err((HELD, format!("{}; after `muster release`, start a new job", hold.hold_in_words()))));
+        return Ok(Err((HELD, format!("{}; after `muster release`, start a new job", held_in_words(own, hold)))));
     }
     let changed = changed_since_landing(history, own, all, change).await?;
     let split = Split::of(own, all, |mark, place, met| {
@@ -251,6 +251,7 @@ async fn refusal_as_late(
     Ok(match split.verdict() {
         _ if is_late => Some((code, cause)),
         Verdict::PartlyLate => {
+            let cause = split.doubt().map_or_else(|| cause.clone(), |doubt| format!("{cause}. {doubt}"));
             Some((PARTLY_LATE, format!("{cause}. These places have no value of either change: {}", split.without_value().join(", "))))
         }
         Verdict::Late | Verdict::Lands => None,

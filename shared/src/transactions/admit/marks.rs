@@ -8,7 +8,7 @@ pub(super) mod write;
 use std::collections::BTreeSet;
 
 use model::decide::order::replacing::{self, Replaced};
-use model::decide::order::verdict::{Split, Verdict, held_by, landed_run};
+use model::decide::order::verdict::{Split, Verdict, held_by, held_in_words, landed_run};
 use model::decide::order::{Mark, Ruling, Stage, Terms};
 use model::decide::route::Sibling;
 use model::decide::values;
@@ -180,7 +180,7 @@ impl Marks {
         }
         let own: Vec<&Mark> = drafts.iter().collect();
         if let Some(hold) = held_by(&own, &self.all) {
-            return Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: hold.hold_in_words() });
+            return Err(AdmitOutcome::PlaceHeld { operation: hold.operation_id.clone(), hold: held_in_words(&own, hold) });
         }
         let landed = Split::by_rulings(&own, &self.all, &[Ruling::Late]);
         if landed.verdict() != Verdict::Lands {
@@ -280,7 +280,9 @@ fn late(split: &Split<'_>, later: LaterValues) -> AdmitOutcome {
     let sequence = newest.by.sequence.max(newest.own.sequence).unwrap_or_default();
     let operation = newest.by.operation_id.clone();
     match split.verdict() {
-        Verdict::PartlyLate => AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value: split.without_value() },
+        Verdict::PartlyLate => {
+            AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value: split.without_value(), doubt: split.doubt() }
+        }
         Verdict::Late | Verdict::Lands => AdmitOutcome::StaleSequence { sequence, operation, is_merged },
     }
 }

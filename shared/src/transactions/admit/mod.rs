@@ -169,6 +169,8 @@ outcomes! {
             is_merged: bool,
             /// The places that have no later value, in words.
             without_value: Vec<String>,
+            /// Two selectors that may mean different places, in words.
+            doubt: Option<String>,
         } = "partly_late",
         /// This request holds a place of the change.
         PlaceHeld {

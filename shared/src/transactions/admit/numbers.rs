@@ -96,7 +96,7 @@ impl Numbers {
         let sequence = last.sequence;
         let operation = last.operation_id.clone();
         Err(if last.has_marks {
-            AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value }
+            AdmitOutcome::PartlyLate { sequence, operation, is_merged, without_value, doubt: None }
         } else {
             AdmitOutcome::StaleSequence { sequence, operation, is_merged }
         })

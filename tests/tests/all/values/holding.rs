@@ -37,7 +37,7 @@ async fn a_number_belongs_to_its_place_unless_the_job_has_its_own_subject() {
     let own = |request| Request { subject: subject("own"), order: OrderOptions::default(), ..request };
     let first = world.admitted(own(job(7, &[("tag", "v7")]))).await;
     let without_value = vec![format!("{SHOP} other")];
-    let refused = AdmitOutcome::PartlyLate { sequence: 7, operation: first, is_merged: false, without_value };
+    let refused = AdmitOutcome::PartlyLate { sequence: 7, operation: first, is_merged: false, without_value, doubt: None };
     assert_eq!(world.run(&admit(own(job(6, &[("other", "v6")])))).await, refused);
 }
 

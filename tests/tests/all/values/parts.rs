@@ -61,8 +61,13 @@ async fn a_change_does_not_land_in_part_if_it_would_lose_a_condition_or_damage_a
         };
         let later = sent(&journey, build(12, json!([key(&["image", "tag"])]))).await;
         assert_ends(&journey, &sent(&journey, build(11, edits.clone())).await, "REJECTED partly_late").await;
-        let refused =
-            AdmitOutcome::PartlyLate { sequence: 12, operation: later, is_merged: true, without_value: vec![format!("{SHOP} {place}")] };
+        let refused = AdmitOutcome::PartlyLate {
+            sequence: 12,
+            operation: later,
+            is_merged: true,
+            without_value: vec![format!("{SHOP} {place}")],
+            doubt: None,
+        };
         assert_eq!(journey.world.run(&admit(build(10, edits))).await, refused);
     }
 }

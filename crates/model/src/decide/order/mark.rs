@@ -275,6 +275,18 @@ impl Mark {
         self.each_place().map(ChangedPlace::key).filter(|key| !key.is_empty()).collect()
     }
 
+    /// Names two places if these marks meet only because their selectors may mean the same item or document.
+    pub fn doubt_in_words(&self, others: &[&Self]) -> Option<String> {
+        let others = others.iter().filter(|other| other.path == self.path).flat_map(|other| other.each_place());
+        let pairs: Vec<_> =
+            others.flat_map(|other| self.each_place().map(move |own| (own, other))).filter(|(a, b)| a.touches(*b)).collect();
+        if pairs.iter().any(|(a, b)| a.covers(*b) || b.covers(*a)) {
+            return None;
+        }
+        let (own, other) = pairs.first()?;
+        Some(format!("Muster cannot tell whether {} and {} are the same place", other.key(), own.key()))
+    }
+
     /// Who holds the place, and why.
     pub fn hold_in_words(&self) -> String {
         let reason = self.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();

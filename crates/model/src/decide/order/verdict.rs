@@ -79,6 +79,12 @@ impl<'m> Split<'m> {
         }
     }
 
+    /// The cure, if a later value may be that of another item or document.
+    pub fn doubt(&self) -> Option<String> {
+        let doubt = self.overtaken.iter().find_map(|one| one.by.doubt_in_words(&[one.own]))?;
+        Some(format!("{doubt}; if they differ, select both in the same way, or give this job its own numbers with --subject NAME"))
+    }
+
     /// The places that would have neither their value nor a later one if the change does not land, in words.
     pub fn without_value(&self) -> Vec<String> {
         let uncovered = self.overtaken.iter().filter(|one| !one.is_covered).map(|one| (one.own, one.place));
@@ -90,6 +96,14 @@ impl<'m> Split<'m> {
 pub fn held_by<'m>(own: &[&Mark], all: &'m [Mark]) -> Option<&'m Mark> {
     let meetings = own.iter().flat_map(|mark| mark.meetings(all));
     meetings.filter(|met| met.ruling == Ruling::Held).map(|met| met.other).max_by_key(|hold| hold.created_at)
+}
+
+/// Who holds the place. With the cure, if the hold may be that of another item or document.
+pub fn held_in_words(own: &[&Mark], hold: &Mark) -> String {
+    match hold.doubt_in_words(own) {
+        Some(doubt) => format!("{}; {doubt}; if they differ, select both in the same way", hold.hold_in_words()),
+        None => hold.hold_in_words(),
+    }
 }
 
 /// For a retry of build 5: the last run of build 5 that has landed on this place. `None` if the retry uses `overwrite`.
