@@ -617,7 +617,7 @@ paths:
         - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
         - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
         - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/TargetKey" } }
-        - { name: to, in: query, description: "With `path`: a value of the history.", schema: { type: string } }
+        - { name: to, in: query, description: "With `path`: a value of the history, or `commit:` and the id of one of its commits.", schema: { type: string } }
         - { name: idempotency_key, in: query, description: "If the caller has sent this rollback with this key, the answer has that change again.", schema: { type: string } }
         - { name: request, in: query, schema: { $ref: "#/components/schemas/OperationId" } }
       responses:
@@ -626,6 +626,11 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/Rollback" }
+        "409":
+          description: A commit by hand allows two readings.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/TwoReadings" }
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403": { $ref: "#/components/responses/NotAllowed" }
@@ -2089,6 +2094,7 @@ components:
       required: [values, subject_id, target_key, change]
       properties:
         passed_over: { $ref: "#/components/schemas/ChangedValues", description: "The changes to whose values it does not return, because they failed to apply." }
+        undoes_rollback: { type: boolean, description: It brings back a value that a rollback has just taken away. }
         was_sent: { type: boolean, description: The caller has sent this change with `idempotency_key`. }
         values: { $ref: "#/components/schemas/ChangedValues" }
         subject_id: { type: string }
@@ -2219,6 +2225,10 @@ components:
           description: >-
             What the request changes, one line for each file, such as `teams/core.yaml: members + ann@example.com`. Not in lists.
             Empty when Muster no longer keeps the change.
+          type: array
+          items: { type: string }
+        left_out:
+          description: "The items that a merged change has not added, because their lists had them, such as `apps/shop.yaml: hosts[db]`. Not in lists."
           type: array
           items: { type: string }
         added:
@@ -2688,6 +2698,24 @@ components:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - properties: { type: { const: /problems/unknown-target } }
+    TwoReadings:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - required: [readings]
+          properties:
+            type: { const: /problems/two-readings }
+            readings:
+              type: array
+              items: { $ref: "#/components/schemas/Reading" }
+    Reading:
+      description: To choose it, repeat the query with its `to`, and with its `key` unless that is null.
+      type: object
+      required: [meaning, key, to, values]
+      properties:
+        meaning: { type: string, enum: [undo_commit, go_further, keep] }
+        key: { $ref: "#/components/schemas/TextOrNull" }
+        to: { type: string }
+        values: { $ref: "#/components/schemas/ChangedValues" }
     RequestEnded:
       allOf:
         - $ref: "#/components/schemas/Problem"

@@ -445,7 +445,7 @@
     - says: "The history has only merged values and no secrets, and a second rollback goes further back."
       how: "a row of `value_change` counts only if its batch has merged its request"
       by: [record_render]
-      tests: ["values::recording::only_a_merge_that_brings_news_joins_the_history", "values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back", "values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release"]
+      tests: ["values::recording::only_a_merge_that_brings_news_joins_the_history", "values::recording::secrets_and_forgotten_names_are_not_kept", "values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release"]
       mutants: [S-values-merged-only, S-values-own-batch, S-values-released-hold, R-values-secret, R-values-further-back]
     - says: "If a restored database lacks merged batches, Muster pauses and says so."
       how: "each token ends with bytes of its installation; the reader of the branch lists the new commits, and pauses for an unknown token"

@@ -2244,11 +2244,11 @@
   file: crates/model/src/decide/values/mod.rs
   text: "is_secret(&edit.at, &value, file)"
   replacement: "false"
-  killers: [values::recording::secrets_and_forgotten_names_are_not_kept_and_not_rolled_back]
+  killers: [values::recording::secrets_and_forgotten_names_are_not_kept]
 
 - id: R-values-further-back
   what: "a second rollback goes further back"
-  file: crates/model/src/decide/values/rollback.rs
+  file: crates/model/src/decide/values/rollback/stack.rs
   text: "change.is_hold"
   replacement: "false"
   killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]
@@ -2262,16 +2262,44 @@
 
 - id: R-rollback-commit
   what: "a rollback takes no text from a commit outside the history"
-  file: crates/model/src/decide/values/rollback.rs
-  text: "at.commit() == Some(&one.commit)"
+  file: crates/model/src/decide/values/rollback/request.rs
+  text: "known == commit"
   replacement: "true"
   killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-guess
   what: "a trial confirms no guess of a secret"
-  file: crates/model/src/decide/values/rollback.rs
+  file: crates/model/src/decide/values/rollback/request.rs
   text: "change.edits().iter().all(has_values)"
   replacement: "true"
+  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+
+- id: R-rollback-readings
+  what: "a rollback does not guess what a commit by hand meant"
+  file: crates/model/src/decide/values/rollback.rs
+  text: "undoing.iter().map(Step::result).eq(further.iter().map(Step::result))"
+  replacement: "true"
+  killers: [apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
+
+- id: R-rollback-deleted
+  what: "a rollback does not create a file that a person has deleted"
+  file: crates/model/src/decide/render/rollback.rs
+  text: "one.follows_commit"
+  replacement: "false"
+  killers: [apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
+
+- id: R-rollback-stand-in
+  what: "an approver reads no other value than the rollback writes"
+  file: crates/model/src/decide/values/rollback/request.rs
+  text: "planned == file.edit"
+  replacement: "true"
+  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+
+- id: R-rollback-changed-list
+  what: "a list that has changed since does not return as a whole"
+  file: crates/model/src/decide/render/rollback.rs
+  text: "found != replaced"
+  replacement: "false"
   killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-secret-item
@@ -2305,7 +2333,7 @@
 - id: R-rollback-value
   what: "a rollback writes only the value that its edit names"
   file: crates/edits/src/restore/mod.rs
-  text: "self.earlier.value(number)?.as_ref() != wanted"
+  text: "earlier.as_ref() != wanted"
   replacement: "false"
   killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
@@ -4869,6 +4897,20 @@
   what: "a key with dots is not created again as nested keys"
   file: crates/edits/src/mistakes.rs
   text: "left.len() > 1"
+  replacement: "false"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-deeper-key
+  what: "a tag is not added beside image.tag"
+  file: crates/edits/src/mistakes.rs
+  text: "self.deeper_key(key)"
+  replacement: "None"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-count
+  what: "a count stays a number"
+  file: crates/edits/src/mistakes.rs
+  text: "self.loses_number(key, old, new)"
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 

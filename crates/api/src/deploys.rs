@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
+pub use model::decide::values::rollback::Meaning;
 
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -138,10 +139,36 @@ pub struct Rollback {
     /// This is the rollback that the caller has sent with the given idempotency key.
     #[serde(default)]
     pub was_sent: bool,
+    /// It brings back a value that a rollback has just taken away.
+    #[serde(default)]
+    pub undoes_rollback: bool,
     pub subject_id: String,
     pub target_key: String,
     /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
     pub change: String,
+}
+
+/// One thing that a rollback may mean, in the problem `two-readings`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Reading {
+    pub meaning: Meaning,
+    /// The parameters that ask for it. `None`: the key of the query stays.
+    pub key: Option<String>,
+    pub to: String,
+    pub values: Vec<ChangedValue>,
+}
+
+impl Reading {
+    /// `if it was a mistake: tag v2 → v4`
+    pub fn in_words(&self) -> String {
+        let case = match self.meaning {
+            Meaning::UndoCommit => "if it was a mistake",
+            Meaning::GoFurther => "if it was a rollback, and you want to go further back",
+            Meaning::Keep => "if it was a rollback, and you want to hold its result",
+        };
+        let values: Vec<String> = self.values.iter().map(|value| format!("{} {}", value.key, value.arrow())).collect();
+        format!("{case}: {}", values.join(", ").trim_start())
+    }
 }
 
 /// The answer of the action `try_rollback`.

@@ -47,6 +47,7 @@ impl<'a> From<&'a Step> for Touched<'a> {
 fn entry(edit: &Edit) -> Option<Touched<'_>> {
     match &edit.action {
         Action::Add { value, by } | Action::Remove { value, by } => Some(match (by, value) {
+            (_, Value::Object(pairs)) if parts::beginning(pairs).is_some() => Touched::Beginning(parts::beginning(pairs)?),
             (Some(key), Value::Object(pairs)) if pairs.contains_key(key) => Touched::By(key, &pairs[key]),
             (_, Value::Object(pairs)) if written(value).is_none() => Touched::Pairs(pairs),
             _ => Touched::Entry(value),

@@ -69,7 +69,7 @@ pub use number::{AsWritten, number, rounded, written};
 pub use plan::{Applied, MemberResult, apply, holds, inverse};
 pub use read::{documents, documents_as_written, entries_at, is_alias, value_at, values_at};
 pub use refusal::{Cause, Refusal};
-pub use restore::restore;
+pub use restore::{Return, restore};
 
 /// A longer file is refused: it takes too much time and memory to read.
 pub const MAX_FILE_BYTES: usize = 4 * 1024 * 1024;

@@ -71,14 +71,16 @@ fn entry(tree: &Tree, id: Id, edit: &Edit) -> Result<Option<Value>, Cause> {
     Ok(found)
 }
 
-/// The items of a list that the edit adds or removes.
+/// The items of a list that the edit adds or removes. A rollback can also name a text by its beginning.
 pub(crate) fn items_of(tree: &Tree, list: Id, edit: &Edit) -> Vec<Id> {
     let (Action::Add { value, by } | Action::Remove { value, by }) = &edit.action else { return Vec::new() };
     let wanted = identity(value, by.as_deref());
     let name = by.as_ref().map_or(value, |key| &value[key]).as_str().map(folded);
     let has_name = |item: Id| name.is_some() && crate::index::name_of(tree, item, by.as_deref()).map(|own| folded(&own)) == name;
     let items = tree.live_items(list).chain(tree.blocks.get(&list).copied());
-    items.filter(|item| fits(tree, *item, &wanted) || edit.any_case && has_name(*item)).collect()
+    let beginning = wanted.as_object().and_then(parts::beginning);
+    let begins = |item: Id| tree.text(item).zip(beginning).is_some_and(|(text, beginning)| text.starts_with(beginning));
+    items.filter(|item| fits(tree, *item, &wanted) || begins(*item) || edit.any_case && has_name(*item)).collect()
 }
 
 fn value_in(parsed: &mut Option<(Format, Tree)>, path: &str, text: &str, edit: &Edit, take: Take) -> Result<Option<Value>, Refusal> {

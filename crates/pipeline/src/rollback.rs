@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use model::decide::render::{Expelled, Members};
 use model::decide::values::changed::{Landed, path_at};
-use model::decide::values::rollback::is_from_history;
+use model::decide::values::rollback::{is_from_history, undoes_only_its_change};
 use model::ids::PartitionKey;
 use model::request::{Change, EarlierFile};
+use shared::StoreError;
 use shared::read::values::rollbacks;
 
 use crate::contents::texts;
@@ -25,15 +26,42 @@ pub async fn prepare(
         if !change.is_rollback() {
             continue;
         }
-        let history = history_of(relay, partition, change).await?;
-        if is_from_history(change, &history) {
-            read_files(relay, project, &history, change).await?;
-        } else {
-            let reason = "the history of these keys does not have a commit or a value of this rollback; roll back again".to_owned();
-            refused.push(Expelled { operation: operation.clone(), code: "edit_refused", reason });
+        let history = rollbacks::history_for(&relay.store, partition, change).await?;
+        let mut refuse = |why: &str| refused.push(Expelled { operation: operation.clone(), code: "edit_refused", reason: why.to_owned() });
+        if !is_from_history(change, &history) {
+            refuse("the history of these keys does not have a commit or a value of this rollback; roll back again");
+            continue;
+        }
+        read_files(relay, project, &history, change).await?;
+        if !undoes_only_its_change(change, &history) {
+            refuse("Git has merged the change with another commit in the same list or map, and this rollback would undo both");
+        }
+        let Change::Value(change) = change else { continue };
+        for one in &mut change.written_in {
+            let newest = history.iter().find(|row| row.path == one.path && row.key == one.key);
+            one.follows_commit = newest.is_some_and(|row| row.operation_id.is_none());
         }
     }
     Ok(refused)
+}
+
+/// Prepares members for the question whether they are on the branch. The outer error is that of the database.
+pub async fn prepare_comparison(
+    relay: &Relay,
+    partition: &PartitionKey,
+    project: &ProjectRef,
+    members: &mut Members,
+) -> Result<ForgeResult<()>, StoreError> {
+    for (_, change) in members {
+        if !change.has_values_in_git() {
+            continue;
+        }
+        let history = rollbacks::history_for(&relay.store, partition, change).await?;
+        if let Err(error) = read_files(relay, project, &history, change).await {
+            return Ok(Err(error));
+        }
+    }
+    Ok(Ok(()))
 }
 
 /// Prepares members that were rendered before.
@@ -45,28 +73,27 @@ pub(crate) async fn prepare_again(
 ) -> Result<(), EffectError> {
     for (_, change) in members {
         if change.is_rollback() {
-            let history = history_of(relay, partition, change).await?;
+            let history = rollbacks::history_for(&relay.store, partition, change).await?;
             read_files(relay, project, &history, change).await?;
         }
     }
     Ok(())
 }
 
-async fn history_of(relay: &Relay, partition: &PartitionKey, change: &Change) -> Result<Vec<Landed>, EffectError> {
-    let keys = change.written_in().iter().map(|one| (one.path.as_str(), one.key.as_str())).collect();
-    Ok(rollbacks::history(&relay.store, partition, &keys).await?)
-}
-
 async fn read_files(relay: &Relay, project: &ProjectRef, history: &[Landed], change: &mut Change) -> ForgeResult<()> {
     let Change::Value(change) = change else { return Ok(()) };
     let mut read = BTreeMap::<(String, String), EarlierFile>::new();
     for one in &mut change.written_in {
-        let name = (one.commit.clone(), one.path.clone());
-        one.file = match read.get(&name) {
-            Some(known) => known.clone(),
-            None => read_file(project.at(&*relay.forge, &one.commit), path_at(history, &one.path, &one.commit)).await?,
-        };
-        read.insert(name, one.file.clone());
+        let commits = [Some(one.earlier_commit()), one.replaced_commit()].map(|commit| commit.map(str::to_owned));
+        for (commit, file) in commits.into_iter().zip([&mut one.file, &mut one.replaced]) {
+            let Some(commit) = commit else { continue };
+            let name = (commit.clone(), one.path.clone());
+            *file = match read.get(&name) {
+                Some(known) => known.clone(),
+                None => read_file(project.at(&*relay.forge, &commit), path_at(history, &one.path, &commit)).await?,
+            };
+            read.insert(name, file.clone());
+        }
     }
     Ok(())
 }

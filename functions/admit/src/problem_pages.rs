@@ -35,6 +35,7 @@ pages!(
     "too-many-waiting",
     "too-slow",
     "try-again",
+    "two-readings",
     "unavailable",
     "unknown-target",
 );

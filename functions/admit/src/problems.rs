@@ -30,6 +30,7 @@ pub(crate) const PROPOSAL_ENDED: ProblemType = kind(409, "proposal-ended", "The 
 pub(crate) const ALREADY_DECIDED: ProblemType = kind(409, "already-decided", "You have decided this proposal already");
 pub(crate) const OTHER_CONTENT: ProblemType = kind(409, "other-content", "The decision is about another content");
 pub(crate) const REQUEST_ENDED: ProblemType = kind(409, "request-ended", "The request has ended already");
+pub(crate) const TWO_READINGS: ProblemType = kind(409, "two-readings", "The rollback can mean two things");
 const TOO_LARGE: ProblemType = kind(413, "too-large", "The body is too large");
 pub(crate) const TOO_MANY_WAITING: ProblemType = kind(429, "too-many-waiting", "The caller has too many waiting requests");
 pub(crate) const KEY_REUSED: ProblemType = kind(422, "idempotency-key-reused", "The Idempotency-Key belongs to another request");

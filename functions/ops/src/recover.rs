@@ -90,7 +90,7 @@ async fn verdict(
 async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::Carriers) -> Result<Containment, EffectError> {
     let content = failed::content(&relay.store, operation).await?;
     let blobs = expected_blobs(content.all_files());
-    let member = vec![(operation.clone(), content)];
+    let mut member = vec![(operation.clone(), content)];
     let mut found = Containment::No;
     for id in &known.batches {
         let Some(batch) = batch::find(&relay.store, *id).await? else {
@@ -107,6 +107,7 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
         else {
             continue;
         };
+        Box::pin(pipeline::rollback::prepare_comparison(relay, &batch.partition, &project, &mut member)).await??;
         if missing(project.at(&*relay.forge, &commit), &start_sha, &batch.layout.places(), &member, Judged::AsRendered).await?.is_empty() {
             return Ok(Containment::Yes { commit });
         }

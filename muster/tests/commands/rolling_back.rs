@@ -185,3 +185,53 @@ async fn a_rollback_restores_every_byte_or_sends_nothing() {
     }
     assert_eq!(shop.journey.world.count("operation").await, requests);
 }
+
+#[tokio::test]
+async fn a_rollback_asks_after_a_revert_and_passes_over_a_deleted_file() {
+    let shop = Shop::new("tag: v1\nreplicas: 2\n").await;
+    shop.deploy("tag=v2").await;
+    shop.deploy("replicas:=10").await;
+    shop.push("tag: v2\nreplicas: 2\n").await;
+    let asked = shop.expect("olga", "rollback FILE --yes", 2, "replicas 2 → 10\n    muster rollback FILE replicas --to 10").await;
+    assert!(asked.err.contains(" tag --to v1"), "{asked:?}");
+    let undone = shop.expect("olga", "rollback FILE replicas --to 10 --yes --wait --json", 0, "MERGED").await.json();
+    shop.expect("olga", &format!("rollback {} --dry-run", undone["operation_id"].as_str().expect("an id")), 0, "undoes a rollback").await;
+
+    shop.journey.forge.push_as("dora", "main", &[(SHOP, None)], "Remove").await.expect("a push");
+    shop.expect("olga", "rollback FILE --yes", 1, "was deleted").await;
+    shop.push("tag: v3\nreplicas: 10\n").await;
+    shop.expect("olga", "rollback FILE --dry-run", 0, "for FILE tag v3 → v2\n").await;
+}
+
+#[tokio::test]
+async fn a_map_and_a_secret_return_from_git_and_are_not_shown() {
+    let before = "password: 'hunter1' # old\nimage:\n  tag: v1\n  # ours\n  name: shop\nhosts: [a]";
+    let shop = Shop::new(&format!("{before}\n")).await;
+    let map = r#"image:={"tag":"v2"} --was image:={"tag":"v1","name":"shop"}"#;
+    shop.expect("job", &format!("set FILE password=hunter2 hosts[+]=a {map} --wait"), 0, "left out: FILE: hosts[a]").await;
+    let deployed = shop.text();
+    let commit = shop.journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    shop.deploy("image.tag=v3").await;
+    shop.push(&(shop.text().replace("hunter2", "hunter3") + "\n")).await;
+    shop.expect("olga", "rollback FILE --dry-run", 0, "for FILE password (not shown)\n").await;
+    for (options, text) in [(format!("--to commit:{commit:.8} --key one"), deployed.as_str()), ("--key two".to_owned(), before)] {
+        for said in ["FILE password (not shown)", "sent before"] {
+            let done = shop.expect("olga", &format!("rollback FILE {options} --yes --wait"), 0, said).await;
+            assert!(!format!("{done:?}").contains("hunter"), "{done:?}");
+            assert_eq!(shop.text(), text);
+        }
+    }
+    assert_eq!(shop.journey.world.count("operation_content WHERE content LIKE '%hunter1%'").await, 0);
+    assert!(shop.journey.forge.merge_requests().iter().all(|one| !one.description.contains("hunter")));
+}
+
+#[tokio::test]
+async fn two_selectors_that_may_mean_one_item_are_both_named_with_the_cure() {
+    let shop = Shop::new("sources:\n- {chart: redis, at: v1}\n- {ref: values, at: v1}\n").await;
+    shop.deploy("sources[chart=redis].at=v900 --sequence 900").await;
+    let line = "set FILE sources[ref=values].at=v12 --sequence 12";
+    shop.expect("job", line, 1, "whether sources[ref=values].at and sources[chart=redis].at are the same place").await;
+    shop.expect("job", &format!("{line} --subject values --wait"), 0, "MERGED").await;
+    shop.expect("olga", "set FILE sources[chart=redis].at=v1 --hold", 0, "").await;
+    shop.expect("job", line, 8, "select both in the same way").await;
+}

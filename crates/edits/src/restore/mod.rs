@@ -15,22 +15,39 @@ use crate::locate::values_of;
 use crate::mistakes::{encrypted, is_digest_of};
 use crate::tree::{Kind, Tree};
 use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, documents, parts, selector, syntax};
-use version::Version;
+use version::{Copied, Version};
 
-/// The file after `edits`, which return their places to the values of `earlier`. `None`: the file does not exist.
+/// What returns to its earlier text.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Return {
+    /// The edit has the earlier value.
+    Value(Edit),
+    /// The edit only names a key or an item, which gets what the earlier text has there.
+    Place(Edit),
+}
+
+impl Return {
+    pub fn edit(&self) -> &Edit {
+        let (Self::Value(edit) | Self::Place(edit)) = self;
+        edit
+    }
+}
+
+/// The file after these places have returned to their text in `earlier`. `None`: the file does not exist.
 ///
 /// # Errors
 /// If an edit is refused, has another value than `earlier`, or cannot be written as it was without changing something else.
-pub fn restore(path: &str, present: Option<&str>, earlier: Option<&str>, edits: &[Edit]) -> Result<Option<String>, Refusal> {
-    restored(path, present, earlier, edits).map_err(|cause| {
-        let places: Vec<String> = edits.iter().map(|edit| describe::place(&edit.at)).collect();
+pub fn restore(path: &str, present: Option<&str>, earlier: Option<&str>, asked: &[Return]) -> Result<Option<String>, Refusal> {
+    restored(path, present, earlier, asked).map_err(|cause| {
+        let places: Vec<String> = asked.iter().map(|one| describe::place(&one.edit().at)).collect();
         Refusal { file: path.to_owned(), place: places.join(", "), cause }
     })
 }
 
-fn restored(path: &str, present: Option<&str>, earlier: Option<&str>, edits: &[Edit]) -> Result<Option<String>, Cause> {
-    let format = edits.first().and_then(|edit| edit.format).or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
-    let rollback = Rollback::of(path, format, present.unwrap_or_default(), earlier.unwrap_or_default(), edits)?;
+fn restored(path: &str, present: Option<&str>, earlier: Option<&str>, asked: &[Return]) -> Result<Option<String>, Cause> {
+    let format = asked.first().and_then(|one| one.edit().format).or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
+    let rollback = Rollback::of(path, format, present.unwrap_or_default(), earlier.unwrap_or_default(), asked)?;
+    rollback.check_values(asked)?;
     let result = rollback.result()?;
     if result.text == rollback.present.text {
         return Ok(present.map(str::to_owned));
@@ -78,13 +95,21 @@ struct Rollback<'p> {
 }
 
 impl<'p> Rollback<'p> {
-    fn of(path: &'p str, format: Format, present: &str, earlier: &str, asked: &[Edit]) -> Result<Self, Cause> {
+    fn of(path: &'p str, format: Format, present: &str, earlier: &str, asked: &[Return]) -> Result<Self, Cause> {
         let mut now = syntax::read(format, present)?;
         let mut then = syntax::read(format, earlier)?;
         let mut earlier = earlier.to_owned();
         let mut edits = Vec::new();
         let mut earlier_edits = Vec::new();
-        for edit in asked {
+        for one in asked {
+            let edit = &match one {
+                Return::Place(edit) if parts::split(&edit.at).1.is_some() => {
+                    let part = crate::value_at(path, &earlier, edit).map_err(|refusal| refusal.cause)?;
+                    Edit { action: part.map_or(Action::Unset, Action::Set), was: None, ..edit.clone() }
+                }
+                Return::Place(edit) => Edit { was: None, ..edit.clone() },
+                Return::Value(edit) => edit.clone(),
+            };
             let number = document(&mut now, &mut then, edit).ok_or_else(|| documents::which(&now))?;
             let whole = parts::of_whole_text(&mut now, number, edit)?;
             let mut own = Edit { document: Some(number), named: None, create: true, ..whole.clone().unwrap_or_else(|| edit.clone()) };
@@ -106,35 +131,36 @@ impl<'p> Rollback<'p> {
     }
 
     fn result(&self) -> Result<Version, Cause> {
-        self.check_values()?;
         // A hold of the present values writes nothing.
         if let Some(unchanged) = self.accepted(&self.present.text) {
             return Ok(unchanged);
         }
-        let edited = match applied(self.path, &self.present.text, self.edits.clone()) {
+        let edited = match applied(self.path, &self.present.text, self.present.edits_toward(&self.earlier, &self.edits)?) {
             Ok(text) => Some(text),
             Err(Cause::NotWritable { .. }) => None,
             Err(cause) => return Err(cause),
         };
         let by_edits = || {
             let edited = self.without_new_parents(self.read(&edited?)?);
-            self.accepted(&edited.spelled_like(&self.earlier)).or_else(|| self.accepted(&edited.text))
+            let spelled = [Copied::All, Copied::SingleValues].map(|copied| edited.spelled_like(&self.earlier, copied));
+            spelled.iter().chain([&edited.text]).find_map(|text| self.accepted(text))
         };
         self.by_difference().or_else(by_edits).ok_or_else(|| not_restorable("the text around it has changed too much"))
     }
 
     /// Rules and approvers judge the values of the edits, so the earlier text must not bring others.
-    fn check_values(&self) -> Result<(), Cause> {
+    fn check_values(&self, asked: &[Return]) -> Result<(), Cause> {
         for (number, edit) in self.edits.iter().enumerate() {
             let wanted = match &edit.action {
                 Action::Set(value) | Action::Add { value, .. } => Some(value),
                 Action::Unset | Action::Remove { .. } => None,
             };
-            if self.earlier.value(number)?.as_ref() != wanted {
+            let earlier = self.earlier.value(number)?;
+            if matches!(asked[number], Return::Value(_)) && earlier.as_ref() != wanted {
                 return Err(not_restorable("the earlier file has another value"));
             }
             let found = self.present.value(number)?;
-            if found.as_ref() == wanted {
+            if found == earlier {
                 continue;
             }
             expect(edit, found.as_ref())?;
@@ -156,25 +182,22 @@ impl<'p> Rollback<'p> {
     }
 
     fn by_difference(&self) -> Option<Version> {
-        let mut change = Vec::new();
-        for (number, edit) in self.earlier_edits.iter().enumerate() {
-            let action = match (edit.action.clone(), self.present.value(number).ok()?) {
-                (Action::Set(_) | Action::Unset, found) => found.map_or(Action::Unset, Action::Set),
-                (Action::Add { by, .. } | Action::Remove { by, .. }, Some(value)) => Action::Add { value, by },
-                (Action::Add { value, by } | Action::Remove { value, by }, None) => Action::Remove { value, by },
-            };
-            let was = self.earlier.value(number).ok()?.filter(|old| !old.is_null());
-            change.push(Edit { action, was: Some(was), ..edit.clone() });
-        }
-        let changed = applied(self.path, &self.earlier.text, change).ok()?;
-        let changed = Version::read(self.format, &changed, &self.earlier_edits).ok()?.spelled_like(&self.present);
-        if changed == self.present.text {
-            return self.accepted(&self.earlier.text);
-        }
+        let change = self.earlier.edits_toward(&self.present, &self.earlier_edits).ok()?;
+        let read = |text: &str| Version::read(self.format, text, &self.earlier_edits).ok();
+        let changed = applied(self.path, &self.earlier.text, change).ok().and_then(|text| read(&text));
+        let spelled = |copied| changed.as_ref().map(|changed| changed.spelled_like(&self.present, copied));
+        // The first text leaves a later comment inside a map. The others fit a map or an item that a person has written.
+        let in_place = self.earlier.spelled_like(&self.present, Copied::All);
+        let repeated = [spelled(Copied::SingleValues), Some(in_place), spelled(Copied::All)];
         let splits: [fn(&str) -> Vec<&str>; 2] = [merge::lines, merge::words];
-        splits
-            .iter()
-            .find_map(|split| self.accepted(&merge::undone(&split(&self.earlier.text), &split(&changed), &split(&self.present.text))?))
+        repeated.iter().flatten().find_map(|changed| {
+            if *changed == self.present.text {
+                return self.accepted(&self.earlier.text);
+            }
+            splits
+                .iter()
+                .find_map(|split| self.accepted(&merge::undone(&split(&self.earlier.text), &split(changed), &split(&self.present.text))?))
+        })
     }
 
     /// Removes the lists, maps and items that the earlier file lacked, unless they have got other content.

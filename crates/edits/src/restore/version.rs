@@ -10,7 +10,7 @@ use crate::locate::{follow, values_of};
 use crate::read::items_of;
 use crate::tree::{Id, Kind, Pair, Shape, Tree};
 use crate::values::as_map;
-use crate::{Action, Cause, Edit, Format, Step, selector, syntax};
+use crate::{Action, Cause, Edit, Format, Step, parts, selector, syntax};
 
 pub(super) struct Version {
     pub text: String,
@@ -28,6 +28,14 @@ pub(super) struct Site {
     pub parents: Vec<Id>,
     /// The value of the key, or each occurrence of the item.
     pub nodes: Vec<Id>,
+}
+
+/// The values that take their text from another version.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Copied {
+    SingleValues,
+    /// Also lists, maps and block texts, with the comments inside them.
+    All,
 }
 
 impl Version {
@@ -77,6 +85,32 @@ impl Version {
         self.sites[edit].nodes.first().map(|id| expanded(&self.tree, *id)).transpose()
     }
 
+    /// The edits that give the places the values of the other version. This version was read with `places`.
+    pub fn edits_toward(&self, other: &Self, places: &[Edit]) -> Result<Vec<Edit>, Cause> {
+        let mut edits = Vec::new();
+        for (number, place) in places.iter().enumerate() {
+            let found = self.value(number)?;
+            let wanted = other.value(number)?;
+            let was = Some(found.clone().filter(|value| !value.is_null()));
+            let mut push = |action| edits.push(Edit { action, was: was.clone(), ..place.clone() });
+            match &place.action {
+                Action::Set(_) | Action::Unset => push(wanted.map_or(Action::Unset, Action::Set)),
+                Action::Add { .. } | Action::Remove { .. } if found == wanted => {}
+                Action::Add { value, by } | Action::Remove { value, by } => {
+                    let is_beginning = value.as_object().and_then(parts::beginning).is_some();
+                    let by = if is_beginning { None } else { by.clone() };
+                    if let Some(found) = found {
+                        push(Action::Remove { value: if is_beginning { found } else { value.clone() }, by: by.clone() });
+                    }
+                    if let Some(value) = wanted {
+                        push(Action::Add { value, by });
+                    }
+                }
+            }
+        }
+        Ok(edits)
+    }
+
     /// What the places have, with the types that JSON lacks.
     pub fn places(&self) -> Vec<Vec<Option<Value>>> {
         self.sites.iter().map(|site| site.nodes.iter().map(|id| self.whole(*id)).collect()).collect()
@@ -124,9 +158,13 @@ impl Version {
         }
     }
 
-    /// The text, with the single values at the places as the other version writes them.
-    pub fn spelled_like(&self, other: &Self) -> String {
-        let mut copies: Vec<_> = (0..self.sites.len()).filter_map(|edit| self.span(edit).zip(other.span(edit))).collect();
+    /// The text, with the values at the places as the other version writes them.
+    pub fn spelled_like(&self, other: &Self, copied: Copied) -> String {
+        let spans = |edit: usize| {
+            let of = |copied| self.span(edit, copied).zip(other.span(edit, copied));
+            of(Copied::SingleValues).or_else(|| of(copied))
+        };
+        let mut copies: Vec<_> = (0..self.sites.len()).filter_map(spans).collect();
         copies.sort_by_key(|(own, _)| own.start);
         let mut text = String::new();
         let mut copied = 0;
@@ -139,11 +177,16 @@ impl Version {
         text + &self.text[copied..]
     }
 
-    fn span(&self, edit: usize) -> Option<Range<usize>> {
+    fn span(&self, edit: usize, copied: Copied) -> Option<Range<usize>> {
         let [id] = self.sites[edit].nodes[..] else { return None };
-        self.tree.text(id)?;
-        let place = self.tree.nodes[id].place.filter(|place| place.start < place.end && place.shape != Shape::BlockText)?;
+        let place = self.tree.nodes[id].place?;
+        let is_single = self.tree.text(id).is_some() && place.start < place.end && place.shape != Shape::BlockText;
+        let start = match copied {
+            Copied::SingleValues if is_single => place.start,
+            Copied::SingleValues => return None,
+            Copied::All => place.mark,
+        };
         let mark = self.text.len() - self.text.trim_start_matches(syntax::BYTE_ORDER_MARK).len();
-        Some(mark + place.start..mark + place.end)
+        (start < place.end).then_some(mark + start..mark + place.end)
     }
 }

@@ -71,7 +71,7 @@ fn the_rollback_of_every_case_gives_its_file_again() {
         let edits: Vec<Edit> = case.edits.iter().map(|edit| Edit { format: Some(case.format), ..edit.clone() }).collect();
         let Some(back) = crate::restoring::back("file", Some(&case.file), &after, &edits) else { continue };
         tried += 1;
-        let result = edits::restore("file", Some(&after), Some(&case.file), &back);
+        let result = crate::restoring::restore("file", Some(&after), Some(&case.file), &back);
         if result != Ok(Some(case.file.clone())) {
             wrong.push(format!("{}\n  file  {:?}\n  after {after:?}\n  got   {result:?}", case.name, case.file));
         }

@@ -1,12 +1,16 @@
 //! A change and its rollback leave the file as it was.
 
-use edits::{Action, Edit, apply, entries_at, restore, value_at};
+use edits::{Action, Edit, Refusal, Return, apply, entries_at, value_at};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 fn edits(json: Value) -> Vec<Edit> {
     serde_json::from_value(json).expect("edits")
+}
+
+pub fn restore(path: &str, present: Option<&str>, earlier: Option<&str>, edits: &[Edit]) -> Result<Option<String>, Refusal> {
+    edits::restore(path, present, earlier, &edits.iter().cloned().map(Return::Value).collect::<Vec<_>>())
 }
 
 /// `None`: the edits are refused.
@@ -130,5 +134,20 @@ fn a_rollback_that_would_do_more_or_less_than_it_says_is_refused() {
     ] {
         let result = restore("a.yaml", present, Some(earlier), &back);
         assert!(result.as_ref().is_err_and(|refusal| refusal.to_string().contains(cause)), "{cause}: {result:?}");
+    }
+}
+
+#[test]
+fn a_map_or_an_item_that_a_person_has_written_returns_and_later_comments_stay() {
+    let map = json!([{ "at": ["m"], "unset": true }]);
+    let item = json!([{ "at": ["l"], "remove": { "n": "a" }, "by": "n" }]);
+    for (earlier, present, place, expected) in [
+        ("m:\n  # why\n  b: '1'\n  a: 2\nz: 1\n", "m: {c: 3}\nz: 1\n", &map, None),
+        ("m: >-\n  one\n  two\nz: 1\n", "m: >-\n  one\n  three\nz: 1\n", &map, None),
+        ("l:\n- n: a # first\n  v: 1\n- n: b\n", "l:\n- n: a # first\n  v: 2\n- n: b\n", &item, None),
+        ("m:\n  a: 1\n  b: 1\n", "m:\n  a: 2\n  # later\n  b: 1\nz: 1\n", &map, Some("m:\n  a: 1\n  # later\n  b: 1\nz: 1\n")),
+    ] {
+        let result = edits::restore("a.yaml", Some(present), Some(earlier), &[Return::Place(edits(place.clone()).remove(0))]);
+        assert_eq!(result, Ok(Some(expected.unwrap_or(earlier).to_owned())));
     }
 }

@@ -11,7 +11,7 @@ use crate::decide::render::{BaseFile, BaseFiles, Expelled, texts_of};
 use crate::decide::values::Kept;
 use crate::decide::values::rollback::values_of;
 use crate::ids::OperationId;
-use crate::request::{Change, FileChange, GrantChange, blob_id};
+use crate::request::{Change, FileChange, FileEdit, GrantChange, blob_id};
 
 /// How a file that a member created is compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,15 +98,21 @@ fn keeps_lines(start: &str, ours: &str, now: &str) -> bool {
     })
 }
 
-/// A rollback can write `0644`, which its edit has only as a text. So the edit would change the file again.
-fn has_value(path: &str, now: &BaseFiles, edit: &Edit) -> bool {
+/// A rollback can write `0644`, which its edit has only as a text, or a value that only Git has. So the edit would change the file again.
+fn has_value(change: &Change, path: &str, now: &BaseFiles, edit: &Edit) -> bool {
+    let file = FileEdit { path: path.to_owned(), edit: edit.clone() };
+    let wanted = match change.written_in_for(&file) {
+        Some(one) if one.replaced_commit().is_some() => one.file.value(&file),
+        _ => Some(values_of(edit).1),
+    };
     let Some(Ok(text)) = now.get(path).and_then(|file| file.text.as_ref()) else { return false };
-    edits::entries_at(path, text, &[edit]).remove(0).is_ok_and(|found| found.map_or(Kept::Missing, Kept::Value) == values_of(edit).1)
+    edits::entries_at(path, text, &[edit]).remove(0).is_ok_and(|found| Some(found.map_or(Kept::Missing, Kept::Value)) == wanted)
 }
 
 /// For each member with edits that are missing on the branch, a file that lacks them.
 fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BTreeMap<&'m OperationId, &'m str> {
     let mut by_path: BTreeMap<&str, (Vec<&OperationId>, Vec<Vec<Edit>>)> = BTreeMap::new();
+    let mut unheld = BTreeMap::new();
     for (operation, change) in members {
         // In the files that the change edits, its own edits are compared. In all other files, the earlier grant's edits must be undone.
         // A grant by the layout may write its entry where the earlier one was.
@@ -120,12 +126,15 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
             operations.push(operation);
             let mut lasting = edits::lasting(&edits);
             if change.is_rollback() {
-                lasting.retain(|edit| !has_value(path, now, edit));
+                lasting.retain(|edit| !has_value(change, path, now, edit));
+                // Such an edit names only a part of its item, which any form of the item has.
+                if change.has_values_in_git() && now.contains_key(path) && !lasting.is_empty() {
+                    unheld.insert(operation, path);
+                }
             }
             lists.push(lasting);
         }
     }
-    let mut unheld = BTreeMap::new();
     for (path, (operations, lists)) in by_path {
         let text = match now.get(path).map(|found| &found.text) {
             None => None,

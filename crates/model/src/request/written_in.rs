@@ -4,17 +4,28 @@ use serde::{Deserialize, Serialize};
 
 use super::{Change, FileEdit};
 use crate::decide::order::ChangedPlace;
+use crate::decide::values::Kept;
+
+const BETWEEN_COMMITS: &str = "..";
 
 /// An item of `change.written_in`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WrittenIn {
     pub path: String,
     /// As the history names it.
     pub key: String,
+    /// `EARLIER`, or `EARLIER..REPLACED` if the edit does not have the values. Release 0.3.0 rejects the second form. With a new member
+    /// instead, it would take the rollback for ordinary edits.
     pub commit: String,
     #[serde(skip)]
     pub file: EarlierFile,
+    /// The file with the value that the rollback expects.
+    #[serde(skip)]
+    pub replaced: EarlierFile,
+    /// The newest change of the key is a commit by hand. Known only at the first rendering.
+    #[serde(skip)]
+    pub follows_commit: bool,
 }
 
 /// The file in that commit. It is read for each rendering.
@@ -26,7 +37,31 @@ pub enum EarlierFile {
     Text(std::sync::Arc<str>),
 }
 
+impl EarlierFile {
+    /// The whole value at the place of an edit, also a secret. `None`: it cannot be read.
+    pub(crate) fn value(&self, file: &FileEdit) -> Option<Kept> {
+        match self {
+            Self::Unread => None,
+            Self::Absent => Some(Kept::Missing),
+            Self::Text(text) => Some(edits::entries_at(&file.path, text, &[&file.edit]).pop()?.ok()?.map_or(Kept::Missing, Kept::Value)),
+        }
+    }
+}
+
 impl WrittenIn {
+    pub fn earlier_commit(&self) -> &str {
+        self.commit.split_once(BETWEEN_COMMITS).map_or(&self.commit, |(earlier, _)| earlier)
+    }
+
+    /// `None`: the edit has both values itself.
+    pub fn replaced_commit(&self) -> Option<&str> {
+        self.commit.split_once(BETWEEN_COMMITS).map(|(_, replaced)| replaced)
+    }
+
+    pub(crate) fn replace(&mut self, commit: &str) {
+        self.commit.extend([BETWEEN_COMMITS, commit]);
+    }
+
     pub fn is_for(&self, file: &FileEdit) -> bool {
         self.path == file.path && self.key == ChangedPlace(Some(&file.edit)).key_with_item()
     }
@@ -39,6 +74,16 @@ impl Change {
             Self::Value(value) => &value.written_in,
             Self::Grant(_) | Self::Revoke(_) => &[],
         }
+    }
+
+    pub fn written_in_for(&self, file: &FileEdit) -> Option<&WrittenIn> {
+        let key = ChangedPlace(Some(&file.edit)).key_with_item();
+        self.written_in().iter().find(|one| one.path == file.path && one.key == key)
+    }
+
+    /// Whether it is a rollback of a value that only Git has.
+    pub fn has_values_in_git(&self) -> bool {
+        self.written_in().iter().any(|one| one.replaced_commit().is_some())
     }
 
     pub fn is_rollback(&self) -> bool {

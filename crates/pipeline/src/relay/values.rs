@@ -93,7 +93,9 @@ impl Relay {
             for (known, new) in inner.iter().zip(found(places, &file.path, file.content.as_deref(), &edits, patterns)) {
                 let place = ChangedPlace(known.place.as_ref());
                 if let Some(cause) = outer.iter().find(|one| one.path == file.path && ChangedPlace(one.place.as_ref()).touches(place))
-                    && known.new.is_known()
+                    && known.new != Kept::Unknown
+                    // A map gets no row for each change of a key inside it.
+                    && (known.new.is_known() || new.is_known() || ChangedPlace(cause.place.as_ref()).covers(place))
                     && new != known.new
                 {
                     changes.push(ValueChange {

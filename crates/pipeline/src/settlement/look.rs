@@ -139,10 +139,11 @@ pub fn look<'a>(relay: &'a Relay, batch: &'a Batch) -> BoxFuture<'a, Result<Look
 pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFacts>) -> Result<Landed, StoreError> {
     // A batch without a start never had a commit.
     let Some(start_sha) = &batch.start_sha else { return Ok(Landed::without_commit(OnTarget::No)) };
-    let members = members(&relay.store, batch).await?;
+    let mut members = members(&relay.store, batch).await?;
     let carried = carried_by(batch, start_sha, facts, &members);
+    let project = project_of(batch);
+    let prepared = Box::pin(crate::rollback::prepare_comparison(relay, &batch.partition, &project, &mut members)).await?;
     let landed = async {
-        let project = project_of(batch);
         let (commit, is_exact) = match relay.forge.target_contains(&project, &carried).await? {
             Containment::No => return Ok(Landed::without_commit(OnTarget::No)),
             Containment::Yes { commit } => {
@@ -153,6 +154,7 @@ pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFa
         let missing = if is_exact {
             Vec::new()
         } else {
+            prepared?;
             missing(project.at(&*relay.forge, &commit), start_sha, &batch.layout.places(), &members, Judged::AsRendered).await?
         };
         if !missing.is_empty() {
@@ -182,9 +184,11 @@ pub struct Held {
 /// # Errors
 /// The outer error if the database did not answer, the inner one if the forge did not.
 pub async fn held_now(relay: &Relay, batch: &Batch) -> Result<Result<Held, ForgeError>, StoreError> {
-    let members = members(&relay.store, batch).await?;
+    let mut members = members(&relay.store, batch).await?;
     let project = project_of(batch);
+    let prepared = Box::pin(crate::rollback::prepare_comparison(relay, &batch.partition, &project, &mut members)).await?;
     let held = async {
+        prepared?;
         let head_sha = relay.forge.target_head(&project).await?;
         let start = batch.start_sha.as_deref().unwrap_or(&head_sha);
         let missing = missing(project.at(&*relay.forge, &head_sha), start, &batch.layout.places(), &members, Judged::AsItIs).await?;

@@ -2,7 +2,7 @@
 
 use adapters::Request;
 use adapters::problem::Problem;
-use api::deploys::{ChangedValue, Rollback};
+use api::deploys::{ChangedValue, Reading, Rollback};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::rollback::{self, Obstacle, Step, values_of};
@@ -41,7 +41,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let of_file = file.with_all_keys().history(store, &sight, &branches).await?;
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
-            planned(&steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &file.target)
+            planned(&steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)
         }
         (None, Some(operation)) if to.is_none() => {
             let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
@@ -49,9 +49,12 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
                 return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
             }
             let undoes = |sent: &Change| {
-                sent.edits()
-                    .iter()
-                    .any(|file| own.iter().any(|one| one.new == values_of(&file.edit).0 || one.old == values_of(&file.edit).1))
+                let is_merge = |commit: &str| own.iter().any(|one| one.merge_sha.as_deref() == Some(commit));
+                sent.written_in().iter().filter_map(WrittenIn::replaced_commit).any(is_merge)
+                    || sent
+                        .edits()
+                        .iter()
+                        .any(|file| own.iter().any(|one| one.new == values_of(&file.edit).0 || one.old == values_of(&file.edit).1))
             };
             if let Some(sent) = sent.filter(|sent| is_about(sent, &own, None) && undoes(sent)) {
                 return repeated(&sent, &own[0].target_key);
@@ -59,7 +62,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
             let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
-            planned(&steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &own[0].target_key)
+            planned(&steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
         }
         _ => Err(problems::invalid(vec!["the query needs either path or request, and only path allows to".to_owned()])),
     }
@@ -69,8 +72,16 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
 fn is_about(sent: &Change, changes: &[Landed], to: Option<&str>) -> bool {
     sent.written_in().iter().zip(sent.edits()).any(|(one, file)| {
         changes.iter().any(|change| change.path == one.path && change.key == one.key)
-            && to.is_none_or(|to| values_of(&file.edit).1.is_named(to))
+            && to.is_none_or(|to| values_of(&file.edit).1.is_named(to) || names_commit(to, one, changes))
     })
+}
+
+/// Whether the key had the named value, or that of the named commit, in the commit from which it has got its text.
+fn names_commit(to: &str, one: &WrittenIn, changes: &[Landed]) -> bool {
+    let own = || changes.iter().filter(|change| change.key == one.key);
+    let mut sides = own().flat_map(|change| [(&change.old_sha, &change.old), (&change.merge_sha, &change.new)]);
+    let Some((_, value)) = sides.find(|(commit, _)| commit.as_deref() == Some(one.earlier_commit())) else { return false };
+    value.is_named(to) || rollback::in_commit(changes, &one.key, to) == Some(value)
 }
 
 fn repeated(sent: &Change, target: &TargetKey) -> Answered {
@@ -83,22 +94,37 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
     answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
 }
 
-fn planned(steps: &[Step<'_>], target: &TargetKey) -> Answered {
+fn planned(steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Answered {
     let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) = steps.iter().filter_map(Step::edit).unzip();
-    let value = |Step { present, to, .. }: &Step<'_>| {
-        let (old, new) = Kept::pair_in_words(&present.new, to);
-        let old_since = (present.old != present.new).then(|| present.merged_at.to_rfc3339());
-        ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since }
-    };
     let failed = |change: &&Landed| {
         let (old, new) = Kept::pair_in_words(&change.old, &change.new);
         ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None }
     };
     answer::ok(&Rollback {
-        values: steps.iter().map(value).collect(),
+        values: steps.iter().map(changed_value).collect(),
+        undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
         passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(failed).collect(),
         ..request_for(&edits, &written_in, target)
     })
+}
+
+fn changed_value(Step { present, to, .. }: &Step<'_>) -> ChangedValue {
+    let (old, new) = Kept::pair_in_words(&present.new, to);
+    let old_since = (old.is_some() && present.old != present.new).then(|| present.merged_at.to_rfc3339());
+    ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since }
+}
+
+fn two_readings(readings: &[rollback::Reading<'_>], named: &str) -> Problem {
+    let answer = |one: &rollback::Reading<'_>| Reading {
+        meaning: one.meaning,
+        key: one.key.map(str::to_owned),
+        to: one.to.clone(),
+        values: one.steps.iter().map(changed_value).collect(),
+    };
+    let readings: Vec<Reading> = readings.iter().map(answer).collect();
+    let choices: Vec<String> = readings.iter().map(|one| format!("{} (--to {})", one.in_words(), one.to)).collect();
+    let why = format!("a commit has brought back an earlier state of {named}, so name the value that you want; {}", choices.join("; "));
+    problems::TWO_READINGS.because(why).with("readings", json!(readings))
 }
 
 fn request_for(edits: &[FileEdit], written_in: &[WrittenIn], target: &TargetKey) -> Rollback {
@@ -113,15 +139,13 @@ fn request_for(edits: &[FileEdit], written_in: &[WrittenIn], target: &TargetKey)
 fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
     let place = |change: &Landed| format!("{} {}", change.path, change.key).trim_end().to_owned();
     problems::NOT_FOUND.because(match obstacle {
+        Obstacle::TwoReadings(readings) => return two_readings(readings, named),
         Obstacle::NoEarlierValue => format!("Muster knows no earlier value for {named}"),
         Obstacle::NeverHad => format!("the history of {named} does not have this value"),
         Obstacle::SeveralKeys(keys) => format!("several keys of {named} have had this value; name one: {}", keys.join(", ")),
         Obstacle::NotKept(change) => {
             let others = "and no value of a file that it cannot read; send the value that you want as a new change";
-            format!(
-                "Muster has not kept the values of {}; it keeps no whole files, lists, maps, secrets and long texts, {others}",
-                place(change)
-            )
+            format!("Muster has not kept the values of {}; it rolls back no whole file, {others}", place(change))
         }
         Obstacle::Replaced(later) => {
             format!("{} has changed {} since, so {named} cannot be rolled back as a whole", later.origin(), place(later))

@@ -102,8 +102,8 @@ fn rollback_command(history: &History, to: &Destination) -> String {
     format!("muster rollback {}", words.into_iter().map(for_shell).collect::<Vec<_>>().join(" "))
 }
 
-fn for_shell(word: &str) -> String {
-    if word.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c)) {
+pub(super) fn for_shell(word: &str) -> String {
+    if word.chars().all(|c| c.is_alphanumeric() || "/._-:=".contains(c)) {
         word.to_owned()
     } else {
         format!("'{}'", word.replace('\'', r"'\''"))

@@ -9,10 +9,11 @@ use clap::Args;
 use model::ids::IdPart;
 use model::request::exact_json;
 use reqwest::Method;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::history::{Parameters, file_and_key};
+use super::history::{Parameters, file_and_key, for_shell};
 use super::location::Location;
 use super::operands::Reading;
 use super::{Options, addressed, assignment, show_dry_run, wrong};
@@ -37,7 +38,7 @@ pub struct Rollback {
     /// Roll back only this key; a tag takes its digest along [default: the keys of the file's newest change]
     #[arg(value_name = "KEY")]
     only_key: Option<String>,
-    /// Return to this value of `muster history` [default: the last earlier value that has not failed to apply]
+    /// Return to this value of `muster history`, or to the values of commit:ID [default: the last earlier value that has not failed to apply]
     #[arg(long, value_name = "VALUE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     to: Option<String>,
     /// The subject of the request, if a rule needs one [default: FILE:KEY]
@@ -69,12 +70,36 @@ impl Rollback {
         }
         Ok((vec![("request", id_to_change(client, &self.named).await?)], None))
     }
+
+    /// Gives each of two readings its command.
+    fn with_choices(&self, failure: Failure, to: Option<&Destination>) -> Failure {
+        let problem = failure.to_json();
+        let (Ok(readings), Some(to)) = (Vec::<deploys::Reading>::deserialize(&problem["readings"]), to) else { return failure };
+        let mut message =
+            format!("nothing was sent, because a commit has brought back an earlier state of {}; choose with --to", self.named);
+        for reading in &readings {
+            let key = reading.key.as_deref().or(self.only_key.as_deref());
+            let (file, key) = match key.and_then(|key| key.strip_prefix('#')?.split_once(' ')) {
+                Some((document, key)) => {
+                    (format!("{}#{document}", self.named.rsplit_once('#').map_or(&*self.named, |(file, _)| file)), Some(key))
+                }
+                None => (self.named.clone(), key),
+            };
+            let mut words = vec![for_shell(&file)];
+            words.extend(key.map(for_shell));
+            words.push(format!("--to{}{}", if reading.to.starts_with('-') { '=' } else { ' ' }, for_shell(&reading.to)));
+            words.extend(self.subject.iter().map(|subject| format!("--subject {}", for_shell(subject))));
+            message += &format!("\n- {}\n    {}", reading.in_words(), to.command(&format!("muster rollback {}", words.join(" "))));
+        }
+        wrong(message).with(problem)
+    }
 }
 
 pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
     let (query, to) = rollback.query(client, screen).await?;
     let label = to.as_ref().map(|to| to.label.clone()).unwrap_or_default();
-    let (plan, mut notes) = checked_plan(client, &rollback, query).await.map_err(|failure| label.explain(failure))?;
+    let (plan, mut notes) =
+        checked_plan(client, &rollback, query).await.map_err(|failure| label.explain(rollback.with_choices(failure, to.as_ref())))?;
     let label = if to.is_some() { label } else { rollback.which.repository.of_target(client, &plan.target_key).await? };
     let to = Destination { target: plan.target_key, label, is_elsewhere: false };
     let Rollback { subject, which, yes, dry_run, mut sending, .. } = rollback;
@@ -116,6 +141,9 @@ async fn checked_plan(client: &Client, rollback: &Rollback, query: Parameters) -
         format!("Passing over {} {}, which failed to apply.", one.file_and_key(), one.new.as_deref().unwrap_or("(not shown)"))
     };
     let mut notes: Vec<String> = plan.passed_over.iter().map(failed).collect();
+    if plan.undoes_rollback {
+        notes.push("Warning: this undoes a rollback, and brings back what that rollback has removed.".to_owned());
+    }
     match tried(client, &plan.target_key, json!({ "change": plan.change })).await {
         Ok(TriedRollback { rejection: None }) => {}
         Ok(TriedRollback { rejection: Some(why) }) => {

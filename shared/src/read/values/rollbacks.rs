@@ -43,3 +43,15 @@ pub async fn history(store: &Store, partition: &PartitionKey, keys: &BTreeSet<(&
     }
     Ok(history)
 }
+
+/// The changes whose commits a rollback may name: first those of its keys. A map also changes with the keys inside it.
+pub async fn history_for(store: &Store, partition: &PartitionKey, rollback: &Change) -> Result<Vec<Landed>, StoreError> {
+    let keys = rollback.written_in().iter().map(|one| (one.path.as_str(), one.key.as_str())).collect();
+    let mut changes = history(store, partition, &keys).await?;
+    if rollback.has_values_in_git() {
+        let all = values::keys_of_files(store, &rollback.writes().paths().into_iter().collect()).await?;
+        let others = all.iter().map(|key| (key.path.as_str(), key.key_name.as_str())).filter(|key| !keys.contains(key)).collect();
+        changes.extend(history(store, partition, &others).await?);
+    }
+    Ok(changes)
+}

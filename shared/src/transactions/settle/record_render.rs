@@ -168,7 +168,7 @@ impl RecordRender {
 }
 
 fn row_of(number: usize, change: &ValueChange) -> serde_json::Value {
-    let stored = |value: &Kept| if value.is_known() { json!(value).to_string() } else { String::new() };
+    let stored = |value: &Kept| if *value == Kept::Unknown { String::new() } else { json!(value).to_string() };
     json!({
         "id": change.operation, "number": number, "path": change.path, "key": change.key, "place": json!(change.place).to_string(),
         "old": stored(&change.old), "new": stored(&change.new),

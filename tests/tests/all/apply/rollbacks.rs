@@ -96,7 +96,18 @@ async fn a_rollback_takes_only_commits_and_values_of_the_history() {
 
     land(&journey, held(&json!({ "edits": [{ "path": SHOP, "at": ["args"], "remove": "hunter2" }] }))).await;
     assert_eq!(journey.world.count("value_change WHERE CONCAT_WS('', key_name, place, old_value) LIKE '%hunter2%'").await, 0);
-    assert_eq!(plan(&journey, &format!("path={SHOP}")).await["status"], 404);
+    let planned = change_of(&plan(&journey, &format!("path={SHOP}")).await);
+    let mut misleading = planned.clone();
+    misleading["edits"][0]["set"] = json!(["serve"]);
+    for (change, args, is_rejected) in
+        [(&planned, "[--password]", false), (&misleading, "[--password] ", true), (&planned, "[serve]", true)]
+    {
+        push(&journey, &[(SHOP, &format!("args: {args}\n"))]).await;
+        let order = json!({ "action": "try_rollback", "target_key": "production", "change": change.to_string() });
+        let answer = ops::handle(&journey.relay, order, stop_at()).await.expect("an answer");
+        assert!(answer["outcome"] == "done" && answer["rejection"].is_string() == is_rejected, "{answer}");
+        assert!(!format!("{change} {answer}").contains("hunter"), "{change} {answer}");
+    }
 }
 
 #[tokio::test]
@@ -111,4 +122,23 @@ async fn a_rollback_leaves_the_access_that_its_item_has_become() {
     finish(&journey).await;
     let end = end_of(&journey, &rollback).await;
     assert!(end.starts_with("REJECTED change_alters_access"), "{end}");
+}
+
+#[tokio::test]
+async fn a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file() {
+    let journey = Journey::new().await;
+    push(&journey, &[(SHOP, "tag: v1\n")]).await;
+    land(&journey, set("shop", &[("tag", "v2")])).await;
+    push(&journey, &[(SHOP, "tag: v1\n")]).await;
+    journey.sweep().await;
+    let asked = plan(&journey, &format!("path={SHOP}")).await;
+    let readings = [0, 1].map(|at| [&asked["readings"][at]["meaning"], &asked["readings"][at]["to"]]);
+    assert_eq!(json!([asked["status"], readings]), json!([409, [["undo_commit", "v2"], ["keep", "v1"]]]), "{asked}");
+
+    journey.forge.push_as("dora", "main", &[(SHOP, None)], "Remove").await.expect("a push");
+    journey.sweep().await;
+    let sent = journey.world.admitted(held(&change_of(&plan(&journey, &format!("path={SHOP}")).await))).await;
+    finish(&journey).await;
+    let end = end_of(&journey, &sent).await;
+    assert!(end.starts_with("REJECTED") && end.contains("was deleted"), "{end}");
 }

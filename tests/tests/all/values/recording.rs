@@ -108,7 +108,7 @@ async fn the_view_has_the_newest_value_also_if_another_target_has_set_it() {
 }
 
 #[tokio::test]
-async fn secrets_and_forgotten_names_are_not_kept_and_not_rolled_back() {
+async fn secrets_and_forgotten_names_are_not_kept() {
     let journey = shop().await;
     push(&journey, &[(SHOP, "kind: Secret\ndata: old-password\ntoken: none\nowner: zara@x.org\ntag: v1\n")]).await;
     let values = [("data", "new-password"), ("token", "ENC[new-cipher]"), ("owner", "ben@x.org"), ("tag", "v2")];
@@ -117,8 +117,8 @@ async fn secrets_and_forgotten_names_are_not_kept_and_not_rolled_back() {
     let marks: Vec<String> = journey.world.rows("SELECT new_values FROM place_mark", ()).await;
     let told = json!([marks, journey.published.bodies()]).to_string();
     assert!(told.contains("v2") && !told.contains("password") && !told.contains("cipher"), "{told}");
-    let refused = get(&journey.world, "/values/rollback", &format!("request={operation}")).await;
-    assert!(refused["detail"].as_str().is_some_and(|text| text.contains("has not kept the values")), "{refused}");
+    let plan = get(&journey.world, "/values/rollback", &format!("request={operation}")).await.to_string();
+    assert!(plan.contains("as in commit") && !["password", "cipher", "digest"].iter().any(|word| plan.contains(word)), "{plan}");
 
     let forgotten =
         ops::handle(&journey.relay, order("forget", json!({ "subject_id": "zara@x.org" })), stop_at()).await.expect("an answer");

@@ -108,7 +108,11 @@ impl ExpectedFile {
     fn without_secrets(self, text: Option<&str>, change: &Change, patterns: &Patterns) -> Vec<Self> {
         let Content::ResultOf(all) = &self.content else { return vec![self] };
         let file = patterns.in_file(&self.path, Origin::Unread);
-        let is_hashed = |edit: &Edit| may_set_secret(edit, change, file) || change.is_rollback() && matches!(edit.action, Action::Set(_));
+        let is_hashed = |edit: &Edit| {
+            may_set_secret(edit, change, file)
+                || change.is_rollback() && matches!(edit.action, Action::Set(_))
+                || change.has_values_in_git() && matches!(edit.action, Action::Add { .. })
+        };
         let (secret, plain): (Vec<Edit>, Vec<Edit>) = all.iter().cloned().partition(is_hashed);
         if secret.is_empty() {
             return vec![self];

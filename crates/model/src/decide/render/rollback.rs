@@ -1,31 +1,58 @@
 //! Renders a rollback: its keys get the text that they had in earlier commits.
 
-use edits::Edit;
+use edits::{Edit, Return};
 
 use super::{BaseFiles, Edited, RenderedFile, at};
+use crate::decide::values::Kept;
+use crate::decide::values::rollback::values_of;
 use crate::decide::values::secrets::without_secret;
 use crate::ids::OperationId;
-use crate::request::{Change, EarlierFile};
+use crate::request::{Change, EarlierFile, FileEdit, WrittenIn};
 use crate::secrets::Patterns;
 
 /// One file after the rollback, or why that is refused. `None`: the file does not exist.
 pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns: &Patterns) -> Result<Option<String>, String> {
+    let lost = || format!("{path}: the forge does not have its earlier text any more");
+    let present = text.map_or(EarlierFile::Absent, |text| EarlierFile::Text(text.into()));
+    let mut own = Vec::new();
+    for file in change.edits().iter().filter(|file| file.path == path) {
+        let one = change.written_in_for(file).ok_or_else(lost)?;
+        if text.is_none() && one.follows_commit {
+            return Err(format!("{path}: the file was deleted or moved by a commit; name its new path, or restore it in Git"));
+        }
+        own.push((&one.file, returning(file, one, &present)?));
+    }
     let mut text = text.map(str::to_owned);
-    let own = change.edits().iter().filter(|file| file.path == path);
-    let own: Vec<_> = own.map(|file| (change.written_in().iter().find(|one| one.is_for(file)).map(|one| &one.file), &file.edit)).collect();
     for together in own.chunk_by(|a, b| a.0 == b.0) {
         let earlier = match together[0].0 {
-            Some(EarlierFile::Text(earlier)) => Some(&**earlier),
-            Some(EarlierFile::Absent) => None,
-            Some(EarlierFile::Unread) | None => return Err(format!("{path}: the forge does not have its earlier text any more")),
+            EarlierFile::Text(earlier) => Some(&**earlier),
+            EarlierFile::Absent => None,
+            EarlierFile::Unread => return Err(lost()),
         };
-        let edits: Vec<Edit> = together.iter().map(|(_, edit)| (*edit).clone()).collect();
-        text = edits::restore(path, text.as_deref(), earlier, &edits).map_err(|refusal| {
+        let edits: Vec<Edit> = together.iter().map(|(_, one)| one.edit().clone()).collect();
+        let asked: Vec<Return> = together.iter().map(|(_, one)| one.clone()).collect();
+        text = edits::restore(path, text.as_deref(), earlier, &asked).map_err(|refusal| {
             let said = without_secret(refusal, text.as_deref().unwrap_or_default(), &edits, patterns).to_string();
             said.replace(" as \"was\" says", " as when the rollback was planned; roll back again")
         })?;
     }
     Ok(text)
+}
+
+/// Checks the condition of an edit whose values only Git has. No message quotes these values.
+fn returning(file: &FileEdit, one: &WrittenIn, present: &EarlierFile) -> Result<Return, String> {
+    let Some(commit) = one.replaced_commit() else { return Ok(Return::Value(file.edit.clone())) };
+    let place = format!("{}: {}", one.path, one.key);
+    let [Some(earlier), Some(replaced), Some(found)] = [&one.file, &one.replaced, present].map(|version| version.value(file)) else {
+        return Err(format!("{place}: its earlier or its present value cannot be read"));
+    };
+    if (earlier == Kept::Missing) != (values_of(&file.edit).1 == Kept::Missing) {
+        return Err(format!("{place}: the earlier file has another value"));
+    }
+    if found != replaced && found != earlier {
+        return Err(format!("{place}: it has changed since commit {commit:.8}; roll back that later change first"));
+    }
+    Ok(Return::Place(file.edit.clone()))
 }
 
 impl Edited {

@@ -79,7 +79,7 @@ pub struct Landed {
     pub merged_at: Moment,
     /// A commit that has `new`.
     pub merge_sha: Option<String>,
-    /// A commit that has `old`.
+    /// A commit that has `old`. `None`: a commit of others has created the file.
     pub old_sha: Option<String>,
     /// `None`: no check applies the request, or it is a commit.
     pub apply_status: Option<ApplyStatus>,
@@ -94,7 +94,7 @@ impl Landed {
     }
 
     pub fn changes_nothing(&self) -> bool {
-        self.new.is_known() && self.old == self.new
+        self.old.is_same(&self.new)
     }
 
     /// It only says what the file had when Muster found the key.

@@ -3,6 +3,7 @@
 pub mod changed;
 pub mod deployed;
 pub mod environments;
+mod items;
 pub mod recording;
 pub mod rollback;
 pub mod secrets;
@@ -11,7 +12,7 @@ use edits::{Action, Edit};
 use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sha2::{Digest, Sha256};
+use sha2::{Digest as _, Sha256};
 
 use crate::request::{Writes, place_of};
 use crate::secrets::{InFile, Origin, Patterns, SecretPlaces, is_secret, shown, shown_entry};
@@ -20,6 +21,8 @@ use crate::secrets::{InFile, Origin, Patterns, SecretPlaces, is_secret, shown, s
 const VALUE_BYTES_MAX: usize = 1_000;
 /// Hex digits that keep two shortened values apart.
 const HASH_DIGITS: usize = 8;
+/// A stored digest begins so. Release 0.3.0 takes it for an encrypted value, and so for one that is not kept.
+const STORED_DIGEST: &str = "ENC[muster-digest]";
 /// What people read for a key that the file does not have.
 pub const NO_VALUE: &str = "(none)";
 
@@ -27,16 +30,23 @@ pub const NO_VALUE: &str = "(none)";
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Option<Vec<Value>>", into = "Option<Vec<Value>>")]
 pub enum Kept {
-    /// It was not read, or it must not be kept.
+    /// It was not read, or nothing of it is kept.
     #[default]
     Unknown,
     Missing,
     Value(Value),
+    /// A short hash of a list, a map, a long text or a secret. It only tells such values apart, and no answer has it.
+    Digest(String),
 }
 
 impl From<Option<Vec<Value>>> for Kept {
     fn from(stored: Option<Vec<Value>>) -> Self {
-        stored.map_or(Self::Unknown, |mut values| values.pop().map_or(Self::Missing, Self::Value))
+        let Some(mut values) = stored else { return Self::Unknown };
+        let Some(value) = values.pop() else { return Self::Missing };
+        match value.as_str().and_then(|text| text.strip_prefix(STORED_DIGEST)) {
+            Some(digest) => Self::Digest(digest.to_owned()),
+            None => Self::Value(value),
+        }
     }
 }
 
@@ -46,6 +56,7 @@ impl From<Kept> for Option<Vec<Value>> {
             Kept::Unknown => None,
             Kept::Missing => Some(Vec::new()),
             Kept::Value(value) => Some(vec![value]),
+            Kept::Digest(digest) => Some(vec![format!("{STORED_DIGEST}{digest}").into()]),
         }
     }
 }
@@ -54,8 +65,8 @@ impl Kept {
     fn of(edit: &Edit, found: Option<Value>, file: InFile<'_>) -> Self {
         match found {
             None => Self::Missing,
-            Some(value) if !is_single(&value) || value.to_string().len() > VALUE_BYTES_MAX => Self::Unknown,
-            Some(value) if is_secret(&edit.at, &value, file) => Self::Unknown,
+            Some(value) if !is_single(&value) || value.to_string().len() > VALUE_BYTES_MAX => Self::digest(&value),
+            Some(value) if is_secret(&edit.at, &value, file) => Self::digest(&value),
             Some(value) => Self::Value(value),
         }
     }
@@ -65,25 +76,42 @@ impl Kept {
         let Some(item) = found else { return Self::Missing };
         let is_hidden =
             shown_entry(&edit.at, &item, file) != item || shown(&edit.at, list, file).as_array().is_some_and(|all| !all.contains(&item));
-        if is_hidden || item.is_null() || item.to_string().len() > VALUE_BYTES_MAX { Self::Unknown } else { Self::Value(item) }
+        if is_hidden || item.is_null() || item.to_string().len() > VALUE_BYTES_MAX { Self::digest(&item) } else { Self::Value(item) }
     }
 
     /// For a value from the database, which may be older than a pattern, or than the present guess.
     pub fn hide_secret(&mut self, path: &str, place: Option<&Edit>, patterns: &Patterns) {
         let at = place.map(|edit| edit.at.as_slice()).unwrap_or_default();
-        if matches!(self, Self::Value(value) if is_secret(at, value, patterns.in_file(path, Origin::Stored))) {
-            *self = Self::Unknown;
+        if let Self::Value(value) = self
+            && is_secret(at, value, patterns.in_file(path, Origin::Stored))
+        {
+            *self = Self::digest(value);
         }
     }
 
     pub fn is_known(&self) -> bool {
-        *self != Self::Unknown
+        matches!(self, Self::Missing | Self::Value(_))
+    }
+
+    fn digest(value: &Value) -> Self {
+        Self::Digest(hex::encode(crate::request::canonical::hash(value))[..HASH_DIGITS].to_owned())
+    }
+
+    /// Whether both surely are the same value.
+    pub fn is_same(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Unknown, _) => false,
+            (Self::Value(value), digest @ Self::Digest(_)) | (digest @ Self::Digest(_), Self::Value(value)) => {
+                Self::digest(value) == *digest
+            }
+            _ => self == other,
+        }
     }
 
     /// For a person. `None`: it is unknown.
     pub fn in_words(&self) -> Option<String> {
         match self {
-            Self::Unknown => None,
+            Self::Unknown | Self::Digest(_) => None,
             Self::Missing => Some(NO_VALUE.to_owned()),
             Self::Value(value) => Some(distinct_words(value)),
         }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::{Action, Edit};
 use places::Places;
 
+use super::items::Items;
 use super::{Kept, found, is_single};
 use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, Rendered};
@@ -23,7 +24,7 @@ pub struct ValueChange {
     pub operation: OperationId,
     pub path: String,
     pub key: String,
-    /// `None`: a whole file, or an item of a list that is not kept.
+    /// `None`: a whole file, or an item of a list that has no place of its own.
     pub place: Option<Edit>,
     pub old: Kept,
     pub new: Kept,
@@ -32,19 +33,15 @@ pub struct ValueChange {
 impl ValueChange {
     /// A part of a change whose values are not kept. Its row prevents a rollback of only the other parts.
     fn unknown(operation: &OperationId, path: &str, key: String) -> Self {
+        let key = if key.len() > KEY_BYTES_MAX { String::new() } else { key };
         Self { operation: operation.clone(), path: path.to_owned(), key, place: None, old: Kept::Unknown, new: Kept::Unknown }
     }
 
     fn of_edit(operation: &OperationId, path: &str, edit: &Edit, old: Kept, new: Kept) -> Self {
         let key = ChangedPlace(Some(edit)).key();
         let mut place = place_of(edit.clone());
-        if key.len() > KEY_BYTES_MAX {
-            return Self::unknown(operation, path, String::new());
-        }
         let full_key = ChangedPlace(Some(edit)).key_with_item();
-        // The place of an item contains the item, which may be a secret.
-        let is_hidden_item = place.action != Action::Unset && !(old.is_known() && new.is_known());
-        if is_hidden_item || full_key.len() > KEY_BYTES_MAX || serde_json::json!(place).to_string().len() > PLACE_BYTES_MAX {
+        if full_key.len() > KEY_BYTES_MAX || serde_json::json!(place).to_string().len() > PLACE_BYTES_MAX {
             return Self::unknown(operation, path, key);
         }
         // A rollback adds the whole item again, and must have the same place.
@@ -56,8 +53,14 @@ impl ValueChange {
         Self { operation: operation.clone(), path: path.to_owned(), key: full_key, place: Some(place), old, new }
     }
 
+    /// Whether the same request changes the whole list or map around it.
+    fn is_part_of(&self, whole: &Self) -> bool {
+        let [own, outer] = [self, whole].map(|change| ChangedPlace(change.place.as_ref()));
+        self.operation == whole.operation && self.path == whole.path && whole.place.is_some() && outer.covers(own) && !own.covers(outer)
+    }
+
     pub fn changes_nothing(&self) -> bool {
-        self.new.is_known() && self.old == self.new
+        self.old.is_same(&self.new)
     }
 }
 
@@ -86,16 +89,37 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
                 old[at] = Kept::Unknown;
             }
         }
-        for ((operation, edit), (old, new)) in edits.into_iter().zip(old.into_iter().zip(new)) {
+        let mut unnamed = Vec::new();
+        for (number, (&(operation, edit), (old, new))) in edits.iter().zip(old.into_iter().zip(new)).enumerate() {
             // No file has this item, so nothing has shown that it is no secret.
             if matches!((&edit.action, &old, &new), (Action::Add { .. } | Action::Remove { .. }, Kept::Missing, Kept::Missing)) {
                 continue;
             }
-            changes.push(ValueChange::of_edit(operation, path, edit, old, new));
+            // The place of an item contains the item, which may be a secret. A rollback has its places from the history.
+            let is_new_item = matches!(edit.action, Action::Add { .. } | Action::Remove { .. }) && !rollbacks.contains(operation);
+            if is_new_item && !(old.is_known() && new.is_known()) {
+                unnamed.extend((!layout.touches_access(path, Some(edit))).then_some((changes.len(), number)));
+                changes.push(ValueChange::unknown(operation, path, ChangedPlace(Some(edit)).key()));
+            } else {
+                changes.push(ValueChange::of_edit(operation, path, edit, old, new));
+            }
+        }
+        if unnamed.is_empty() {
+            continue;
+        }
+        let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
+        let after = written.get(path).copied().unwrap_or(before);
+        let items = Items::read(path, &Vec::from_iter(before.into_iter().chain(after)), &edits, patterns);
+        let (rows, places): (Vec<usize>, Vec<Edit>) = unnamed.into_iter().filter_map(|(row, at)| Some((row, items.place(at)?))).unzip();
+        let [old, new] = [before, after].map(|text| found(layout, path, text, &Vec::from_iter(&places), patterns));
+        for ((row, place), (old, new)) in rows.into_iter().zip(&places).zip(old.into_iter().zip(new)) {
+            changes[row] = ValueChange::of_edit(&changes[row].operation, path, place, old, new);
         }
     }
     let mut seen = BTreeSet::new();
     changes.retain(|change| seen.insert((change.operation.clone(), change.path.clone(), change.key.clone())));
+    let wholes: Vec<ValueChange> = changes.iter().filter(|change| !change.old.is_known() || !change.new.is_known()).cloned().collect();
+    changes.retain(|change| !wholes.iter().any(|whole| change.is_part_of(whole)));
     changes
 }
 

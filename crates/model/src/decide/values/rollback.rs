@@ -1,20 +1,25 @@
 //! Decides to which values a rollback returns.
 //!
-//! The values of a key form a stack. A change puts its value on top. A hold or a commit that returns to a value of the stack removes the
-//! values above it. So a second rollback goes further back. Each history here has the changes of one file, the newest first.
+//! Each history here has the changes of one file, the newest first.
+
+mod request;
+mod stack;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use edits::{Action, Edit};
-use serde_json::Value;
+use edits::Action;
+use serde::{Deserialize, Serialize};
 
 use super::Kept;
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::Landed;
-use crate::ids::BatchId;
-use crate::request::{Change, EarlierFile, FileEdit, WrittenIn};
-use crate::state::ApplyStatus;
+pub use request::{is_from_history, undoes_only_its_change, values_of};
+use stack::{ByHand, Point, Stack, Time};
+
+/// Names the values of a commit, as in `commit:1a2b3c4d`. A tag can look like a commit, too.
+const COMMIT: &str = "commit:";
+const COMMIT_DIGITS_MIN: usize = 7;
 
 /// One key of a rollback.
 #[derive(Debug, Clone)]
@@ -24,109 +29,45 @@ pub struct Step<'h> {
     pub to: &'h Kept,
     /// When the file had that value.
     seen: Point<'h>,
+    /// When the file got the value that the rollback replaces. `None`: it replaces any value that the history knows.
+    undone: Option<Point<'h>>,
     /// The changes to whose values it does not return, because they failed to apply.
     pub passed_over: Vec<&'h Landed>,
 }
 
 /// Why there is no rollback.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub enum Obstacle<'h> {
     NoEarlierValue,
     /// No key has had the named value.
     NeverHad,
     SeveralKeys(Vec<&'h str>),
-    /// Muster has not kept the old or the new value of this change.
+    /// Muster has not kept the place of this change, or could not read its value.
     NotKept(&'h Landed),
     /// This later change has replaced a value of the request.
     Replaced(&'h Landed),
+    /// The result depends on whether a commit by hand was a mistake or a rollback.
+    TwoReadings(Vec<Reading<'h>>),
 }
 
-/// A point in the history of a file.
-#[derive(Debug, Clone, Copy)]
-enum Point<'h> {
-    Before(&'h Landed),
-    After(&'h Landed),
+/// One thing that a rollback may mean.
+#[derive(Debug, Clone)]
+pub struct Reading<'h> {
+    pub meaning: Meaning,
+    /// The key and the value that ask for it. `None`: the keys that the caller has named.
+    pub key: Option<&'h str>,
+    pub to: String,
+    pub steps: Vec<Step<'h>>,
 }
 
-type Time<'h> = ((BatchId, &'h str), bool);
-
-impl<'h> Point<'h> {
-    fn change(self) -> &'h Landed {
-        let (Self::Before(change) | Self::After(change)) = self;
-        change
-    }
-
-    fn time(self) -> Time<'h> {
-        (self.change().position(), matches!(self, Self::After(_)))
-    }
-
-    fn value(self) -> &'h Kept {
-        match self {
-            Self::Before(change) => &change.old,
-            Self::After(change) => &change.new,
-        }
-    }
-
-    fn commit(self) -> Option<&'h String> {
-        match self {
-            Self::Before(change) => change.old_sha.as_ref(),
-            // A batch that changes nothing has no merge.
-            Self::After(change) => change.merge_sha.as_ref().or(change.old_sha.as_ref()),
-        }
-    }
-}
-
-/// A value of the stack.
-struct Layer<'h> {
-    since: Time<'h>,
-    last_seen: Point<'h>,
-    failed: Option<&'h Landed>,
-}
-
-struct Stack<'h> {
-    present: &'h Landed,
-    layers: Vec<Layer<'h>>,
-    is_rolled_back: bool,
-    passed_over: Vec<&'h Landed>,
-}
-
-impl<'h> Stack<'h> {
-    fn of(present: &'h Landed, changes: &[&'h Landed]) -> Self {
-        let mut stack = Self { present, layers: Vec::new(), is_rolled_back: false, passed_over: Vec::new() };
-        for change in changes.iter().rev() {
-            stack.put(Point::Before(change));
-            stack.put(Point::After(change));
-        }
-        stack
-    }
-
-    fn put(&mut self, point: Point<'h>) {
-        let returns = match point {
-            Point::Before(_) => true,
-            // A hold without a known old value is no rollback. For example, it has only put quotes around the value.
-            Point::After(change) => change.is_hold && change.old.is_known() || change.operation_id.is_none(),
-        };
-        let mut layer = Layer { since: point.time(), last_seen: point, failed: None };
-        if let Some(at) = self.layers.iter().rposition(|below| point.value().is_known() && below.last_seen.value() == point.value())
-            && (returns || at + 1 == self.layers.len())
-        {
-            layer = Layer { last_seen: point, ..self.layers[at] };
-            self.layers.truncate(at);
-        }
-        if let Point::After(change) = point {
-            if change.had_failed || change.apply_status == Some(ApplyStatus::Failed) {
-                layer.failed = Some(change);
-            } else if change.apply_status == Some(ApplyStatus::Applied) {
-                layer.failed = None;
-            }
-        }
-        self.layers.push(layer);
-    }
-
-    /// `None`: no value is below it.
-    fn top(&self) -> Option<&Layer<'h>> {
-        self.layers.get(1..)?.last()
-    }
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Meaning {
+    UndoCommit,
+    /// The commit was a rollback.
+    GoFurther,
+    /// The commit was a rollback, and no older value is known.
+    Keep,
 }
 
 fn by_key(history: &[Landed]) -> BTreeMap<&str, Vec<&Landed>> {
@@ -138,65 +79,122 @@ fn by_key(history: &[Landed]) -> BTreeMap<&str, Vec<&Landed>> {
 }
 
 fn newest<'h>(stacks: &[Stack<'h>]) -> Option<Time<'h>> {
-    stacks.iter().filter_map(|stack| Some(stack.top()?.since)).max()
+    stacks.iter().filter_map(Stack::changed_at).max()
 }
 
 /// Goes further back while the result would be a change that failed to apply. All keys of such a change return together.
 fn past_failures(mut stacks: Vec<Stack<'_>>) -> Vec<Step<'_>> {
     loop {
         let newest = newest(&stacks);
-        let reached = stacks.iter().filter_map(|stack| stack.top().filter(|top| stack.is_rolled_back || Some(top.since) == newest));
-        let Some(failed) = reached.filter(|top| top.failed.is_some()).map(|top| top.since).max() else { break };
-        for stack in stacks.iter_mut().filter(|stack| stack.top().is_some_and(|top| top.since == failed)) {
-            stack.passed_over.extend(stack.layers.pop().and_then(|layer| layer.failed));
-            stack.is_rolled_back = true;
+        let reached = stacks.iter().filter(|stack| stack.undone.is_some() || stack.changed_at() == newest);
+        let failed = reached.filter(|stack| stack.layers.last().is_some_and(|top| top.failed.is_some()));
+        let Some(failed) = failed.filter_map(Stack::changed_at).max() else { break };
+        for stack in stacks.iter_mut().filter(|stack| stack.changed_at() == Some(failed)) {
+            let change = stack.pop().and_then(|layer| layer.failed);
+            stack.passed_over.extend(change);
         }
     }
-    let steps = stacks.into_iter().filter(|stack| stack.is_rolled_back).filter_map(|stack| {
-        let seen = stack.layers.last()?.last_seen;
-        Some(Step { present: stack.present, to: seen.value(), seen, passed_over: stack.passed_over })
+    let steps = stacks.into_iter().filter(|stack| stack.undone.is_some()).filter_map(|Stack { present, layers, undone, passed_over }| {
+        Some(Step { undone, passed_over, ..Step::new(present, layers.last()?.last_seen) })
     });
     steps.collect()
 }
 
 /// Undoes the newest change that is still in force, in all its keys.
 pub fn of_newest(history: &[Landed]) -> Result<Vec<Step<'_>>, Obstacle<'_>> {
-    let mut stacks: Vec<Stack<'_>> = by_key(history).into_values().map(|changes| Stack::of(changes[0], &changes)).collect();
-    let newest = newest(&stacks).ok_or(Obstacle::NoEarlierValue)?;
-    for stack in stacks.iter_mut().filter(|stack| stack.top().is_some_and(|top| top.since == newest)) {
-        stack.layers.pop();
-        stack.is_rolled_back = true;
+    let [undoing, further] = [ByHand::Change, ByHand::Rollback].map(|by_hand| {
+        let mut stacks: Vec<Stack<'_>> = by_key(history).into_values().map(|changes| Stack::of(changes[0], &changes, by_hand)).collect();
+        let Some(newest) = newest(&stacks) else { return Vec::new() };
+        for stack in stacks.iter_mut().filter(|stack| stack.changed_at() == Some(newest)) {
+            stack.pop();
+        }
+        past_failures(stacks)
+    });
+    if undoing.is_empty() {
+        return Err(Obstacle::NoEarlierValue);
     }
-    Ok(past_failures(stacks))
+    let is_clear = undoing.iter().map(Step::result).eq(further.iter().map(Step::result));
+    if is_clear {
+        return Ok(further);
+    }
+    let other = Reading::of(Meaning::GoFurther, &further, history).or_else(|| {
+        let kept: Vec<Step<'_>> = undoing.iter().map(|step| Step::new(step.present, Point::After(step.present))).collect();
+        Reading::of(Meaning::Keep, &kept, history)
+    });
+    Err(Obstacle::TwoReadings(Reading::of(Meaning::UndoCommit, &undoing, history).into_iter().chain(other).collect()))
+}
+
+impl<'h> Reading<'h> {
+    fn of(meaning: Meaning, steps: &[Step<'h>], history: &'h [Landed]) -> Option<Self> {
+        if let [Step { present, to, .. }] = steps
+            && present.place.as_ref().is_some_and(|place| place.action == Action::Unset)
+            && let (_, Some(to)) = Kept::pair_in_words(&present.new, to)
+        {
+            return Some(Self { meaning, key: (!present.key.is_empty()).then_some(&present.key), to, steps: steps.to_vec() });
+        }
+        let oldest = steps.iter().map(|step| step.seen).min_by_key(|seen| seen.time())?;
+        let to = format!("{COMMIT}{:.12}", oldest.commit()?);
+        Some(Self { meaning, key: None, steps: to_commit(history, &to)?, to })
+    }
 }
 
 /// Returns to a value that one key has had, even if it failed to apply. With its present value, the rollback only holds the key.
 pub fn to_value<'h>(history: &'h [Landed], named: &str) -> Result<Vec<Step<'h>>, Obstacle<'h>> {
     let step = |changes: Vec<&'h Landed>| {
-        let seen =
-            changes.iter().flat_map(|&change| [Point::After(change), Point::Before(change)]).find(|at| at.value().is_named(named))?;
-        Some(Step { present: changes[0], to: seen.value(), seen, passed_over: Vec::new() })
+        let mut points = changes.iter().flat_map(|&change| [Point::After(change), Point::Before(change)]);
+        Some(Step::new(changes[0], points.find(|at| at.value().is_named(named) && at.commit().is_some())?))
     };
     let steps: Vec<Step<'h>> = by_key(history).into_values().filter_map(step).collect();
     match steps.len() {
-        0 => Err(Obstacle::NeverHad),
+        0 => to_commit(history, named).ok_or(Obstacle::NeverHad),
         1 => Ok(steps),
         _ => Err(Obstacle::SeveralKeys(steps.iter().map(|step| step.present.key.as_str()).collect())),
     }
 }
 
+fn named_commit<'h>(history: &'h [Landed], named: &str) -> Option<Point<'h>> {
+    let digits = named.strip_prefix(COMMIT).filter(|digits| digits.len() >= COMMIT_DIGITS_MIN)?;
+    let mut points = history.iter().map(Point::After).chain(history.iter().rev().map(Point::Before));
+    points.find(|at| at.commit().is_some_and(|commit| commit.starts_with(digits)))
+}
+
+/// The value that a key had in the named commit.
+pub fn in_commit<'h>(history: &'h [Landed], key: &str, named: &str) -> Option<&'h Kept> {
+    let time = named_commit(history, named)?.time();
+    let changes = by_key(history).remove(key)?;
+    Some(changes.iter().rfind(|change| Point::After(change).time() > time).map_or(&changes[0].new, |next| &next.old))
+}
+
+/// Returns each key to its value in a commit of the history. If none has changed since, it holds the keys of that commit.
+fn to_commit<'h>(history: &'h [Landed], named: &str) -> Option<Vec<Step<'h>>> {
+    let point = named_commit(history, named)?;
+    let mut changed = Vec::new();
+    let mut held = Vec::new();
+    for changes in by_key(history).into_values() {
+        let present = changes[0];
+        match changes.iter().rfind(|change| Point::After(change).time() > point.time()) {
+            Some(next) if !next.old.is_same(&present.new) => changed.push(Step::new(present, Point::Before(next))),
+            _ if changes.iter().any(|change| change.position() == point.change().position()) => {
+                held.push(Step::new(present, Point::After(present)));
+            }
+            _ => {}
+        }
+    }
+    Some(if changed.is_empty() { held } else { changed })
+}
+
 /// Undoes all values of one request, or none. This history has the changes of its keys in all its files.
 pub fn of_request<'h>(own: &'h [Landed], history: &'h [Landed]) -> Result<Vec<Step<'h>>, Obstacle<'h>> {
     let mut stacks = Vec::new();
-    for change in own.iter().filter(|change| !change.new.is_known() || change.old != change.new) {
+    for change in own.iter().filter(|change| !change.old.is_same(&change.new)) {
         let mut changes: Vec<&Landed> = history.iter().filter(|one| one.path == change.path && one.key == change.key).collect();
         let present = changes.first().copied().unwrap_or(change);
-        if present.new != change.new {
+        if present.position() != change.position() && !present.new.is_same(&change.new) {
             return Err(Obstacle::Replaced(present));
         }
         changes.retain(|one| one.position() < change.position());
-        let mut stack = Stack { is_rolled_back: true, ..Stack::of(present, &changes) };
-        stack.put(Point::Before(change));
+        let mut stack = Stack { undone: Some(Point::After(change)), ..Stack::of(present, &changes, ByHand::Rollback) };
+        stack.put(Point::Before(change), ByHand::Rollback);
         stacks.push(stack);
     }
     if stacks.is_empty() { Err(Obstacle::NoEarlierValue) } else { Ok(past_failures(stacks)) }
@@ -211,8 +209,15 @@ pub fn completed<'h>(mut steps: Vec<Step<'h>>, history: &'h [Landed]) -> Result<
             && let Some(seen) = steps.iter().filter(|step| !step.stays()).find(is_partner).map(|step| step.seen)
             && let Some(next) = changes.into_iter().rfind(|change| Point::After(change).time() > seen.time())
         {
-            steps.push(Step { present, to: &next.old, seen, passed_over: Vec::new() });
+            steps.push(Step { to: &next.old, ..Step::new(present, seen) });
         }
+    }
+    if let Some(step) = steps.iter().find(|step| step.present.place.is_none()) {
+        return Err(Obstacle::NotKept(step.present));
+    }
+    let mut steps = without_overlaps(steps);
+    for step in steps.iter_mut().filter(|step| step.undone.is_none()) {
+        step.undone = history.iter().find(|change| ChangedPlace(change.place.as_ref()).touches(step.place())).map(Point::After);
     }
     steps.sort_by_key(|step| (Reverse(step.seen.time()), step.present.number));
     match steps.iter().find(|step| step.edit().is_none()) {
@@ -221,52 +226,60 @@ pub fn completed<'h>(mut steps: Vec<Step<'h>>, history: &'h [Landed]) -> Result<
     }
 }
 
-impl Step<'_> {
+/// A map returns with the keys inside it. But if a request has named only such a key, the rest of the map stays.
+fn without_overlaps(mut steps: Vec<Step<'_>>) -> Vec<Step<'_>> {
+    steps.sort_by_key(|step| step.present.place.as_ref().map(|place| (place.at.len(), place.action != Action::Unset)));
+    let mut left = Vec::<Step<'_>>::new();
+    for step in &steps {
+        if steps.iter().any(|inner| step.contains(inner) && step.results_from(inner)) {
+            continue;
+        }
+        let Some(outer) = left.iter_mut().find(|outer| outer.contains(step)) else {
+            left.push(step.clone());
+            continue;
+        };
+        outer.seen = std::cmp::min_by_key(outer.seen, step.seen, |seen| seen.time());
+        outer.undone = outer.undone.into_iter().chain(step.undone).max_by_key(|undone| undone.time());
+        outer.passed_over.extend(&step.passed_over);
+    }
+    left
+}
+
+impl<'h> Step<'h> {
+    fn new(present: &'h Landed, seen: Point<'h>) -> Self {
+        Self { present, to: seen.value(), seen, undone: None, passed_over: Vec::new() }
+    }
+
+    fn result(&self) -> (&str, &Kept) {
+        (&self.present.key, self.to)
+    }
+
+    fn place(&self) -> ChangedPlace<'h> {
+        ChangedPlace(self.present.place.as_ref())
+    }
+
+    fn contains(&self, inner: &Self) -> bool {
+        let is_kept = self.present.new.is_known() && self.to.is_known();
+        !is_kept && self.present.path == inner.present.path && self.place().covers(inner.place())
+    }
+
+    /// The history lists the places that a request has named before those that have changed with them.
+    fn results_from(&self, other: &Self) -> bool {
+        let Some((own, other)) = self.undone.map(Point::change).zip(other.undone.map(Point::change)) else { return false };
+        own.operation_id.is_some() && own.position() == other.position() && own.number > other.number
+    }
+
     pub fn stays(&self) -> bool {
-        self.present.new == *self.to
+        self.present.new.is_same(self.to)
     }
 
-    /// The edit of a key has the present value as its condition. `None`: one of the two values is not kept.
-    pub fn edit(&self) -> Option<(FileEdit, WrittenIn)> {
-        let Landed { path, key, place, new, .. } = self.present;
-        let place = place.clone()?;
-        let was = match new {
-            Kept::Unknown => return None,
-            Kept::Missing | Kept::Value(Value::Null) => None,
-            Kept::Value(value) => Some(value.clone()),
-        };
-        let (action, was) = match (place.action.clone(), self.to.clone()) {
-            (Action::Unset, Kept::Missing) => (Action::Unset, Some(was)),
-            (Action::Unset, Kept::Value(value)) => (Action::Set(value), Some(was)),
-            (removal, Kept::Missing) => (removal, None),
-            (Action::Remove { by, .. }, Kept::Value(value)) if was.is_none() || self.stays() => (Action::Add { value, by }, None),
-            _ => return None,
-        };
-        let edit = FileEdit { path: path.clone(), edit: Edit { action, was, ..place } };
-        let written_in = WrittenIn { path: path.clone(), key: key.clone(), commit: self.seen.commit()?.clone(), file: EarlierFile::Unread };
-        written_in.is_for(&edit).then_some((edit, written_in))
+    /// Whether it brings back the value that a rollback has just taken away.
+    pub fn undoes_rollback(&self, history: &[Landed]) -> bool {
+        let Landed { path, key, old, new, is_hold, .. } = self.present;
+        let had_value = |earlier: &Landed| earlier.path == *path && earlier.key == *key && earlier.old.is_same(new);
+        *is_hold && !self.stays() && self.to.is_same(old) && history.iter().any(had_value)
     }
 }
 
-/// The value that an edit of a rollback expects, and the one that it writes.
-pub fn values_of(edit: &Edit) -> (Kept, Kept) {
-    let was = edit.was.clone().flatten().map_or(Kept::Missing, Kept::Value);
-    match &edit.action {
-        Action::Set(value) | Action::Add { value, .. } => (was, Kept::Value(value.clone())),
-        Action::Unset => (was, Kept::Missing),
-        Action::Remove { value, .. } => (Kept::Value(value.clone()), Kept::Missing),
-    }
-}
-
-/// Whether the history has each commit and each value of a rollback. Otherwise a caller could take text from a commit that nobody has
-/// reviewed, or try guesses of a secret.
-pub fn is_from_history(change: &Change, history: &[Landed]) -> bool {
-    let points = || history.iter().flat_map(|change| [Point::Before(change), Point::After(change)]);
-    let has_commit = |one: &WrittenIn| points().any(|at| at.change().path == one.path && at.commit() == Some(&one.commit));
-    let has_values = |FileEdit { path, edit }: &FileEdit| {
-        let key = ChangedPlace(Some(edit)).key_with_item();
-        let had = |value: Kept| points().any(|at| at.change().path == *path && at.change().key == key && *at.value() == value);
-        had(values_of(edit).1) && edit.was.clone().flatten().map(Kept::Value).is_none_or(had)
-    };
-    change.written_in().iter().all(has_commit) && change.edits().iter().all(has_values)
-}
+#[cfg(test)]
+mod tests;

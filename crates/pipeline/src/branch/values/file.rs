@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::recording::in_base;
@@ -46,7 +47,7 @@ impl<'f> KnownFile<'f> {
     }
 
     pub fn has_values(&self) -> bool {
-        self.values.iter().any(Kept::is_known)
+        self.values.iter().any(|value| *value != Kept::Unknown)
     }
 
     pub fn has_row_of(&self, commit: &Commit) -> bool {
@@ -87,7 +88,11 @@ impl<'f> KnownFile<'f> {
         let is_later =
             |row: &CurrentRow| [&row.commit_sha, &row.start_sha, &row.merge_sha].iter().any(|id| line.is_from(step, id.as_ref()));
         let mut keys = Vec::new();
-        for (number, (old, new)) in self.read(old_sha, contents).into_iter().zip(self.read(&commit.id, contents)).enumerate() {
+        let sides: Vec<(Kept, Kept)> = self.read(old_sha, contents).into_iter().zip(self.read(&commit.id, contents)).collect();
+        for (number, (old, new)) in sides.iter().cloned().enumerate() {
+            if self.is_explained(number, &sides, commit) {
+                continue;
+            }
             let key = self.keys[number];
             let rows = self.rows_of(key);
             let is_bridged = key.place.is_some() && (was_unreadable || was_absent && self.values[number] != Kept::Missing);
@@ -97,7 +102,7 @@ impl<'f> KnownFile<'f> {
                 let is_idle = key.operation_id.is_some() && key.changes_nothing();
                 row.counts && if is_idle { line.is_from(step, row.start_sha.as_ref()) } else { is_later(row) }
             };
-            if key.place.is_some() && old == new || rows.iter().any(is_known) {
+            if key.place.is_some() && old == new || rows.iter().any(is_known) || is_bridged && self.may_be_same(number, &old, &new) {
                 continue;
             }
             let last = std::mem::replace(&mut self.values[number], new.clone());
@@ -109,7 +114,7 @@ impl<'f> KnownFile<'f> {
             // The forge may have merged a batch that is not settled yet.
             let earlier = rows.iter().filter(|row| !line.is_from(step, row.start_sha.as_ref()));
             self.after = earlier.map(|row| row.batch_id).fold(self.after.max(key.batch_id), BatchId::max);
-            keys.push(changed(key, if is_bridged { last_sha } else { Some(old_sha.to_owned()) }, old, new));
+            keys.push(changed(key, if is_bridged { last_sha } else { (!was_absent).then(|| old_sha.to_owned()) }, old, new));
         }
         if keys.is_empty() {
             return None;
@@ -121,6 +126,23 @@ impl<'f> KnownFile<'f> {
         Some(FileCommit { path: self.path.to_owned(), sha: commit.id.clone(), author: line.author(step), after: self.after, keys })
     }
 
+    fn inner_keys(&self, outer: usize) -> impl Iterator<Item = usize> {
+        let place = move |number: usize| ChangedPlace(self.keys[number].place.as_ref());
+        (0..self.keys.len()).filter(move |inner| place(outer).covers(place(*inner)) && !place(*inner).covers(place(outer)))
+    }
+
+    /// The stored digest of a map does not follow the changes of the keys inside it.
+    fn may_be_same(&self, number: usize, stored: &Kept, found: &Kept) -> bool {
+        stored.is_same(found) || matches!((stored, found), (Kept::Digest(_), Kept::Digest(_))) && self.inner_keys(number).next().is_some()
+    }
+
+    /// Whether a list or a map needs no row, because the history has its change under another key.
+    fn is_explained(&self, number: usize, sides: &[(Kept, Kept)], commit: &Commit) -> bool {
+        matches!(sides[number], (Kept::Digest(_), Kept::Digest(_)))
+            && (self.rows.iter().any(|row| is_merged_by(row, commit))
+                || self.inner_keys(number).any(|inner| sides[inner].0 != sides[inner].1))
+    }
+
     /// The numbers of the keys whose values at the head are not those of the history, with these values. A value that is not kept may be
     /// a forgotten name, so it is not compared.
     pub fn differences(&self, head: &str, contents: &Contents<'_>) -> Vec<(usize, Kept)> {
@@ -129,7 +151,9 @@ impl<'f> KnownFile<'f> {
         }
         let differs = |(number, found): &(usize, Kept)| {
             let key = self.keys[*number];
-            key.new.is_known() && key.new != *found && !self.rows_of(key).iter().any(|row| row.is_underway && row.new_value == *found)
+            key.new != Kept::Unknown
+                && !self.may_be_same(*number, &key.new, found)
+                && !self.rows_of(key).iter().any(|row| row.is_underway && row.new_value == *found)
         };
         self.read(head, contents).into_iter().enumerate().filter(differs).collect()
     }
