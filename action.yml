@@ -14,7 +14,7 @@ inputs:
     description: OWNER/NAME of the repository to change, if Muster has several. Without it, the job's checkout decides, if it has the file
     default: ""
   branch:
-    description: The branch to change, if Muster changes several of the repository. Without it, a checkout of that repository decides
+    description: The branch to change, if Muster changes several of the repository. Without it, a job or a checkout of that repository takes its own
     default: ""
   sequence:
     description: Number of this build. An older build never replaces its values

@@ -11,7 +11,7 @@ spec:
       description: GROUP/NAME of the repository to change, if Muster has several. The job has no checkout that could decide
       default: ""
     branch:
-      description: The branch to change, if Muster changes several of the repository
+      description: The branch to change, if Muster changes several of the repository. Without it, a job of that repository takes its own
       default: ""
     sequence:
       description: Number of this build. An older build never replaces its values

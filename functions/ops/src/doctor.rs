@@ -108,7 +108,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
                 let todo = "let the workflow post a status on the commit that it deploys, and name that status with --applied-by";
                 checks.push(Check::warning(format!("forge.{}", partition.key), risk, todo));
             }
-            if is_strict && siblings::keys(&relay.store, &partition.key).await?.len() > 1 {
+            if is_strict && !siblings::others(&relay.store, &partition.key).await?.is_empty() {
                 let todo = "allow merges of outdated branches, use a merge queue, or give all folders to one partition";
                 checks.push(Check::warning(format!("forge.{}", partition.key), DOES_NOT_PAY, todo));
             }

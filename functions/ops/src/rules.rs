@@ -70,7 +70,9 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         let reason = format!("the rules stay as they are: {}", obstacles.join("; "));
         OpsAnswer::of_refusal(&Refusal { reason, obstacles: Some(obstacles), ..Refusal::default() }, Value::Null)
     });
-    let keys = siblings::keys(&relay.store, &key).await?;
+    let present = partitions(&relay.store).await?;
+    let mut keys = siblings::keys(&relay.store, &key).await?;
+    keys.retain(|key| present.iter().any(|one| one.key == *key));
     if keys.len() > 1 {
         switched.notes.push(format!("rules are on or off for the whole branch: {}", texts(&keys).join(", ")));
     }

@@ -180,6 +180,9 @@ async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
         let done = run(job).await;
         assert!(done.code == Some(code) && done.err.contains(staging), "{done:?}");
     }
+    let mut job = muster(&["--url", &two.server.url, "get", SHOP, "tag", "--repo", SECOND]);
+    job.current_dir("/").env("CI_PROJECT_URL", "https://localhost/acme/access").env("CI_COMMIT_BRANCH", "staging");
+    assert_eq!(run(job).await.err, format!("Repository: {staging}\n"));
     git(root, &["commit", "--allow-empty", "--message", "Only on staging"]);
     git(root, &["update-ref", "refs/remotes/origin/staging", "HEAD"]);
     two.chooses(set, staging).await;
@@ -193,6 +196,7 @@ async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
 
     two.outside("partition remove staging -m over", 2, "add --yes").await;
     two.outside("partition remove staging -m over --yes", 0, "Removed the partition `staging`").await;
+    two.journey.world.sql("UPDATE merge_partition SET project = 'acme/older' WHERE partition_key = 'staging'", ()).await;
     two.inside(set, 2, "has removed the partition staging").await;
     two.outside("partition remove default -m deleted --yes", 0, "Removed").await;
     two.outside(set, 2, "add --repo acme/access").await;

@@ -148,8 +148,17 @@ pub async fn partitions(store: &Store) -> Result<Vec<Partition>, StoreError> {
     Ok(with_removed(store).await?.into_iter().filter(|one| !one.is_removed).collect())
 }
 
+/// A removed partition has the present path of its project, if another partition knows it.
 pub async fn with_removed(store: &Store) -> Result<Vec<Partition>, StoreError> {
-    store.rows::<Row>(LIST_PARTITIONS, ()).await?.into_iter().map(partition_from).collect()
+    let mut all = store.rows::<Row>(LIST_PARTITIONS, ()).await?.into_iter().map(partition_from).collect::<Result<Vec<_>, _>>()?;
+    let (removed, others): (Vec<&mut Partition>, Vec<&mut Partition>) = all.iter_mut().partition(|one| one.is_removed);
+    for one in removed {
+        let id = one.settings.project_id;
+        if let Some(other) = others.iter().find(|other| id.is_some() && other.settings.project_id == id) {
+            one.settings.project.clone_from(&other.settings.project);
+        }
+    }
+    Ok(all)
 }
 
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {

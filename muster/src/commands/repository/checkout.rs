@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use api::repositories::RepositoryPart;
 
-use super::served::is_default;
+use super::served::{is_default, is_open};
 use super::{Served, wrong};
 use crate::client::failure::Failure;
 use crate::remote::parts;
@@ -21,6 +21,8 @@ pub(super) struct Checkout {
     pub files: Presence,
     /// The folders of the server's partitions that it has.
     pub folders: Vec<String>,
+    /// A CI job has no checkout, and this is what it would have checked out.
+    pub is_only_job: bool,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,7 +85,9 @@ impl Head {
         let mut others = known().filter(|(part, _)| part.branch != nearest.branch).map(|(_, other)| other);
         // The main branch is the usual choice, so it only has to be the nearest. Another one must be the only one that has the commit.
         let is_clear = if is_default(nearest) {
-            others.all(|other| other > distance)
+            let has_all = parts.iter().all(|part| !is_open(part) || self.distances.contains_key(&part.branch));
+            let may_be_unfetched = self.names.is_empty() && distance.ahead > 0 && !has_all;
+            !may_be_unfetched && others.all(|other| other > distance)
         } else {
             self.names.is_empty() && distance.ahead == 0 && others.all(|other| other.ahead > 0)
         };

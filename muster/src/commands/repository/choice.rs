@@ -64,11 +64,13 @@ impl<'s> Choice<'s> {
 
 pub(super) fn choose<'s>(served: &'s Served, question: Question<'_>) -> Result<Choice<'s>, Failure> {
     let Question { need, named, options, checkout } = question;
+    let given = options.named(served)?;
+    let checkout = checkout.filter(|checkout| !checkout.is_only_job || names_branch(served, checkout, given));
     let chooser = Chooser { served, need, options, checkout };
     if let Some(named) = named {
         return chooser.of_named(named);
     }
-    if let Some(repository) = options.named(served)? {
+    if let Some(repository) = given {
         return chooser.within(repository).map(Choice::Meant);
     }
     let default = chooser.default();
@@ -80,6 +82,13 @@ pub(super) fn choose<'s>(served: &'s Served, question: Question<'_>) -> Result<C
         (None, None, Some(default)) if default.is_removed => Err(chooser.removed(default)),
         (None, None, _) => Ok(Choice::Default(default)),
     }
+}
+
+/// A job without a checkout never selects a repository. It selects its own branch, if the command is for its repository anyway.
+fn names_branch(served: &Served, job: &Checkout, given: Option<&str>) -> bool {
+    let Ok(Some(here)) = job.repository(served) else { return false };
+    let is_meant = given.map_or_else(|| served.parts_of(here).any(is_default), |given| given == here);
+    is_meant && served.parts_of(here).any(|part| job.head.names.contains(&part.branch))
 }
 
 struct Chooser<'s, 'q> {

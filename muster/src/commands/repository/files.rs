@@ -103,7 +103,9 @@ impl WhichBranch {
                 to.target = part.target_key.clone().ok_or_else(needs_target)?;
             }
             Choice::Default(_) => {
-                if let Some(note) = checkout.and_then(|checkout| why_default(&checkout, served, files, &to.label)) {
+                if let Some(note) =
+                    checkout.filter(|one| !one.is_only_job).and_then(|checkout| why_default(&checkout, served, files, &to.label))
+                {
                     screen.progress(&note);
                 }
             }

@@ -13,9 +13,9 @@ use crate::remote::{git, parts};
 
 const BRANCHES: &str = "refs/heads/";
 
-/// Whether the current folder can give a command another partition than `default`.
+/// Whether the current folder or the CI job can give a command another partition than `default`.
 pub fn is_in_checkout() -> bool {
-    Folder::current().is_some()
+    Folder::current().is_some() || Checkout::of_job().is_some()
 }
 
 impl Checkout {
@@ -25,7 +25,7 @@ impl Checkout {
         if !served.has_several_branches() && served.part(DEFAULT_PARTITION).is_some_and(|part| !part.is_removed) {
             return None;
         }
-        let folder = Folder::current()?;
+        let Some(folder) = Folder::current() else { return Self::of_job() };
         let names = folder.branch_names();
         let is_named = |repository: &str| served.parts_of(repository).any(|part| names.contains(&part.branch));
         let unclear: BTreeSet<&String> =
@@ -41,7 +41,15 @@ impl Checkout {
                 .filter(|path| !path.is_empty() && folder.root.join(path).exists())
                 .cloned()
                 .collect(),
+            is_only_job: false,
         })
+    }
+
+    fn of_job() -> Option<Self> {
+        let address = variable("CI_PROJECT_URL")
+            .or_else(|| Some(format!("{}/{}", variable("GITHUB_SERVER_URL")?, variable("GITHUB_REPOSITORY")?)))?;
+        let head = Head { names: vec![branch_of_job(None)?], ..Head::default() };
+        Some(Self { remotes: vec![("origin".to_owned(), address)], head, is_only_job: true, ..Self::default() })
     }
 }
 
@@ -93,7 +101,7 @@ impl Folder {
             }
             other => other.trim_start_matches("ref: ").to_owned(),
         };
-        let Some(own) = head.strip_prefix(BRANCHES) else { return Vec::from_iter(branch_of_job(&head)) };
+        let Some(own) = head.strip_prefix(BRANCHES) else { return Vec::from_iter(branch_of_job(Some(&head))) };
         let tracked = configured(&self.root, "branch", "merge").into_iter().filter(|(name, _)| name == own);
         std::iter::once(own.to_owned()).chain(tracked.map(|(_, upstream)| upstream.trim_start_matches(BRANCHES).to_owned())).collect()
     }
@@ -112,8 +120,8 @@ impl Folder {
 }
 
 /// The branch for which GitLab CI or an action runs. It does not count if the job has checked out another commit.
-fn branch_of_job(commit: &str) -> Option<String> {
-    let is_checked_out = |name: &str| variable(name).is_none_or(|own| own == commit);
+fn branch_of_job(commit: Option<&str>) -> Option<String> {
+    let is_checked_out = |name: &str| variable(name).zip(commit).is_none_or(|(own, commit)| own == commit);
     let of_gitlab = variable("CI_COMMIT_BRANCH").filter(|_| is_checked_out("CI_COMMIT_SHA"));
     of_gitlab.or_else(|| variable("GITHUB_REF").filter(|_| is_checked_out("GITHUB_SHA"))?.strip_prefix(BRANCHES).map(str::to_owned))
 }

@@ -7,6 +7,7 @@ use super::*;
 ///
 /// In a command, `@PARTITION` is a stored target, and `@new` a new one. A checkout has its repository, and then: `on:BRANCH` for its
 /// branch and its upstream, `BRANCH+N` for N commits ahead (`-`: also behind), and whether it `lacks` the files or has `made` them.
+/// A `job` has no checkout.
 const CASES: &str = "
     set apps/a                  |                                  | default
     set apps/a --branch=staging |                                  | staging
@@ -33,6 +34,11 @@ const CASES: &str = "
     set apps/a                  | a/gitops                         | !several branches
     set apps/a                  | a/gitops on:fix main+1 staging+4 | default
     set apps/a                  | a/gitops on:fix main+4 staging+1 | !several branches
+    set apps/a                  | a/gitops main+3                  | !several branches
+    set apps/a                  | a/gitops on:staging job          | staging
+    set apps/a                  | a/gitops on:fix job              | default
+    set apps/a                  | a/infra on:main job              | default
+    set apps/a                  | a/shop on:staging job            | default
     set apps/a                  | a/shop on:staging lacks          | default
     set apps/a                  | a/shop on:staging made           | default
     set apps/a --branch=staging | a/shop on:main lacks             | staging
@@ -113,6 +119,7 @@ fn checkout(text: &str) -> Option<Checkout> {
             checkout.head.distances.insert(branch.into(), distance);
         } else {
             checkout.files = if word == "made" { Presence::Generated } else { Presence::Absent };
+            checkout.is_only_job = word == "job";
             checkout.folders.clear();
         }
     }

@@ -23,8 +23,8 @@ use crate::screen::Screen;
 /// Leaves room for a number in the name of a partition.
 const NAME_MAX: usize = 60;
 const ONE_TOKEN: &str = "Muster has one token for all its repositories, so the user of that token must be able to write to this one.";
-pub const TOKEN_STAYS: &str =
-    "FORGE_TOKEN is NOT stored. To replace Muster's token, run `muster setup` in the checkout of its first repository.";
+pub const TOKEN_STAYS: &str = "FORGE_TOKEN is NOT stored. To replace Muster's token, run `muster setup` in the checkout of its first repository. \
+     If that one is removed, change forge_token in muster.toml.";
 
 pub struct Join<'j> {
     pub client: &'j Client,
