@@ -5679,11 +5679,11 @@
   killers: [answers::only_the_run_of_the_target_branch_counts_on_gitea]
 
 - id: R-apply-schedule-gitlab
-  what: "a scheduled job replaces no result"
+  what: "a scheduled job counts only by its own name"
   file: crates/adapters/src/forge/gitlab/statuses.rs
-  text: "started.contains(&status.name)"
-  replacement: "started.is_empty()"
-  killers: [answers::a_scheduled_job_of_gitlab_replaces_no_result_of_another_pipeline]
+  text: "Some(pipeline.id) == status.pipeline_id"
+  replacement: "Some(pipeline.id) == status.pipeline_id && false"
+  killers: [apply::schedules::a_scheduled_job_counts_only_by_its_own_name]
 
 - id: R-apply-trigger
   what: "a trigger counts by all pipelines below it"

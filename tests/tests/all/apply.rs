@@ -3,6 +3,7 @@
 mod accesses;
 mod guards;
 mod rollbacks;
+mod schedules;
 mod values;
 
 use local::gitlab::PipelineStatus;

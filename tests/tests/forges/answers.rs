@@ -69,6 +69,7 @@ async fn a_trigger_of_gitlab_counts_by_the_pipelines_below_it() {
     let flux = json!({ "id": 9, "name": "flux", "status": "success", "description": "dependency not ready", "pipeline_id": 1 });
     let answers = vec![
         ("/statuses", json!([job(2, "shop", "success"), job(3, "mail", "success"), job(4, "hidden", "success"), flux])),
+        ("source=schedule", json!([])),
         ("/1/bridges", json!([trigger(2, "shop", "success"), trigger(3, "mail", "success"), trigger(4, "hidden", "running")])),
         ("/2/jobs", json!([job(20, "apply", "success")])),
         ("/3/bridges", json!([trigger(5, "region", "failed")])),
@@ -108,15 +109,6 @@ async fn only_a_reviewer_who_counts_stops_the_call_to_merge() {
         let answer = answering(ForgeKind::Gitea, answers).await.merge(&project(), 1, "a", "Merge").await;
         assert_eq!(matches!(answer, Ok(MergeAnswer::NeedsPeople { .. })), stops, "{login}, {state}: {answer:?}");
     }
-}
-
-#[tokio::test]
-async fn a_scheduled_job_of_gitlab_replaces_no_result_of_another_pipeline() {
-    let job = |id: u64, name: &str, status: &str| json!({ "id": id, "name": name, "status": status, "pipeline_id": id / 10 });
-    let jobs = [job(10, "apply", "failed"), job(11, "nightly", "manual"), job(20, "apply", "success"), job(21, "nightly", "success")];
-    let answers = vec![("/statuses", json!(jobs)), ("source=schedule", json!([{ "id": 2, "status": "success" }])), ("/bridges", json!([]))];
-    let checks = answering(ForgeKind::GitLab, answers).await.branch_checks(&project(), "a").await.expect("an answer");
-    assert_eq!(["apply", "nightly"].map(|name| deciding(&checks, name).map(|check| check.result)), [Some(Failed), Some(Passed)]);
 }
 
 #[tokio::test]

@@ -18,6 +18,7 @@ use crate::forge::{BranchCheck, CheckResult, ForgeError, ForgeResult, ProjectRef
 const PAGES_MAX: usize = 10;
 /// Most pipelines that are read below one trigger. With more, the trigger does not pass.
 const CHILDREN_MAX: usize = 20;
+const SCHEDULE: &str = " (schedule)";
 
 /// A job, a trigger job, or the status of another system.
 #[derive(Deserialize)]
@@ -46,8 +47,14 @@ impl Repository<'_> {
     /// After a fast-forward, the commit also has the jobs of its merge request. The filter `ref` leaves them out.
     pub async fn branch_checks(&self, commit: &str) -> ForgeResult<Vec<BranchCheck>> {
         let of_branch = ("ref", self.project.target_branch.as_str());
-        let all = self.pages("list commit statuses", &format!("repository/commits/{commit}/statuses"), &[of_branch]).await?;
-        let mut statuses = newest(self.without_scheduled_repeats(commit, all).await?);
+        let all: Vec<Status> = self.pages("list commit statuses", &format!("repository/commits/{commit}/statuses"), &[of_branch]).await?;
+        let mut schedules: Vec<Pipeline> = Vec::new();
+        if all.iter().any(|status| status.pipeline_id.is_some()) {
+            schedules = self.pages("list pipelines", "pipelines", &[("sha", commit), ("source", "schedule")]).await?;
+        }
+        let is_scheduled = |status: &Status| schedules.iter().any(|pipeline| Some(pipeline.id) == status.pipeline_id);
+        let (scheduled, usual): (Vec<_>, Vec<_>) = all.into_iter().partition(is_scheduled);
+        let mut statuses = newest(usual);
         let named: Option<BTreeSet<u64>> = statuses.iter().map(|status| status.pipeline_id).collect();
         let pipelines = match named {
             Some(pipelines) => pipelines,
@@ -59,24 +66,33 @@ impl Repository<'_> {
         for pipeline in pipelines {
             statuses.extend(self.of_pipeline(pipeline, "bridges").await?);
         }
-        let mut checks = Vec::new();
+        let (mut checks, of_other_systems) = self.of_schedules(newest(scheduled)).await?;
+        statuses.extend(of_other_systems);
         for status in newest(statuses) {
             checks.extend(self.with_children(status).await?);
         }
         Ok(checks)
     }
 
-    /// A job may only plan when a schedule starts it. So that run does not replace the run of another pipeline.
-    async fn without_scheduled_repeats(&self, commit: &str, mut all: Vec<Status>) -> ForgeResult<Vec<Status>> {
-        if all.iter().all(|status| status.pipeline_id == all[0].pipeline_id) {
-            return Ok(all);
+    /// A job may only plan when a schedule starts it, so it gets its own name. GitLab also puts the status of another system into the
+    /// commit's newest pipeline. Those statuses are returned as they are.
+    async fn of_schedules(&self, mut statuses: Vec<Status>) -> ForgeResult<(Vec<BranchCheck>, Vec<Status>)> {
+        let pipelines: BTreeSet<u64> = statuses.iter().filter_map(|status| status.pipeline_id).collect();
+        let mut jobs = Vec::new();
+        for pipeline in pipelines {
+            jobs.extend(self.of_pipeline(pipeline, "jobs").await?);
+            jobs.extend(self.of_pipeline(pipeline, "bridges").await?);
         }
-        let scheduled: Vec<Pipeline> = self.pages("list pipelines", "pipelines", &[("sha", commit), ("source", "schedule")]).await?;
-        let is_scheduled = |status: &Status| scheduled.iter().any(|pipeline| Some(pipeline.id) == status.pipeline_id);
-        let others = all.iter().filter(|status| !is_scheduled(status) && !matches!(status.status.as_str(), "manual" | "skipped"));
-        let started: BTreeSet<String> = others.map(|status| status.name.clone()).collect();
-        all.retain(|status| !(is_scheduled(status) && started.contains(&status.name)));
-        Ok(all)
+        statuses.retain(|status| jobs.iter().all(|job| job.name != status.name));
+        let mut checks = Vec::new();
+        for job in newest(jobs) {
+            checks.extend(self.with_children(job).await?);
+        }
+        for check in &mut checks {
+            check.long_names.iter_mut().chain([&mut check.name]).for_each(|name| name.push_str(SCHEDULE));
+            check.required_end = Some(SCHEDULE.to_owned());
+        }
+        Ok((checks, statuses))
     }
 
     /// The check, and the jobs of all pipelines below it. A trigger has the worst result of these pipelines.
