@@ -99,6 +99,9 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     for (path, text) in [("apps/rbac.yaml", binding), ("apps/wiki.yaml", "superuser: ben\n")] {
         std::fs::write(olga.checkout.root().join(path), text).expect("it can be written");
     }
+    let before = olga.settings();
+    olga.says(&line.replace("--chat slack", "--dry-run"), 0, "This is a dry run").await;
+    assert_eq!((olga.settings(), olga.rules(), journey.world.count("rule_set").await), (before, None, 0));
     let mut first = olga.command(&line);
     first.env("NOTIFY_URL", format!("{}/hunter2", olga.public_url));
     let done = run(first).await;
