@@ -110,7 +110,7 @@ function stages({ active_batch: batch, oldest_waiting_age_s: oldest }, { waiting
     stage("Waiting", waiting.count > 0 ? `${waiting.count}, the oldest for ${duration(oldest ?? 0)}` : "nothing",
       groupList(waiting, "#/find?status=WAITING")),
     stage("Running", !batch && "nothing", batch && runningBatch(batch, running)),
-    stage("Merged", merged.length === 0 && "nothing lately", merged.map((one, at) => mergedBatch(one, at === 0))));
+    merged.length > 0 && stage("Merged", null, merged.map((one, at) => mergedBatch(one, at === 0))));
 }
 
 /** @param {NonNullable<Lane["search"]>} search */
