@@ -116,14 +116,14 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_c
     let demo = Demo::with_apply_results(&world).await;
     let requests = demo.until_idle().await;
     let (merged, others): (Vec<_>, Vec<_>) = requests.iter().partition(|one| one["status"] == "MERGED");
-    assert_eq!((merged.len(), others.len()), (18, 1), "{others:#?}");
+    assert_eq!((merged.len(), others.len()), (23, 1), "{others:#?}");
 
-    // The bad change has shared its first batch with another one, and its requester reads the error of the CI.
+    // The bad change has shared its first batch with others, and its requester reads the error of the CI.
     let bad = demo.get("ann", &format!("requests/{}", others[0]["operation_id"].as_str().expect("an id"))).await;
     assert_eq!(bad["failed_job"]["lines"], json!(["apps/reports.yaml: the role superuser is forbidden"]), "{bad:#}");
     let batches = demo.get("olga", "batches?partition=apps").await;
     let mut all = batches["batches"].as_array().expect("a list").iter();
-    assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 2), "{batches:#}");
+    assert!(all.any(|batch| batch["code"] == "pipeline_failed" && batch["member_count"] == 6), "{batches:#}");
     assert!(demo.file("apps/shop.yaml").await.contains("tag: v41  # set by the deploy job"));
     assert!(demo.file("apps/reports.yaml").await.contains("role: reader"));
     let holds = demo.get("olga", "holds").await["holds"].take();

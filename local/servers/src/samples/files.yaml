@@ -119,6 +119,22 @@ apps/production/pay.yaml: |
     repository: registry.example.com/pay
     tag: v5
 
+apps/staging/media.yaml: |
+  image:
+    tag: v20
+
+apps/production/media.yaml: |
+  image:
+    tag: v19
+
+apps/staging/orders.yaml: |
+  image:
+    tag: v72
+
+apps/production/orders.yaml: |
+  image:
+    tag: v72
+
 apps/reports.yaml: |
   image:
     repository: registry.example.com/reports
@@ -129,7 +145,7 @@ apps/reports.yaml: |
 apps/search.yaml: |
   image:
     repository: registry.example.com/search
-    tag: v17
+    tag: v16
 
 apps/shop.yaml: |
   image:

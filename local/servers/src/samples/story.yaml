@@ -53,6 +53,8 @@ steps:
              reason: Shorten the receipt, change: {edits: [{path: apps/production/mail.yaml, at: [image, tag], set: v3}]}}
           - {idempotency_key: staging-pay-6, action: change, subject_id: "apps/staging/pay.yaml:image.tag", sequence: 6, sequence_of_place: true,
              reason: Pay by invoice, change: {edits: [{path: apps/staging/pay.yaml, at: [image, tag], set: v6}]}}
+          - {idempotency_key: search-17, action: change, subject_id: "apps/search.yaml:image.tag",
+             reason: Find similar words, change: {edits: [{path: apps/search.yaml, at: [image, tag], set: v17}]}}
           # The apply job fails for this one.
           - {idempotency_key: production-pay-6, action: change, subject_id: "apps/production/pay.yaml:image.tag", sequence: 6, sequence_of_place: true,
              reason: Pay by invoice, change: {edits: [{path: apps/production/pay.yaml, at: [image, tag], set: v6}]}}
@@ -127,6 +129,15 @@ steps:
   - by: ann@example.com
     path: requests
     bodies:
+      # The page opens with the batch of these deploys.
+      - {action: change, subject_id: "apps/staging/media.yaml:image.tag",
+         change: {edits: [{path: apps/staging/media.yaml, at: [image, tag], set: v21}]}}
+      - {action: change, subject_id: "apps/production/media.yaml:image.tag",
+         change: {edits: [{path: apps/production/media.yaml, at: [image, tag], set: v20}]}}
+      - {action: change, subject_id: "apps/staging/orders.yaml:image.tag",
+         change: {edits: [{path: apps/staging/orders.yaml, at: [image, tag], set: v73}]}}
+      - {action: change, subject_id: "apps/production/orders.yaml:image.tag",
+         change: {edits: [{path: apps/production/orders.yaml, at: [image, tag], set: v73}]}}
       # The CI refuses this one.
       - action: change
         subject_id: apps/reports.yaml:database.role
