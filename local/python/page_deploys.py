@@ -20,6 +20,14 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     history = page.get_by_role("region", name="History")
     dialog = page.get_by_role("dialog")
     expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
+    # The first plan has two readings, as after a commit by hand.
+    readings = [{"meaning": meaning, "key": None, "to": to, "values": []} for meaning, to in (("undo_commit", "v11"), ("keep", "v12"))]
+    page.route(re.compile("/values/rollback"), lambda route: route.fulfill(status=409, json={"readings": readings}), times=1)
+    now.get_by_role("button", name="Roll back").click()
+    dialog.get_by_role("button", name="It was a rollback: hold it").click()
+    expect(dialog.filter(has_text="stays v12")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(dialog).to_have_count(0)
     now.get_by_role("button", name="Roll back").click()
     expect(dialog).to_contain_text("v12 → v11")
     expect(dialog).to_contain_text("If this change needs an approval, nothing is held before it is approved.")
@@ -69,6 +77,6 @@ def finds_the_trouble_among_300_services(page: Page) -> None:
     expect(shown).to_have_count(300)
     expect(shown.first).to_have_text(re.compile("^service-299.*failed to apply"))
     expect(page.locator("[aria-label='Roll back: envs/production/service-299.yaml image.tag']")).to_be_in_viewport()
-    page.locator(".choices a", has_text="Production differs 1").press("Enter")
-    expect(shown).to_have_text([re.compile("^service-150.*waits v5.*differs from staging")])
+    page.locator(".choices a", has_text="Production differs (1)").press("Enter")
+    expect(shown).to_have_text([re.compile("^service-150.*→ v5 waits.*differs from staging")])
     look(page, "four environments")

@@ -13,7 +13,7 @@ def sees_a_batch_and_sends_a_burst(page: Page) -> None:
         ["Queue", "Deploys", "Access", re.compile("^Inbox"), "Activity"]
     )
     merged = page.get_by_role("article", name="default").get_by_role("group", name="Merged")
-    expect(merged).to_contain_text(re.compile(r"7 requests → merge request !\d+.*emil@example.com loses warehouse"))
+    expect(merged).to_contain_text(re.compile(r"7 requests → merge request !\d+.*emil@example.com loses access to warehouse"))
     week = page.get_by_role("region", name="The last 7 days")
     expect(week).to_contain_text(re.compile(r"[1-9]\d* requests[1-9]\d* pipelines.* s median time to merge"))
     week.get_by_text("As a table").press("Enter")
@@ -22,6 +22,8 @@ def sees_a_batch_and_sends_a_burst(page: Page) -> None:
     look(page, "queue of the samples")
     with page.expect_response(lambda one: "apps/production/" in (one.request.post_data or "")):
         page.get_by_role("button", name="Send a burst").press("Enter")
+    # The page reads the second part of the burst by itself, or has just read it.
+    expect(page.get_by_role("article", name="apps")).to_contain_text("apps/production/accounts.yaml")
 
 
 def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
@@ -29,7 +31,7 @@ def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
     expect(problems).to_contain_text(re.compile(r"failedapps/staging/checkout.yaml v31 → v32-broken"))
     page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
     expect(page.get_by_role("region", name="Needs attention")).to_contain_text("checkout in staging")
-    expect(page.locator("tbody tr").first).to_have_text(re.compile("^checkout.*v31.*failed v32-broken.*v31"))
+    expect(page.locator("tbody tr").first).to_have_text(re.compile("^checkout.*v31.*→ v32-broken failed.*v31"))
     expect(page.get_by_role("row").filter(has_text="catalog").get_by_role("link")).to_have_text(["v58", "v58"])
     look(page, "deploys")
 

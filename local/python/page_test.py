@@ -34,7 +34,8 @@ def main(arguments: list[str]) -> int:
             page, errors = chromium.new_page(browser, url)
             page.goto(url)
             step(page)
-            if errors:
+            # The browser also reports an expected refusal as an error.
+            if any("status of 409 " not in error for error in errors):
                 sys.exit(f"{step.__name__}: the browser reports errors: {errors}")
             page.context.close()
             print(f"passed: {step.__name__.replace('_', ' ')}", flush=True)
@@ -46,7 +47,7 @@ def reads(page: Page) -> None:
     card = page.get_by_role("article")
     expect(card.get_by_role("heading", level=2)).to_contain_text("default")
     expect(card.get_by_role("group", name="Waiting")).to_contain_text(re.compile("10000, the oldest for .*and 9993 more"))
-    expect(card.get_by_role("group", name="Running")).to_contain_text("ann@example.com gets billing-db")
+    expect(card.get_by_role("group", name="Running")).to_contain_text("ann@example.com gets access to billing-db")
     expect(card.get_by_role("link", name="merge request !1")).to_have_attribute("href", re.compile("/-/merge_requests/1$"))
     look(page, "long queue")
     card.get_by_role("link", name="Batch 1", exact=True).click()
@@ -91,8 +92,7 @@ def uses_the_keyboard(page: Page) -> None:
     batch = page.get_by_role("link", name="Batch 1", exact=True)
     batch.focus()
     # The page replaces its content every few seconds. A link must keep the keyboard focus.
-    batch.evaluate("link => link.dataset.old = ''")
-    expect(page.locator("[data-old]")).to_have_count(0)
+    read_again(page)
     expect(batch).to_be_focused()
     page.keyboard.press("Enter")
     heading = page.get_by_role("heading", level=1)
@@ -168,7 +168,7 @@ def switches_between_persons(page: Page) -> None:
     expect(page.get_by_role("heading", level=1)).to_have_text("Deploys")
     page.get_by_role("navigation").get_by_role("link", name="Queue").click()
     lane = page.get_by_role("article", name="default")
-    expect(lane).to_contain_text(re.compile("7 requests.*ann@example.com gets dashboards.*and 4 more"))
+    expect(lane).to_contain_text(re.compile("7 requests.*ann@example.com gets access to dashboards.*and 4 more"))
     expect(lane).not_to_contain_text("greta")
     expect(page.get_by_role("button", name=re.compile("Release|Pause"))).to_have_count(0)
     failed = page.get_by_role("list", name="Failed requests").get_by_role("link", name="apps/reports.yaml")

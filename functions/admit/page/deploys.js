@@ -8,7 +8,7 @@ import { ago, command, element, empty, link, panel, screenOf, table } from "must
 import { field, searchForm, textInput } from "muster/forms.js";
 import { releaseButton, rollbackButton } from "muster/rollback.js";
 import { repositoryOf, withRepository } from "muster/titles.js";
-import { failedLine, historyAddress, historyView, holdLine, shownValue, valueStates } from "muster/values.js";
+import { historyAddress, historyView, holdLine, shownValue, valueStates } from "muster/values.js";
 import { state } from "muster/words.js";
 
 /** @import { Environment, PresentValue, Request, ValueRow } from "muster/answers.js" */
@@ -126,7 +126,8 @@ function attentionLine({ row, environment, value }) {
   const applied = value.apply && failsToApply(value) && applyInWords(value.apply);
   return element("li", {}, element("strong", {}, link(historyAddress(value), `${nameOf(row)}${environment && ` in ${environment}`}`)),
     applied && [applied.label, shownValue(value), applied.sentence],
-    failed && [failedLine(failed), element("span", { class: "quiet" }, "was not merged, so ", shownValue(value), " stays")],
+    failed && element("div", { class: "quiet" }, state("failed", "bad"), " ", link(`#/request/${failed.id}`, failed.value ?? "A change"),
+      ` by ${failed.by} was not merged`, value.value && `, so ${value.value} stays`),
     holdLine(value), applied && value.may_hold && rollbackButton(value), releaseButton(value));
 }
 
@@ -157,7 +158,7 @@ async function servicesView(query) {
   ];
   const chosen = choices.find(({ name }) => name === only) ?? choices[0];
   const filters = choices.filter((one) => one === chosen || one.rows.length > 0).map((one) =>
-    link(withQuery("#/deploys", { search, cursor, only: one.name }), `${one.text} ${one.rows.length}`,
+    link(withQuery("#/deploys", { search, cursor, only: one.name }), `${one.text} (${one.rows.length})`,
       { "aria-current": String(one === chosen) }));
   const none = search || only
     ? empty("No service fits.")

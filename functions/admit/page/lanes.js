@@ -41,7 +41,7 @@ function stateOf(partition, lane) {
 function requestLine(request) {
   const address = `#/request/${request.operation_id}`;
   if (request.action === "change") return [link(address, request.values?.[0]?.path ?? request.subject_id), " ", firstArrow(request.values)];
-  const effect = `${request.action === "grant" ? "gets" : "loses"} ${request.target_key}`;
+  const effect = `${request.action === "grant" ? "gets" : "loses"} access to ${request.target_key}`;
   return [link(address, request.subject_id), " ", element("span", {}, effect)];
 }
 
@@ -166,6 +166,6 @@ export function laneOf(partition, given, holds, failed) {
   return element("article", { class: "card lane", "aria-label": key },
     element("div", { class: "buttons" }, element("h2", {}, link(`#/partition/${key}`, key)), stateOf(partition, lane),
       element("span", { class: "quiet" }, `${partition.project}, branch ${partition.target_branch}`), pauseOrResume(partition)),
-    stops(partition, lane.running?.note), stages(partition, lane), lane.search && searchOf(lane.search),
+    stops(partition, lane.running?.note), lane.search && searchOf(lane.search), stages(partition, lane),
     partition.not_applied && backlogLine(partition.not_applied), problems(holds, failed));
 }

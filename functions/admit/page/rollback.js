@@ -12,6 +12,7 @@ import { fill } from "muster/header.js";
 /** So many characters of a value fit a button. */
 const SHORT_VALUE = 16;
 const UNDO = "Undo the rollback";
+const UNDO_HELD = "Undo the held change";
 /** What a commit by hand can have meant. @type {Record<string, string>} */
 const READINGS = {
   undo_commit: "It was a mistake: undo it", go_further: "It was a rollback: go further", keep: "It was a rollback: hold it",
@@ -97,10 +98,10 @@ async function confirmPlan(wanted, query) {
   });
 }
 
-/** @param {PresentValue} value */
-export function rollbackButton(value) {
-  return button("Roll back…", { class: "danger", "aria-label": `Roll back: ${nameOf(value)}` }, () =>
-    confirmPlan("Roll back", queryOf(value)));
+/** @param {PresentValue} value @param {boolean} [undoesHold] it would bring back the value that a hold has replaced */
+export function rollbackButton(value, undoesHold) {
+  const verb = undoesHold ? UNDO_HELD : "Roll back";
+  return button(`${verb}…`, { class: "danger", "aria-label": `${verb}: ${nameOf(value)}` }, () => confirmPlan(verb, queryOf(value)));
 }
 
 /** @param {PresentValue} value @param {HistoryEntry} entry an earlier change @param {boolean} wasRolledBack */
@@ -120,7 +121,7 @@ export async function undoButton({ status, action, operation_id }, isHeld) {
   if (status !== "MERGED" || action !== "change") return null;
   const query = { request: operation_id };
   const plan = await readSeldom("values/rollback", query).catch(() => null);
-  const otherwise = isHeld ? "Undo the held change" : "Roll back";
+  const otherwise = isHeld ? UNDO_HELD : "Roll back";
   const verb = plan?.undoes_rollback ? UNDO : otherwise;
   return plan && button(`${verb}…`, { id: "undo", class: "danger" }, () => confirmPlan(verb, query));
 }

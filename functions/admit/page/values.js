@@ -29,13 +29,8 @@ function shortCommit(id) {
 /** @param {WaitingValue} one @param {HTMLElement} label */
 function changeLine(one, label) {
   const address = `#/${one.is_proposal ? "proposals" : "request"}/${one.id}`;
-  return element("div", { class: "quiet" }, label, " ",
-    element("a", { href: address }, one.value === null ? "a change" : code(one.value)), element("span", { class: "by" }, ` by ${one.by}`));
-}
-
-/** @param {WaitingValue} one */
-export function failedLine(one) {
-  return changeLine(one, state("failed", "bad"));
+  return element("div", { class: "quiet" }, "→ ", element("a", { href: address }, one.value === null ? "a change" : code(one.value)), " ",
+    label, element("span", { class: "by" }, ` sent by ${one.by}`));
 }
 
 /** @param {PresentValue} value */
@@ -48,7 +43,7 @@ export function holdLine(value) {
 /** Whether it is applied, and the changes that have failed or wait. @param {PresentValue} value */
 export function valueStates({ apply, failed = [], waiting }) {
   return [
-    apply && applyInWords(apply).label, ...failed.map(failedLine),
+    apply && applyInWords(apply).label, ...failed.map((one) => changeLine(one, state("failed", "bad"))),
     ...waiting.map((one) => changeLine(one, state(one.is_proposal ? "needs approval" : "waits", "none"))),
   ];
 }
@@ -67,28 +62,36 @@ export function shownValue(value) {
   return value.value === null ? "not shown" : code(value.value);
 }
 
-/** @param {PresentValue} value */
-function presentRow(value) {
+/** Whether a held change has returned to a value that its key had before. @param {HistoryEntry} entry @param {HistoryEntry[]} changes */
+function isRollback(entry, changes) {
+  return entry.is_hold && changes.slice(changes.indexOf(entry) + 1).some(({ key, old }) => key === entry.key && old === entry.new);
+}
+
+/** @param {PresentValue} value @param {HistoryEntry[]} changes */
+function presentRow(value, changes) {
+  const last = changes.find(({ key, operation_id }) => key === value.key && operation_id === value.operation_id);
+  const undoesHold = value.holds.length > 0 && last?.is_hold && last.old !== last.new && !isRollback(last, changes);
   const mayAct = value.may_hold && value.key !== "";
   return element("li", {},
     element("div", {}, value.key && [element("a", { href: historyAddress(value) }, code(value.key)), " "],
       element("span", { class: "present" }, shownValue(value)), valueDetails(value)),
-    element("div", { class: "buttons" }, releaseButton(value), mayAct && rollbackButton(value),
+    element("div", { class: "buttons" }, releaseButton(value), mayAct && rollbackButton(value, undoesHold),
       mayAct && value.holds.length === 0 && value.value !== null && holdButton(value)));
 }
 
 /** @param {HistoryEntry} entry @param {PresentValue[]} present @param {HistoryEntry[]} changes */
 function historyRow(entry, present, changes) {
   const value = present.find(({ key }) => key === entry.key);
-  const title = [present.length > 1 && `${entry.key} `, arrow(entry)];
+  const isFirst = !entry.operation_id && entry.new !== null && entry.old === entry.new;
+  const title = [present.length > 1 && `${entry.key} `, isFirst ? code(String(entry.new)) : arrow(entry)];
   const own = changes.filter(({ key }) => key === entry.key);
   const next = own[own.indexOf(entry) - 1];
   const isOther = entry.new === null ? Boolean(next && entry.merge_sha) : entry.new !== value?.value;
-  const wasRolledBack = next?.is_hold && own.slice(own.indexOf(entry)).some(({ old }) => old === next.new);
+  const wasRolledBack = next && isRollback(next, changes);
   const back = value?.may_hold && value.key !== "" && isOther && returnButton(value, entry, wasRolledBack);
   if (!entry.operation_id) {
     const commit = entry.merge_sha && ["commit ", shortCommit(entry.merge_sha)];
-    return row(title, [`by ${entry.by ?? "another commit"}`, commit, ["found ", ago(entry.at)]], back);
+    return row(title, [isFirst ? "read from Git" : `by ${entry.by ?? "another commit"}`, commit, ["found ", ago(entry.at)]], back);
   }
   return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
     ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
@@ -104,7 +107,7 @@ export async function historyView(query) {
   const { present, changes, next_cursor } = await read("values/history", { path, key, target, cursor: query.get("cursor") });
   return screenOf(withRepository(String(path), present[0]),
     key && link(historyAddress({ path: String(path), target_key: target }), "All keys of the file"),
-    panel("Now", null, rows(present.map(presentRow))),
+    panel("Now", null, rows(present.map((value) => presentRow(value, changes)))),
     panel("History", null, rows(changes.map((entry) => historyRow(entry, present, changes)), "There are no older changes.")),
     nextPage("Older changes", next_cursor && { cursor: next_cursor }));
 }
