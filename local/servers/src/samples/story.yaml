@@ -36,7 +36,6 @@ steps:
         # `apply_job.rs` reports this check. No other file waits for one.
         apply_checks: ["apps/production/pay.yaml=deploy/pay"]
       - {action: adopt, reason: the accesses that people gave by hand, partition: default}
-      - {action: adopt, reason: the versions that are deployed, partition: apps, only_values: true}
       - {action: set_rules, reason: owners approve grants, partition: default, "on": true}
 
   # Two rounds of deploys give the files a history.
@@ -86,6 +85,7 @@ steps:
   - by: olga@example.com
     path: ops
     bodies:
+      - {action: adopt, reason: the versions that are deployed, partition: apps, only_values: true}
       - {action: pause, reason: the samples are being sent, partition: default}
       - {action: pause, reason: the samples are being sent, partition: apps}
 
