@@ -37,7 +37,7 @@ enum Unnamed {
 }
 
 impl WhichAccesses {
-    /// One order for each partition. There is at least one.
+    /// One order for each partition. For [`Unnamed::OfCheckout`], there is exactly one.
     async fn orders(self, client: &Client, unnamed: Unnamed, screen: &Screen) -> Result<Vec<(orders::Adopt, Label)>, Failure> {
         if let Some(target) = self.target {
             let label = self.repository.of_target(client, &target).await?;
@@ -66,6 +66,11 @@ impl WhichAccesses {
 /// A partition that cannot be read does not hide the others.
 pub async fn drift(client: &Client, which: WhichAccesses, screen: &Screen) -> Result<(), Failure> {
     let all = which.orders(client, Unnamed::All, screen).await?;
+    if all.is_empty() {
+        let answer = json!({ "action": "drift", "outcome": "done", "partitions": [] });
+        screen.answer(&answer, |screen| screen.say("All partitions are removed, so there is nothing to compare."));
+        return Ok(());
+    }
     let has_several = all.len() > 1;
     let mut first: Option<Value> = None;
     let mut views = Vec::new();

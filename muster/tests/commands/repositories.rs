@@ -202,6 +202,8 @@ async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
     two.outside(set, 2, "add --repo acme/access").await;
     two.outside(&format!("{set} --repo acme/old --wait"), 0, "acme/access (branch main)").await;
     two.outside("offboard ben -m left --dry-run", 0, "vpn").await;
+    two.outside("partition remove second -m over --yes", 0, "Removed").await;
+    two.outside("drift", 0, "nothing to compare").await;
 }
 
 #[tokio::test]

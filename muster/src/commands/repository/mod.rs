@@ -92,14 +92,15 @@ impl WhichRepository {
         Ok(served.label(served.home()))
     }
 
-    /// The open partitions with accesses that fit the options. If there is none, it is one without accesses.
+    /// The open partitions with accesses that fit the options. If there is none, it is one without accesses, unless all are removed.
     pub fn with_accesses(&self, served: &Served) -> Result<Vec<String>, Failure> {
         let names = self.named(served)?.map_or_else(|| served.names(), |name| vec![name]);
         let mut parts: Parts<'_> = names.into_iter().flat_map(|name| served.parts_of(name)).collect();
         parts.retain(|part| is_open(part) && self.branch.as_ref().is_none_or(|branch| part.branch == *branch));
         parts.sort_by_key(|part| (!keeps_accesses(part), part.partition != DEFAULT_PARTITION));
         parts.truncate(parts.iter().filter(|part| keeps_accesses(part)).count().max(1));
-        if parts.is_empty() {
+        let are_all_removed = served.names().is_empty() && !served.0.partitions.is_empty();
+        if parts.is_empty() && (self.is_given() || !are_all_removed) {
             return Ok(vec![self.to_adopt(served)?]);
         }
         Ok(parts.iter().map(|part| part.partition.clone()).collect())
