@@ -32,14 +32,22 @@ pub(super) async fn record_all(relay: &Relay, moved: &Moved<'_>, partitions: &[P
     if moved.from.is_none() {
         return Ok(());
     }
+    // The stored targets need no forge, so they become due also if it fails.
+    let mut result = Ok(());
     for partition in partitions {
         let places = partition.settings.layout().places().into_owned();
         let only = Only { prefixes: &partition.settings.allowed_prefixes, ..Only::default() };
-        let mut all = Survey::begin(moved.project.at(&*relay.forge, moved.head), &places, only).await?.targets();
+        let mut all = match Survey::begin(moved.project.at(&*relay.forge, moved.head), &places, only).await {
+            Ok(survey) => survey.targets(),
+            Err(error) => {
+                result = Err(EffectError::Forge(error));
+                Default::default()
+            }
+        };
         all.extend(targets::all_of(&relay.store, &partition.key).await?);
         postponed::compare_later(&relay.store, partition, all.into_iter().map(|target| (target, None)).collect(), 0).await?;
     }
-    Ok(())
+    result
 }
 
 /// Makes the comparisons that were due at `read_at`, before the forge was asked for the head.

@@ -22,6 +22,7 @@ const PATH_BYTES_MAX: usize = 1_024;
 /// Returns the half moves for the next position.
 pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMove>, EffectError> {
     let Scope { relay, moved, position, .. } = scope;
+    Box::pin(values::first::drop_renamed(scope)).await?;
     let moves = Moves::find(scope, spans).await?;
     let mut files = list(scope, spans, &moves).await?;
     if let Some(done) = &position.done_part {

@@ -152,7 +152,11 @@ impl<'r> Reading<'r> {
         let scope = Scope { relay: self.relay, moved, position: &self.position, recent: &self.recent, partitions: &partitions };
         let spans = skipped.if_failed("the list of changed files", scope.spans().await)?;
         let spans = spans.unwrap_or(Spans { has_gap: true, ..Spans::default() });
-        Ok(skipped.if_failed("the changed files", changed::follow(scope, &spans).await)?.unwrap_or_default())
+        if let Some(half_moves) = skipped.if_failed("the changed files", changed::follow(scope, &spans).await)? {
+            return Ok(half_moves);
+        }
+        skipped.if_failed("the new targets", super::accesses::record_all(self.relay, moved, &partitions).await)?;
+        Ok(self.position.half_moves.clone())
     }
 
     async fn list(&self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {

@@ -172,7 +172,6 @@ impl Relay {
                 let values =
                     Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first, &batch.secrets)))
                         .await?;
-                Box::pin(branch::values::first::yield_to(&self.store, &batch.partition, &values)).await?;
                 let values = Box::pin(self.with_inner_keys(&batch.partition, &places, &first, values, &batch.secrets)).await?;
                 let Rendered { expelled, idle, learnt, .. } = first;
                 let transaction = RecordRender {

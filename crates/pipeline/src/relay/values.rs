@@ -82,6 +82,7 @@ impl Relay {
         let outer: Vec<ValueChange> = changes.iter().filter(|change| !change.changes_nothing()).cloned().collect();
         let paths = outer.iter().map(|change| change.path.as_str()).collect();
         let present = Present::in_files(&self.store, key, &paths).await?;
+        let present = crate::branch::values::first::without_renamed(&self.store, present, &outer).await?;
         for file in &rendered.files {
             let is_listed = |known: &Landed| changes.iter().any(|change| change.path == known.path && change.key == known.key);
             let inner: Vec<&Landed> =

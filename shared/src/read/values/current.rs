@@ -75,3 +75,10 @@ const LIST_FILES_AFTER_BATCH: &str = "/* values.list_files_after_batch */ SELECT
 pub async fn files_after_batch(store: &Store, batch: BatchId, found_by: Moment) -> Result<Vec<String>, StoreError> {
     store.rows(LIST_FILES_AFTER_BATCH, (batch, found_by)).await
 }
+
+const LIST_FILES_OF_BATCH: &str = "/* values.list_files_of_batch */ \
+    SELECT DISTINCT path FROM value_change FORCE INDEX (PRIMARY) WHERE batch_id = ? AND operation_id < 'outside'";
+
+pub async fn files_of_batch(store: &Store, batch: BatchId) -> Result<Vec<String>, StoreError> {
+    store.rows(LIST_FILES_OF_BATCH, (batch,)).await
+}

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::paths::check_path;
 
 /// Keys of one file.
-const KEYS_MAX: usize = 50;
+const KEYS_MAX: usize = 2_000;
 /// The first of these keys that tells a list item from the others selects it.
 const SELECTORS: [&str; 3] = ["name", "alias", "chart"];
 

@@ -9,11 +9,11 @@ use model::decide::route::{NO_TARGET, no_target_in};
 use model::decide::values::changed::Landed;
 use model::decide::values::recording::{KEY_BYTES_MAX, ValueChange};
 use model::decide::values::{Kept, deployed, found};
-use model::ids::{PartitionKey, TargetKey};
+use model::ids::TargetKey;
 use model::paths::{included, is_allowed};
 use shared::StoreError;
-use shared::read::partitions::{Partition, partition};
-use shared::read::values::current::RowId;
+use shared::read::partitions::Partition;
+use shared::read::values::current::{self, RowId};
 use shared::read::values::{HISTORY_MAX, Present, rollbacks};
 use shared::read::{siblings, targets};
 use shared::store::Store;
@@ -23,6 +23,7 @@ use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 use super::contents::Contents;
 use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, outrun};
 use crate::branch::changed::PART_FILES;
+use crate::branch::spans::Scope;
 use crate::branch::{ChangedFile, Moved, follow, position};
 use crate::forge::{At, Depth, Kind, ProjectRef};
 use crate::relay::{EffectError, Relay};
@@ -145,11 +146,11 @@ impl Recorder<'_> {
         let mut commits = Vec::new();
         for path in wanted {
             let Some(text) = self.contents.text(head, &path) else { continue };
-            // A batch that is underway would not record its change of a key that it does not know.
-            if rows.iter().any(|row| row.path == path && row.is_underway) {
-                continue;
-            }
             let mut keys = deployed::keys(&path, text);
+            // A batch that is underway would not record its change of a key that it does not know.
+            for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
+                keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));
+            }
             keys.retain(|key| has_short_name(key) && !present.iter().any(|known| known.path == path && is_same_value(known, key)));
             let values = found(&places, &path, Some(text), &Vec::from_iter(&keys), &partition.settings.secrets);
             let shown = keys.into_iter().zip(values).filter(|(_, value)| matches!(value, Kept::Value(_)));
@@ -181,25 +182,47 @@ pub(super) async fn rows_of_commits(store: &Store, known: &Landed) -> Result<Opt
     Ok(is_of_commits.then(|| history.into_iter().map(|change| (change.batch_id, change.entry, change.number)).collect()))
 }
 
-/// A job can name a found key in another way. Its name then replaces the found one, so that one value has one history.
-pub(crate) async fn yield_to(store: &Store, key: &PartitionKey, changes: &[ValueChange]) -> Result<(), StoreError> {
-    let paths = changes.iter().map(|change| change.path.as_str()).collect();
-    let mut replaced = BTreeSet::new();
-    for known in Present::in_files(store, key, &paths).await? {
-        let renames = |change: &ValueChange| {
-            let is_other_name = change.path == known.path && change.key != known.key && matches!(change.old, Kept::Value(_));
-            is_other_name && change.place.as_ref().is_some_and(|place| is_same_value(&known, place))
-        };
-        if known.operation_id.is_none() && changes.iter().any(renames) {
-            replaced.extend(rows_of_commits(store, &known).await?.unwrap_or_default());
+/// Whether a request that changes this place has another name for a key that a commit has set last.
+fn is_renamed(known: &Landed, path: &str, key: &str, place: Option<&Edit>, old: &Kept) -> bool {
+    let is_other_name = known.operation_id.is_none() && known.path == path && known.key != key && matches!(old, Kept::Value(_));
+    is_other_name && place.is_some_and(|place| is_same_value(known, place))
+}
+
+/// Leaves out the keys that [`drop_renamed`] deletes if these changes are merged.
+pub(crate) async fn without_renamed(store: &Store, present: Vec<Landed>, changes: &[ValueChange]) -> Result<Vec<Landed>, StoreError> {
+    let mut staying = Vec::new();
+    for known in present {
+        let has_other_name = changes.iter().any(|one| is_renamed(&known, &one.path, &one.key, one.place.as_ref(), &one.old));
+        if !has_other_name || rows_of_commits(store, &known).await?.is_none() {
+            staying.push(known);
         }
     }
-    if !replaced.is_empty()
-        && let Some(partition) = partition(store, key).await?
-    {
-        let head = position(store, &ProjectRef::of(&partition.settings)).await?.head_sha;
-        // After a refusal both names stay, and both get each change.
-        let _ = store.run(&RecordFound { replaced, ..transaction(store, &partition, head.as_deref()).await? }).await?;
+    Ok(staying)
+}
+
+/// A job can name a found key in another way. After its merge, its name replaces the found one, so that one value has one history.
+pub(in crate::branch) async fn drop_renamed(scope: Scope<'_>) -> Result<(), StoreError> {
+    let store = &scope.relay.store;
+    let Some(partition) = scope.partitions.first() else { return Ok(()) };
+    let mut files = Vec::new();
+    for batch in scope.recent {
+        if batch.ended_at.is_some() {
+            files.extend(current::files_of_batch(store, batch.id).await?);
+        }
+    }
+    let paths: BTreeSet<&str> = files.iter().map(String::as_str).collect();
+    let present = Present::in_files(store, &partition.key, &paths).await?;
+    let mut replaced = BTreeSet::new();
+    for known in &present {
+        let has_other_name =
+            present.iter().any(|one| one.operation_id.is_some() && is_renamed(known, &one.path, &one.key, one.place.as_ref(), &one.old));
+        if has_other_name {
+            replaced.extend(rows_of_commits(store, known).await?.unwrap_or_default());
+        }
+    }
+    if !replaced.is_empty() {
+        // If the position has moved, another read does the same.
+        let _ = store.run(&RecordFound { replaced, ..transaction(store, partition, scope.moved.from).await? }).await?;
     }
     Ok(())
 }

@@ -29,7 +29,10 @@ async fn adopt_finds_the_tags_and_a_new_service_appears_by_itself() {
     assert_eq!(history(&journey).await, ["image.|tag v1 v2"]);
 
     // The job has another name for the same value.
-    landed(&journey, job(3, &[("image", "shop:v3")])).await;
+    let operation = sent(&journey, job(3, &[("image", "shop:v3")])).await;
+    journey.armed(journey.claimed().await).await;
+    assert_eq!(history(&journey).await, ["image.|tag v1 v2"]);
+    assert_ends(&journey, &operation, "MERGED").await;
     by_hand(&journey, "main", "image: shop:v4\n").await;
     follow_all(&journey.relay).await;
     assert_eq!(history(&journey).await, ["image shop:v3 shop:v4", "image shop:v2 shop:v3"]);
