@@ -80,9 +80,9 @@ async fn the_patterns_of_a_branch_decide_what_is_shown_and_stored() {
     let journey = shop().await;
     push(&journey, &[(SHOP, "pin: early0\ncode: hunter0\ncodes: [a]\ntoken: blue\n")]).await;
     let early = landed(&journey, by_person(&[("pin", "early1")])).await;
-    let split = order(&journey, "split_partition", json!({ "partition": "other", "from": "default", "folders": ["apps/other/"] })).await;
+    let split = order(&journey, "split_partition", json!({ "partition": "other", "from": "default", "folders": ["access/other/"] })).await;
     assert_eq!(split["outcome"], "done", "{split}");
-    let patterns = json!({ "partition": "other", "secret_values": ["pin", "apps/:code*"], "plain_values": "token" });
+    let patterns = json!({ "partition": "other", "secret_values": ["pin", "access/:code*"], "plain_values": "token" });
     assert_eq!(order(&journey, "set_partition", patterns).await["outcome"], "done");
 
     let refused = sent(&journey, edit("was", json!({ "at": ["code"], "set": "hunter1", "was": "hunter2" }))).await;
