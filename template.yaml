@@ -1056,7 +1056,7 @@ Resources:
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
       Schema: 50
-      Grants: "ba7763d89f5c"
+      Grants: "5484d03b1e3e"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
       # DependsOn cannot have a condition.

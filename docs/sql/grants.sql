@@ -76,7 +76,7 @@ GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muste
 GRANT INSERT ON muster.hand_edit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE (author, is_confirmed, version) ON muster.hand_edit TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.due_comparison TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT INSERT, UPDATE ON muster.due_comparison TO 'muster_admit'@'%';
+GRANT INSERT, UPDATE, DELETE ON muster.due_comparison TO 'muster_admit'@'%';
 
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_ops'@'%';

@@ -49,7 +49,7 @@ pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: I
         comparisons.extend(searched.map(|one| Comparison::of(id.clone(), one.key.clone(), target.clone())));
     }
     open.retain(|one| comparisons.iter().any(|comparison| comparison.partition_key == one.key));
-    store.run(&NoteComparison::Due { comparisons, delay_s: 0 }).await?;
+    store.run(&NoteComparison::Due { comparisons: comparisons.clone(), delay_s: 0 }).await?;
     for partition in &open {
         if let Some(rounds) = &state.rounds
             && has_time()
@@ -59,6 +59,7 @@ pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: I
     }
     while comparisons::is_open(store, &id).await? {
         if !has_time() {
+            store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
             return Ok(false);
         }
         tokio::time::sleep(PAUSE).await;

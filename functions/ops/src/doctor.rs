@@ -127,7 +127,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             ));
         }
         checks.extend(stalls::examine(&relay.store).await?);
-        checks.extend(accesses::examine(&relay.store).await?);
+        checks.extend(accesses::examine(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         checks.extend(persons::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {

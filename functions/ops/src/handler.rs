@@ -35,6 +35,7 @@ mod renamed;
 mod reopen;
 mod retention;
 mod rules;
+mod sample;
 mod sequence;
 mod split;
 mod stalls;

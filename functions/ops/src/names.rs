@@ -69,7 +69,7 @@ pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     if answer.is("refused") {
         return Ok(answer);
     }
-    let kept_ends = linked::bring_back(store, &all, &link.command).await?;
+    let kept_ends = linked::bring_back(store, &all, None, &link.command).await?;
     let is_locked_out = !locked_out(store, &[link.person.as_str()]).await?.is_empty();
     Ok(answer.and(&Linked { unknown_names, kept_ends, is_locked_out }))
 }

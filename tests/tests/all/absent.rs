@@ -110,7 +110,8 @@ async fn adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have() {
     let rehearsal = json!({ "partition": "default", "end_at_most": 9, "dry_run": true });
     assert_eq!(counts(order(&journey, "adopt", rehearsal).await), [Some(3), Some(0)]);
     assert_eq!(counts(adopt(&journey, 0).await), [Some(0), Some(3)]);
-    assert_eq!(listed(&journey, None).await, all);
+    let without_ben: Vec<String> = all.iter().filter(|access| *access != "ben core").cloned().collect();
+    assert_eq!(listed(&journey, None).await, without_ben, "a commit has removed only this one");
     assert_eq!(counts(adopt(&journey, 1).await), [Some(1), Some(2)]);
     assert_eq!(counts(adopt(&journey, 9).await), [Some(2), Some(0)]);
 

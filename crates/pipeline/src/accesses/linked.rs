@@ -5,13 +5,19 @@ use model::ids::{OperationId, RequestKey, SubjectId};
 use model::request::Request;
 use shared::StoreError;
 use shared::read::access::accesses::unended;
-use shared::read::access::recorded;
+use shared::read::access::recorded::{self, Recorded};
 use shared::store::Store;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_or_rehearse};
 use shared::transactions::command::Command;
 
 /// Requests the ends that were dropped while these names of one person were not linked.
-pub async fn bring_back(store: &Store, names: &[SubjectId], command: &Command) -> Result<Vec<KeptEnd>, StoreError> {
+/// `ended`: only the end of this access, and only for an entry that is newer than it.
+pub async fn bring_back(
+    store: &Store,
+    names: &[SubjectId],
+    ended: Option<&Recorded>,
+    command: &Command,
+) -> Result<Vec<KeptEnd>, StoreError> {
     if names.len() < 2 {
         return Ok(Vec::new());
     }
@@ -28,6 +34,9 @@ pub async fn bring_back(store: &Store, names: &[SubjectId], command: &Command) -
     for new in &all {
         let Some(end) = all.iter().filter(|old| new.has_replaced(old)).filter_map(|old| old.row.expires_at).min() else { continue };
         let new = &new.row;
+        if ended.is_some_and(|old| old.row.target_key != new.target_key || new.created_at < old.row.updated_at) {
+            continue;
+        }
         let request = if end > new.now {
             Request { expires_at: Some(end), ..Request::found(new.subject_id.clone(), new.target_key.clone()) }
         } else {

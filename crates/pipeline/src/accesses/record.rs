@@ -81,7 +81,13 @@ impl Recorder<'_> {
         for finding in &ended {
             // A `link` since the comparison has not seen this access end.
             if finding.recorded.as_ref().is_some_and(|old| old.row.expires_at.is_some()) {
-                Box::pin(linked::bring_back(self.store, &names_of(self.store, &finding.key.0).await?, self.command)).await?;
+                Box::pin(linked::bring_back(
+                    self.store,
+                    &names_of(self.store, &finding.key.0).await?,
+                    finding.recorded.as_ref(),
+                    self.command,
+                ))
+                .await?;
             }
         }
         Ok(ended)

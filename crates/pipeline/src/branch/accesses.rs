@@ -73,6 +73,6 @@ pub(super) async fn record_due(relay: &Relay, moved: &Moved<'_>, read_at: Moment
             result => result?,
         }
     }
-    store.run(&NoteComparison::Made { comparisons: due, read_at }).await?;
+    store.run(&NoteComparison::Made { comparisons: due, read_at: Some(read_at) }).await?;
     Ok(())
 }

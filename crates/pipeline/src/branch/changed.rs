@@ -84,6 +84,7 @@ async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<
     let file = |(path, span): (&str, Option<&Span>)| ChangedFile {
         path: path.to_owned(),
         blob_id: at_head.get(path).cloned(),
+        earlier_blob_id: span.and_then(|span| span.files.iter().find(|file| file.path == path)?.before.clone()),
         // A path that has a file again keeps what it has. Otherwise a repeated read would move the state of that file, too.
         moved_from: earlier(path).iter().filter(|old| at_head.contains_key(path) && !at_head.contains_key(*old)).cloned().collect(),
         commit: span.map_or(scope.moved.head, |span| &span.after).to_owned(),

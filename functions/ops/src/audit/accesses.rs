@@ -7,12 +7,9 @@ use std::time::{Duration, Instant};
 
 use api::ops::checks::AuditedAccesses;
 use model::ids::PartitionKey;
-use pipeline::accesses::{Finding, compare, compare_own_changes};
 use pipeline::relay::{EffectError, Relay};
-use pipeline::survey::{Known, Selection};
 use shared::StoreError;
-use shared::read::access::accesses::{self, Access, Sample};
-use shared::read::access::recorded;
+use shared::read::access::accesses::{self, Sample};
 use shared::read::{partitions, spellings};
 use shared::transactions::command::Command;
 
@@ -20,6 +17,7 @@ use super::Extent;
 use crate::branch::Scope;
 use crate::differing::{described, record_gone};
 use crate::drift;
+use crate::sample::compared;
 
 /// Accesses that one audit compares. This takes about ten calls to the forge.
 const ACCESSES_MAX: u64 = 500;
@@ -43,7 +41,8 @@ pub(super) async fn look(relay: &Relay, order: &Command, extent: Extent, stop_at
     let mut unasked = Vec::new();
     let mut looked_at = 0;
     for partition in partitions {
-        let here: Vec<&Access> = all.iter().filter(|access| access.partition == *partition).collect();
+        let here: Vec<_> =
+            all.iter().filter(|one| one.partition == *partition).map(|one| (one.subject.clone(), one.target.clone())).collect();
         let Some(scope) = partitions::partition(&relay.store, partition).await?.map(Scope::of) else { continue };
         let until = stop_at.min(Instant::now() + LIMIT);
         let found = match tokio::time::timeout_at(until.into(), compared(relay, &scope, &here)).await {
@@ -71,26 +70,4 @@ pub(super) async fn look(relay: &Relay, order: &Command, extent: Extent, stop_at
     }
     let twins = spellings::twins(&relay.store, TWINS_MAX).await?;
     Ok(AuditedAccesses { looked_at, active: count, differing, without_access, unasked, twins })
-}
-
-/// The findings for those of these accesses that are still in force.
-async fn compared(relay: &Relay, scope: &Scope, sample: &[&Access]) -> Result<Vec<Finding>, EffectError> {
-    let store = &relay.store;
-    let places = &scope.places;
-    let keys: Vec<_> = sample.iter().map(|access| (access.subject.clone(), access.target.clone())).collect();
-    let selected = keys.iter().map(|(subject, target)| (target.clone(), Some(subject.clone()))).collect();
-    let recorded = recorded::of_names(store, &keys).await?;
-    let project = scope.project();
-    let head = relay.forge.target_head(&project).await?;
-    let at = project.at(&*relay.forge, &head);
-    let selection = Selection { places, prefixes: &scope.partition.settings.allowed_prefixes, selected: &selected, recorded: &recorded };
-    let part = selection.read(at, &Known::new()).await?;
-    let mut findings = compare(store, places, &part, recorded).await?;
-    compare_own_changes(at, places, &mut findings).await?;
-    // A request shows in its access before it changes a file.
-    let now = accesses::states(store, keys.iter().map(|(subject, target)| (subject, target))).await?;
-    findings.retain(|one| {
-        one.recorded.as_ref().zip(now.get(&one.key)).is_some_and(|(read, now)| read.row.in_force && read.row.version == now.version)
-    });
-    Ok(findings)
 }

@@ -15,17 +15,39 @@ use serde_json::Value;
 use shared::StoreError;
 use shared::read::access::recorded::{self, Recorded};
 use shared::read::partitions::partitions;
-use shared::store::Store;
 
 use super::persons::first_of;
+use crate::branch::Scope;
+use crate::differing::{is_removed, lost_end};
+use crate::sample::compared;
 
 /// Time for a sweep, a round and a pipeline after the end of an access.
 const OVERDUE_AFTER_MINUTES: u32 = 30;
+/// The files of so many of the next ends are read.
+const ENDS_MAX: u32 = 500;
 
-pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
-    let partitions = partitions(store).await?;
-    let mut lost = recorded::unconfirmed(store, HandChange::ListRemoved).await?;
+/// The accesses whose end has no list: those that a commit has ended, and those in force whose file has left the places.
+async fn without_file(relay: &Relay, until: Instant) -> Result<Vec<Recorded>, StoreError> {
+    let partitions = partitions(&relay.store).await?;
+    let mut lost = recorded::unconfirmed(&relay.store, HandChange::ListRemoved).await?;
     lost.retain(|access| access.lost_end().is_some() && partitions.iter().any(|one| one.key == access.row.partition_key));
+    let ending = recorded::ending_next(&relay.store, ENDS_MAX).await?;
+    for partition in partitions {
+        let scope = Scope::of(partition);
+        let keys: Vec<_> = ending.iter().filter(|one| one.row.partition_key == scope.partition.key).map(Recorded::key).collect();
+        if keys.is_empty() || !scope.places.needs_texts() {
+            continue;
+        }
+        // Another check reports a forge that does not answer.
+        let Ok(Ok(findings)) = tokio::time::timeout_at(until.into(), Box::pin(compared(relay, &scope, &keys))).await else { continue };
+        lost.extend(findings.into_iter().filter(|one| is_removed(one) && lost_end(one).is_some()).filter_map(|one| one.recorded));
+    }
+    Ok(lost)
+}
+
+pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreError> {
+    let store = &relay.store;
+    let lost = without_file(relay, until).await?;
     let all = [
         (
             "returned_entries",

@@ -24,7 +24,8 @@ macro_rules! recorded {
             "/* ",
             $name,
             " */ SELECT binding.subject_id, binding.target_key, binding.status, binding.version, binding.expires_at, binding.updated_at, \
-                CURRENT_TIMESTAMP(6) AS now, target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
+                binding.created_at, CURRENT_TIMESTAMP(6) AS now, \
+                target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
                 newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
                 newest.requested_by = 'muster:expiry' AS is_expiring, newest.expires_at AS requested_until, binding.unreviewed_since, \
                 granted.operation_id AS granted_by, granted.code <=> 'adopted' AS is_adopted, \
@@ -90,6 +91,12 @@ const OVERDUE: &str = recorded!(
         AND (binding.expiry_rejections > 0 OR binding.expires_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? MINUTE)"
 );
 
+const ENDING_NEXT: &str = recorded!(
+    "recorded.ending_next",
+    "binding FORCE INDEX (idx_status_expires)",
+    "WHERE binding.status = {AccessStatus::Active} AND binding.expires_at IS NOT NULL ORDER BY binding.expires_at LIMIT ?"
+);
+
 const LIST_TARGETS_WITH_PATH: &str = sql!(
     "/* recorded.list_targets_with_path */ SELECT DISTINCT binding.target_key FROM binding FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
@@ -131,6 +138,7 @@ pub struct AccessRow {
     pub status: AccessStatus,
     pub version: u64,
     pub expires_at: Option<Moment>,
+    pub created_at: Moment,
     pub updated_at: Moment,
     pub now: Moment,
     pub in_force: bool,
@@ -200,11 +208,12 @@ impl Recorded {
         }
     }
 
-    /// Whether Muster has found this access without an end, and has then found the entry of `old` gone.
+    /// Whether Muster has found this access without an end, and the entry of `old` is gone, although it was in force or should have been.
     pub fn has_replaced(&self, old: &Self) -> bool {
         let row = &self.row;
         let is_found = row.status == AccessStatus::Active && row.expires_at.is_none() && row.last_code.as_deref() == Some("adopted");
-        is_found && old.row.target_key == row.target_key && old.is_absent() && old.row.last_requested_at >= row.last_requested_at
+        let overlaps = old.row.last_requested_at >= row.last_requested_at || old.row.expires_at > Some(row.last_requested_at);
+        is_found && old.row.target_key == row.target_key && old.is_absent() && overlaps
     }
 }
 
@@ -254,6 +263,11 @@ pub async fn unconfirmed(store: &Store, kind: HandChange) -> Result<Vec<Recorded
 /// The accesses in force whose end has passed so long ago, or whose end a round has rejected.
 pub async fn overdue(store: &Store, minutes: u32) -> Result<Vec<Recorded>, StoreError> {
     read(store, OVERDUE, (minutes,).into()).await
+}
+
+/// The ACTIVE accesses with the nearest ends.
+pub async fn ending_next(store: &Store, limit: u32) -> Result<Vec<Recorded>, StoreError> {
+    read(store, ENDING_NEXT, (limit,).into()).await
 }
 
 /// The targets with an access in a file whose path begins like this.

@@ -80,8 +80,8 @@ pub(super) async fn with_loss(store: &Store, mut request: RequestView) -> Result
 /// What to do about a lost request.
 pub fn cure(action: Action) -> &'static str {
     match action {
-        Action::Revoke => "to remove the access, an operator runs `muster adopt`, and then revokes it again",
-        Action::Grant => "to get the access, ask for it again after an operator has run `muster adopt`",
+        Action::Revoke => "to remove the access, revoke it again",
+        Action::Grant => "to get the access, ask for it again",
         Action::Change => "to land the value, start a new job, or send it with --overwrite and without the old --key",
     }
 }

@@ -91,7 +91,7 @@ const READ_UNDONE_REVOKES: &str = sql!(
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = state.operation_id \
     LEFT JOIN operation later FORCE INDEX (idx_subject_target) ON later.subject_id = request.subject_id \
         AND later.target_key = request.target_key AND later.action = {Action::Grant} AND later.status = {OperationStatus::Merged} \
-        AND later.settled_at > request.settled_at \
+        AND later.settled_at > request.settled_at AND later.requested_by <> 'muster:branch' \
     WHERE state.status = {ApplyStatus::Replaced} AND (request.action = {Action::Revoke} OR request.requested_by = 'muster:expiry') \
         AND later.operation_id IS NULL"
 );

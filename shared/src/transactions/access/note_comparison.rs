@@ -17,8 +17,8 @@ pub enum NoteComparison {
     Begun(ComparedHead),
     /// A comparison that is already stored keeps its commit.
     Due { comparisons: Vec<Comparison>, delay_s: u32 },
-    /// A comparison stays if somebody has asked for it again after `read_at`.
-    Made { comparisons: Vec<Comparison>, read_at: Moment },
+    /// A comparison stays if somebody has asked for it again after `read_at`. `None`: nobody waits for it any more.
+    Made { comparisons: Vec<Comparison>, read_at: Option<Moment> },
     /// An operator accepts the edits by hand for which these requests stand.
     Confirmed(Vec<OperationId>),
 }
@@ -33,7 +33,8 @@ const STORE_DUE: &str = "/* note_comparison.store_due */ \
         due_at = GREATEST(due_at, CURRENT_TIMESTAMP(6)), version = version + 1";
 
 const DELETE_MADE: &str = "/* note_comparison.delete_made */ \
-    DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ? AND target_key = ? AND due_at <= ?";
+    DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ? AND target_key = ? \
+        AND due_at <= COALESCE(CAST(? AS DATETIME(6)), due_at)";
 
 const CONFIRM_OPEN_EDITS: &str = sql!(
     "/* note_comparison.confirm_open_edits */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \

@@ -144,6 +144,21 @@ async fn a_waiting_return_and_a_waiting_offboard_follow_a_renamed_file() {
 }
 
 #[tokio::test]
+async fn doctor_names_an_end_whose_list_has_left_the_places() {
+    let journey = with_places(teams(), &[(CORE, "reader: [ben]\nadmin: []\n")]).await;
+    ended(&journey, admin_for_a_time("ann")).await;
+    commit(&journey, &[(CORE, Some("reader: [ben]\nadmins: [ann]\n"))]).await;
+    assert!(problem(&journey, "ends_without_file").await.contains("ann on core"));
+    assert_eq!(listed(&journey).await, ["ben core reader by ?"], "this commit has not added him");
+    let text = "reader: [ben]\nadmin: [ann]\n";
+    commit(&journey, &[(CORE, Some(text))]).await;
+    assert_eq!(problem(&journey, "ends_without_file").await, "");
+    commit(&journey, &[(CORE, None), ("groups/core.yaml", Some(text))]).await;
+    assert!(problem(&journey, "ends_without_file").await.contains("ann on core"));
+    assert_eq!(listed(&journey).await.len(), 2);
+}
+
+#[tokio::test]
 async fn the_earlier_role_returns_when_its_file_is_repaired() {
     let journey = promoted().await;
     commit(&journey, &[(CORE, Some("members: {\n"))]).await;

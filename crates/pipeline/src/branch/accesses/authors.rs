@@ -1,29 +1,40 @@
-//! Finds the commit that has made each edit, if a read has several commits of others. The last commit of a file may be another person's.
+//! Finds the commit that has made each edit. The last commit of a file may be another person's.
 
 use std::collections::BTreeMap;
 
 use shared::transactions::access::by_hand::Committed;
 
+use super::touched::Touched;
 use crate::accesses::Finding;
 use crate::branch::Moved;
+use crate::contents::texts;
 use crate::forge::{At, ForgeResult};
 use crate::survey::{Known, Selection};
 
 /// Each commit costs about two calls. An edit in an older one gets no author.
 const COMMITS_MAX: usize = 10;
 
-pub(super) async fn find(at: At<'_>, moved: &Moved<'_>, touched: &Selection<'_>, findings: &mut [Finding]) -> ForgeResult<()> {
+pub(super) async fn find(
+    at: At<'_>,
+    moved: &Moved<'_>,
+    touched: &Touched,
+    whole: &Selection<'_>,
+    findings: &mut [Finding],
+) -> ForgeResult<()> {
     let mut commits = moved.line();
     commits.retain(|commit| !moved.own.contains(&commit.id));
-    if commits.len() < 2 || !moved.is_complete {
+    let is_single = commits.len() == 1;
+    if !moved.is_complete || is_single && !touched.moves.is_empty() {
         return Ok(());
     }
     let mut open: Vec<&mut Finding> = findings.iter_mut().collect();
     for commit in commits.into_iter().take(COMMITS_MAX) {
         let Some(parent) = commit.parents.first().filter(|_| !open.is_empty()) else { break };
         let selected = open.iter().map(|one| (one.key.1.clone(), Some(one.key.0.clone()))).collect();
-        let selection = Selection { selected: &selected, recorded: &[], ..*touched };
-        let before = selection.read(At { commit: parent, ..at }, &Known::new()).await?;
+        let selection = Selection { selected: &selected, recorded: &[], ..*whole };
+        let parent = At { commit: parent, ..at };
+        let known = if is_single { earlier_files(parent, touched).await? } else { Known::new() };
+        let before = selection.read(parent, &known).await?;
         let before: BTreeMap<_, _> =
             before.accesses.iter().map(|((subject, target), entry)| ((subject.folded(), target.folded()), entry)).collect();
         for finding in open.extract_if(.., |one| before.get(&(one.key.0.folded(), one.key.1.folded())).copied() != one.entry.as_ref()) {
@@ -34,4 +45,13 @@ pub(super) async fn find(at: At<'_>, moved: &Moved<'_>, touched: &Selection<'_>,
         by.author = None;
     }
     Ok(())
+}
+
+/// The changed files before the only commit. Their ids are known, which saves a call.
+async fn earlier_files(parent: At<'_>, touched: &Touched) -> ForgeResult<Known> {
+    let blobs: Vec<(String, String)> = touched.earlier_ids.iter().filter_map(|(path, id)| Some((path.clone(), id.clone()?))).collect();
+    let texts = texts(parent, &blobs).await?;
+    let mut known: Known = touched.earlier_ids.keys().map(|path| (path.clone(), None)).collect();
+    known.extend(blobs.into_iter().zip(texts).map(|((path, id), text)| (path, Some((id, text)))));
+    Ok(known)
 }

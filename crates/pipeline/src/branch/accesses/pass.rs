@@ -109,13 +109,15 @@ impl<'p> Pass<'p> {
         let origins = Origins::read(store, &touched.moves).await?;
         for finding in &mut findings {
             finding.by = touched.commit_of(&finding.key.1, Some(&finding.key.0));
+            let ending = finding.recorded.as_ref().filter(|own| finding.difference == Difference::Absent && own.row.expires_at.is_some());
+            finding.lacks_list |= ending.is_some_and(|own| touched.still_names(places, own));
         }
         origins.correct(&mut findings);
         findings.retain(|one| one.is_new() || matches!(one.difference, Difference::Absent | Difference::Underway));
         postponed::take_own_work(store, moved, partition, places, &mut findings).await?;
         if !findings.is_empty() {
             if head == moved.head && !touched.known.is_empty() {
-                authors::find(at, moved, &selection, &mut findings).await?;
+                authors::find(at, moved, touched, &selection, &mut findings).await?;
             }
             let newest = relay.forge.target_head(project).await?;
             if newest != head {

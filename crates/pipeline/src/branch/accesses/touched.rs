@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::decide::forgotten::Forgotten;
 use model::ids::{SubjectId, TargetKey};
 use model::paths::is_excluded;
 use places::{Entry, Places};
-use shared::read::access::recorded::{self, Key};
+use shared::read::access::recorded::{self, Key, Recorded};
 use shared::read::partitions::Partition;
 use shared::transactions::access::by_hand::Committed;
 
@@ -21,6 +22,8 @@ pub(super) struct Touched {
     commits: BTreeMap<(String, Option<String>), Committed>,
     /// The changed files at the head of the read.
     pub known: Known,
+    /// Their ids before their last commit. `None`: that commit has added the file.
+    pub earlier_ids: BTreeMap<String, Option<String>>,
     /// Each access of a moved file, with the one that its entry gave at an earlier path.
     pub moves: Vec<(Key, Key)>,
 }
@@ -37,6 +40,15 @@ impl Touched {
 
     pub fn commit_of(&self, target: &TargetKey, person: Option<&SubjectId>) -> Option<Committed> {
         [person.map(SubjectId::folded), None].into_iter().find_map(|person| self.commits.get(&(target.folded(), person))).cloned()
+    }
+
+    /// Whether a changed file of this target alone still names the person. Its list may then only have another name.
+    pub fn still_names(&self, places: &Places, access: &Recorded) -> bool {
+        let name = Forgotten::new(&access.row.subject_id, "", &[], &[]);
+        access.granted.paths().into_iter().any(|path| {
+            let Some(Some((_, Ok(text)))) = self.known.get(path) else { return false };
+            places.target_of_path(path).is_some() && name.is_in(&serde_json::json!(places::without_comments(path, text)).to_string())
+        })
     }
 
     /// `all`: the partitions of the branch. A file may come from any of them.
@@ -57,6 +69,13 @@ impl Touched {
         let mut touched = Self { known, ..Self::default() };
         let mut shared_starts = BTreeMap::new();
         for file in files {
+            // A file that has left all places may still give its accesses. `drift` lists them, and `adopt` asks before they end.
+            if !file.moved_from.is_empty() && !all.iter().any(|one| one.settings.layout().places().is_source(&file.path, None)) {
+                continue;
+            }
+            if is_own(&file.path) && file.author.is_some() {
+                touched.earlier_ids.insert(file.path.clone(), file.earlier_blob_id.clone());
+            }
             let by = Committed { commit: file.commit.clone(), author: file.author.clone() };
             let text = touched.known.get(&file.path).and_then(|known| known.as_ref()?.1.clone().ok()).unwrap_or_default();
             for path in file.moved_from.iter().chain([&file.path]).filter(|path| is_own(path)) {

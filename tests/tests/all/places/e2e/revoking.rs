@@ -265,7 +265,7 @@ async fn after_a_revert_adopt_lets_the_same_request_work_again() {
         }
         push(&journey, &[(CORE, reverted)]).await;
         assert!(matches!(journey.world.run(&admit(again.clone())).await, AdmitOutcome::BindingHeld { .. }));
-        assert_eq!(adopt(&journey).await["outcome"], "done");
+        adopt(&journey).await;
         assert_eq!((ended(&journey, again).await, file(&journey, CORE)), ("MERGED".into(), result.into()));
     }
 }

@@ -12,7 +12,7 @@ use serde_json::json;
 use shared::transactions::admit::AdmitOutcome;
 
 use crate::http::{Api, OLGA};
-use crate::places::{CORE, adopt, file, finish, grant_with, order, push, teams, with_places};
+use crate::places::{CORE, file, finish, grant_with, order, push, teams, with_places};
 
 const PERSONS: [&str; 2] = ["ann", "ben"];
 const ROLES: [&str; 2] = ["admin", "reader"];
@@ -121,7 +121,7 @@ impl History {
             let mut lists = self.lists();
             lists.entry(role.to_owned()).or_default().push(person.to_owned());
             push(&self.journey, &[(CORE, &serde_yaml_ng::to_string(&lists).expect("YAML"))]).await;
-            adopt(&self.journey).await;
+            order(&self.journey, "adopt", json!({ "partition": "default", "take_back": [person] })).await;
         }
     }
 
