@@ -190,7 +190,7 @@ paths:
           schema: { $ref: "#/components/schemas/RequestStatus" }
         - name: adopted
           in: query
-          description: Leaves out the grants that stand for adopted accesses.
+          description: Leaves out the grants that stand for adopted accesses, and the records of edits by hand.
           schema: { const: "false" }
         - name: break_glass
           in: query

@@ -5,6 +5,8 @@ use muster_tests::*;
 use shared::read::operate::history::history;
 use shared::transactions::sweep::tally_merges::{TallyMerges, TallyOutcome};
 
+use crate::http::{Api, OLGA};
+
 async fn merge(world: &World, name: &str) {
     world.admitted(grant(name, "db")).await;
     let _ = world.run(&succeed(world.claimed(name).await, "a test")).await;
@@ -44,4 +46,18 @@ async fn two_sweeps_count_each_merge_once() {
     world.age(1).await;
     assert_eq!(world.run(&TallyMerges).await, TallyOutcome::Counted);
     assert_eq!([merged(&world, "default").await, world.count("merge_tally").await], [1, 1]);
+}
+
+#[tokio::test]
+async fn a_removal_by_hand_is_not_counted_or_listed_as_a_request() {
+    let world = World::new().await;
+    merge(&world, "ann").await;
+    world.sql("UPDATE operation SET code = 'absent', requested_by = 'muster:branch'", ()).await;
+    assert_eq!(merged(&world, "default").await, 0);
+    assert_eq!(world.store_in(120).await.run(&TallyMerges).await.expect("an outcome"), TallyOutcome::Counted);
+    assert_eq!(merged(&world, "default").await, 0);
+    for (query, listed) in [("text=ann", 1), ("text=ann&adopted=false", 0), ("adopted=false", 0)] {
+        let page = Api::of(&world).get(OLGA, &format!("/requests?{query}")).await;
+        assert_eq!(page.each("requests", "subject_id").len(), listed, "{query}");
+    }
 }

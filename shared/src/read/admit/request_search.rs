@@ -15,7 +15,8 @@ use crate::store::Store;
 const ABOVE_ALL: &str = "~";
 
 const SCAN_NEWEST: &str = "/* request_search.scan_newest */ \
-    SELECT operation_id, partition_key, requested_by, requester, subject_id, target_key, action, status, code <=> 'adopted' AS is_adopted \
+    SELECT operation_id, partition_key, requested_by, requester, subject_id, target_key, action, status, \
+        (code <=> 'adopted' OR requested_by = 'muster:branch') AS is_adopted \
     FROM operation FORCE INDEX (PRIMARY) WHERE operation_id < ? ORDER BY operation_id DESC LIMIT ?";
 
 /// The columns that decide whether a search finds a request, and who may see it.

@@ -140,7 +140,7 @@ pub struct RequestFilter {
     pub subject: Option<SubjectId>,
     pub target: Option<TargetKey>,
     pub status: Option<OperationStatus>,
-    /// Leaves out the grants that stand for adopted accesses.
+    /// Leaves out the grants that stand for adopted accesses, and the records of edits by hand.
     pub without_adopted: bool,
     /// Only the newest [`BREAK_GLASS_MAX`] break-glass requests. `subject` is then ignored.
     pub only_break_glass: bool,
@@ -195,7 +195,8 @@ const FIND_OWN_CHANGE_OF_PAIR: &str = sql!(
 macro_rules! a_page_of_requests {
     () => {
         concat!(
-            " AND (? IS NULL OR target_key = ?) AND (? IS NULL OR status = ?) AND NOT (? AND code <=> 'adopted')",
+            " AND (? IS NULL OR target_key = ?) AND (? IS NULL OR status = ?)",
+            " AND NOT (? AND (code <=> 'adopted' OR requested_by = 'muster:branch'))",
             " AND (? IS NULL OR JSON_CONTAINS(?, JSON_QUOTE(subject_id)) OR requested_by = ? OR FIND_IN_SET(partition_key, ?))",
             " AND operation_id < ? ORDER BY operation_id DESC LIMIT ?"
         )

@@ -71,7 +71,8 @@ macro_rules! newest_requests {
 /// The requests that are open, or have ended since the first day. It is one statement, so that it counts no request twice.
 const COUNT_REQUESTS: &str = sql!(
     "/* history.count_requests */ \
-    SELECT (? IS NULL OR partition_key = ?) AND NOT code <=> 'adopted' AS is_wanted, IF(settled_at IS NULL, 0, stored_status) AS part, \
+    SELECT (? IS NULL OR partition_key = ?) \
+        AND COALESCE(code, '') NOT IN ('adopted', 'absent') AS is_wanted, IF(settled_at IS NULL, 0, stored_status) AS part, \
         DATE(created_at) AS asked, DATE(settled_at) AS ended, shown_status AS status, ",
     class_of_duration!(),
     " AS took, COUNT(*) AS requests, \
@@ -108,7 +109,7 @@ const READ_TODAY: &str = "/* history.read_today */ SELECT DATE(CURRENT_TIMESTAMP
 /// Requests with the same days, status and class of duration.
 #[derive(FromRow)]
 struct Alike {
-    /// In the partition that is asked for, and no adopted access.
+    /// In the partition that is asked for, and no record of an edit by hand.
     is_wanted: bool,
     /// Each part of the statement has its own limit. `None`: from the tally, which has none.
     part: Option<u8>,
