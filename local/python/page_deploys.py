@@ -68,7 +68,9 @@ def finds_the_trouble_among_300_services(page: Page) -> None:
     rows[299]["values"][3]["apply"] = {"status": "FAILED", "check": "deploy", "commit": "a" * 40}
     rows[150]["values"][3]["value"] = f"sha256:{'0f' * 32}"
     rows[150]["values"][0]["waiting"] = [{"id": "1", "value": "v5", "by": "a job"}]
-    environments = [{"name": name, "stage": name, "rank": rank} for rank, name in enumerate(ENVIRONMENTS)]
+    # A deleted environment has no column.
+    rows[0].update(folders=["pr-12", *ENVIRONMENTS], values=[{**real, "value": "(none)", "operation_id": ""}, *rows[0]["values"]])
+    environments = [{"name": name, "stage": name, "rank": rank} for rank, name in enumerate(rows[0]["folders"])]
     for start, end, cursor in ((0, "limit=100", "100"), (100, "cursor=100", "200"), (200, "cursor=200", None)):
         answer(page, rf"/values\?.*{end}$", {"rows": rows[start : start + 100], "environments": environments, "next_cursor": cursor})
     page.get_by_role("navigation").get_by_role("link", name="Deploys").click()

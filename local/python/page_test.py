@@ -71,9 +71,6 @@ def searches(page: Page) -> None:
     page.get_by_role("button", name="Search").click()
     rows = page.locator("main li")
     expect(rows).to_have_text([re.compile("^Access to billing-db for ann@example.com")])
-    page.get_by_label(SEARCH).fill("nobody")
-    page.get_by_role("button", name="Search").click()
-    expect(page.locator("main")).to_contain_text("No requests found")
     page.get_by_role("link", name="Muster", exact=True).click()
     page.get_by_role("link", name="default", exact=True).click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Partition default")
@@ -102,11 +99,6 @@ def uses_the_keyboard(page: Page) -> None:
     page.keyboard.press("Enter")
     expect(page.locator("main")).to_be_focused()
     expect(heading).to_have_text("Batch 1 running")
-    page.get_by_role("navigation").get_by_role("link", name="Activity").press("Enter")
-    page.get_by_label(SEARCH).focus()
-    page.keyboard.type("ann@example.com")
-    page.keyboard.press("Enter")
-    expect(page.locator("main li")).to_contain_text(["Access to billing-db for ann@example.com"])
 
 
 def follows_a_link_that_is_pressed_during_a_read(page: Page) -> None:
@@ -240,6 +232,9 @@ def finds_an_id_a_value_and_a_file(page: Page) -> None:
         expect(page.get_by_role("region", name="Values now").locator("tbody tr")).to_have_text([re.compile(f"^{service}")])
         expect(page.get_by_role("region", name="Requests").get_by_role("listitem")).to_have_text([re.compile(change)])
     look(page, "found value")
+    page.get_by_label(SEARCH).fill("nobody")
+    page.keyboard.press("Enter")
+    expect(page.locator("main")).to_contain_text("No requests found")
 
 
 def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:

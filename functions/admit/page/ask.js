@@ -126,9 +126,9 @@ function lastsLongerThan(access, seconds) {
   return seconds + 1 < secondsLeft(access);
 }
 
-/** A rule has a pattern for the role, and the places name no roles. @param {Offer} offer */
-function takesAnyText(offer) {
-  return !offer.roles && rulesOf(offer).some((rule) => rule.roles.some((one) => one.includes("*")));
+/** @param {Offer} offer */
+function hasRolePattern(offer) {
+  return rulesOf(offer).some((rule) => rule.roles.some((one) => one.includes("*")));
 }
 
 /**
@@ -142,8 +142,8 @@ function askForm(offer, current, inUse) {
   const list = (/** @type {string} */ name) => /** @type {HTMLSelectElement} */ (element("select", { name }));
   const ownRole = typeof current?.attributes?.role === "string" ? current.attributes.role : "";
   const subject = textInput("subject", rules.some((rule) => rule.for_self) ? me.person : "", { required: "", maxlength: "128" });
-  const existing = [...(offer.roles ?? inUse), ownRole].filter(Boolean);
-  const role = takesAnyText(offer) ? textInput("role", ownRole, { list: "roles" }) : list("role");
+  const existing = [...(offer.roles ?? []), ...inUse, ownRole].filter(Boolean);
+  const role = hasRolePattern(offer) && !offer.roles ? textInput("role", ownRole, { list: "roles" }) : list("role");
   const known = [...new Set(rules.flatMap((rule) => namedRoles(rule, existing)))];
   const suggestions = element("datalist", { id: "roles" }, known.map((value) => element("option", { value })));
   const length = list("length");
@@ -270,7 +270,7 @@ export async function askView(target) {
     return screenOf(title, null, empty(why, others));
   }
   const current = own?.accesses[0];
-  const visible = takesAnyText(offer) ? (await readSeldom("accesses", { target, limit: "100" })).accesses : [];
+  const visible = hasRolePattern(offer) ? (await readSeldom("accesses", { target, limit: "100" })).accesses : [];
   const inUse = visible.map((access) => access.attributes?.role).filter((role) => typeof role === "string");
   const roles = (/** @type {Rule} */ rule) => (offer.roles && namedRoles(rule, offer.roles).join(", ")) || rolesInWords(rule);
   const allowed = rulesOf(offer).map((rule) =>

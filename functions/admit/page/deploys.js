@@ -23,6 +23,11 @@ const AGAIN_FOR_100_ROWS_MS = 5_000;
 const COLUMNS_MAX = 6;
 const ATTENTION_MAX = 5;
 
+/** A person has removed the key or its file, and nothing is open for it. @param {PresentValue} value */
+function isDeleted(value) {
+  return value.value === "(none)" && !value.operation_id && value.waiting.length === 0 && troubleOf(value) === 0;
+}
+
 /**
  * The server reads a large repository in sections, so the parts of one row can be on different pages.
  * @param {Record<string, string | null>[]} queries of `GET /values`
@@ -41,8 +46,8 @@ export async function readValues(queries, readsMax) {
       for (const row of page.rows) {
         const id = JSON.stringify([row.path, row.key, repositoryOf(row.values.find(Boolean))]);
         const cells = found.get(id)?.cells ?? new Map();
-        row.values.forEach((value, at) => value && cells.set(row.folders[at] ?? "", value));
-        found.set(id, { ...row, cells });
+        row.values.forEach((value, at) => value && !isDeleted(value) && cells.set(row.folders[at] ?? "", value));
+        if (cells.size > 0) found.set(id, { ...row, cells });
       }
       // Release 0.3.0 names only the folders of each row.
       const folders = page.rows.flatMap((row) => row.folders.map((name, rank) => ({ name, rank, stage: name })));

@@ -78,11 +78,11 @@ export function below(content) {
 export function approval(access) {
   const approvers = access.approvers ?? [];
   const { by_hand: hand } = access;
-  const isAdopted = access.adopted && access.since === access.first_since && !hand;
+  const isAdopted = access.adopted && access.since === access.first_since;
   const none = access.rule ? "not needed" : isAdopted && "adopted";
   const earlier = (access.earlier_approvers ?? []).filter((name) => !approvers.includes(name)).join(", ");
   return [
-    access.break_glass ? breakGlass() : approvers.join(", ") || none,
+    access.break_glass ? breakGlass() : approvers.join(", ") || (hand ? "nobody" : none),
     below(hand && ["commit ", element("code", {}, hand.commit.slice(0, 8)), hand.author && ` by ${hand.author}`]),
     below(earlier && `earlier: ${earlier}`), below(Boolean(access.earlier_break_glass) && ["earlier: ", breakGlass()]),
   ].filter(Boolean);

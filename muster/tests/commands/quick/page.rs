@@ -29,13 +29,15 @@ async fn a_person_reads_searches_and_pauses() {
     });
     journey.world.admitted(request(&first)).await;
     journey.claimed().await;
-    for from in (0..WAITING).step_by(AT_ONCE) {
-        let group = (from..from + AT_ONCE).map(|number| grant(&format!("person-{number}@example.com"), "billing-db"));
-        let _ = journey.world.run(&admit_group(group)).await;
-    }
+    let fill_queue = async {
+        for from in (0..WAITING).step_by(AT_ONCE) {
+            let group = (from..from + AT_ONCE).map(|number| grant(&format!("person-{number}@example.com"), "billing-db"));
+            let _ = journey.world.run(&admit_group(group)).await;
+        }
+    };
+    let ((), demo) = tokio::join!(fill_queue, Demo::with_few_sweeps(&journey.world));
     assert_eq!(journey.world.count("merge_batch_request WHERE batch_id IS NULL").await, WAITING as u64);
     let server = Server::start(&journey, &[]).await;
-    let demo = Demo::with_few_sweeps(&journey.world).await;
     let empty = Journey::with_world(World::empty().await).await;
     let empty_server = Server::start(&empty, &[]).await;
     let checkout = local::places::checkout();
