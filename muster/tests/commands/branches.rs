@@ -12,7 +12,7 @@ use crate::running::{Done, Server, muster, run};
 const PLACES: &str = "\u{feff}places:\r\n- path: teams/{target_key}.yaml\r\n  at: ['{role:leads|members}']\r\n";
 
 async fn push(journey: &Journey, path: &str, text: Option<&str>) {
-    journey.forge.push_as("kim", "main", &[(path, text)], "Change by hand").await.expect("the push is accepted");
+    journey.forge.push_as("dora", "main", &[(path, text)], "Change by hand").await.expect("the push is accepted");
 }
 
 async fn set_places(server: &Server, text: &str) -> Done {
@@ -162,8 +162,8 @@ async fn a_revoke_finds_an_entry_that_was_just_pushed_and_adopt_asks_before_it_c
     push(&journey, "teams/web.yaml", Some("members: [ben, finn]\n")).await;
     expect(server.run(&["revoke", "finn", "web", "--wait"]).await, 0, "MERGED");
     expect(server.run(&["revoke", "bne", "web"]).await, 1, "check both names");
-    expect(server.run(&["accesses"]).await, 0, " of kim, not confirmed");
-    expect(server.run(&["accesses", "--csv"]).await, 0, ",kim,false");
+    expect(server.run(&["accesses"]).await, 0, " of dora, not confirmed");
+    expect(server.run(&["accesses", "--csv"]).await, 0, r#","dora","false""#);
     push(&journey, "teams/web.yaml", Some("members: [ben, finn]\n")).await;
     expect(server.run(&["adopt", "-m", "again", "--yes"]).await, 1, "--take-back finn");
     expect(server.run(&["adopt", "-m", "he is back", "--take-back", "finn"]).await, 0, "Adopted 1 access");
