@@ -21,7 +21,7 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     dialog = page.get_by_role("dialog")
     expect(history.get_by_role("link")).to_have_text(["v11 → v12", "v10 → v11"])
     # The first plan has two readings, as after a commit by hand.
-    readings = [{"meaning": meaning, "key": None, "to": to, "values": []} for meaning, to in (("undo_commit", "v11"), ("keep", "v12"))]
+    readings: object = [{"meaning": meaning, "to": to, "values": []} for meaning, to in (("undo_commit", "v11"), ("keep", "v12"))]
     page.route(re.compile("/values/rollback"), lambda route: route.fulfill(status=409, json={"readings": readings}), times=1)
     now.get_by_role("button", name="Roll back").click()
     dialog.get_by_role("button", name="It was a rollback: hold it").click()
