@@ -61,9 +61,11 @@ const END_RETURNS: &str = sql!(
     SET mark.may_return = 0, mark.version = mark.version + 1"
 );
 
+/// The condition on `expected` is always true. Without it, MySQL can plan a scan of the whole index.
 const LIST_UNAPPLIED: &str = sql!(
     "/* remove_partition.list_unapplied */ SELECT operation_id FROM apply_state FORCE INDEX (idx_apply_open) \
-    WHERE status IN ({ApplyStatus::Pending}, {ApplyStatus::Failed}, {ApplyStatus::NotConfirmed}) AND partition_key = ?"
+    WHERE status IN ({ApplyStatus::Pending}, {ApplyStatus::Failed}, {ApplyStatus::NotConfirmed}) AND partition_key = ? \
+        AND expected IS NOT NULL"
 );
 
 const DELETE_UNAPPLIED: &str = "/* remove_partition.delete_unapplied */ DELETE FROM apply_state WHERE operation_id = ?";
