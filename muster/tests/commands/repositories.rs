@@ -188,6 +188,10 @@ async fn a_checkout_keeps_its_branch_also_after_a_rename_and_a_removal() {
     two.chooses(set, staging).await;
     git(root, &["checkout", "-b", "fix", "--track", "origin/staging"]);
     two.chooses("rules off -m now", staging).await;
+    git(root, &["symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main"]);
+    git(root, &["remote", "set-url", "origin", "/mirrors/access.git"]);
+    two.inside("pause -m now", 2, "add --partition staging").await;
+    git(root, &["remote", "set-url", "origin", "https://localhost/acme/access"]);
 
     two.journey.world.sql("UPDATE merge_partition SET project = 'acme/old' WHERE partition_key <> 'default'", ()).await;
     two.inside(set, 2, "After a rename").await;

@@ -19,7 +19,7 @@ pub fn is_in_checkout() -> bool {
 }
 
 impl Checkout {
-    /// `None` also if no remote is on a forge, or if the server has only the branch of `default`.
+    /// `None` also if neither a remote nor the branch says anything, or if the server has only the branch of `default`.
     pub fn read(served: &Served, files: Files<'_>) -> Option<Self> {
         let all = &served.0.partitions;
         if !served.has_several_branches() && served.part(DEFAULT_PARTITION).is_some_and(|part| !part.is_removed) {
@@ -76,7 +76,15 @@ impl Folder {
             Some((name.to_owned(), address.to_owned()))
         }));
         remotes.retain(|(_, address)| parts(address).is_some());
-        if remotes.is_empty() { None } else { Some(Self { root, remotes }) }
+        let folder = Self { root, remotes };
+        (!folder.remotes.is_empty() || folder.tracks_further_branch()).then_some(folder)
+    }
+
+    /// A clone of a local folder names no repository. But on another branch than its main one, it may not mean the server's main branch.
+    fn tracks_further_branch(&self) -> bool {
+        let main = read_to_string(git_folder(&self.root).join("refs/remotes/origin/HEAD")).unwrap_or_default();
+        let Some(main) = main.trim().strip_prefix("ref: refs/remotes/origin/") else { return false };
+        matches!(&self.branch_names()[..], [_, upstream] if upstream != main)
     }
 
     /// A file also counts if it is deleted, outside a sparse checkout, or only fetched.
