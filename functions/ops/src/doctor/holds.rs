@@ -1,5 +1,6 @@
-//! Finds the holds that have lost their files. Such a hold stops no job.
+//! Finds the holds that have lost their files or their keys. Such a hold stops no job.
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use api::ops::checks::Check;
@@ -11,6 +12,7 @@ use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::read::marks;
 use shared::read::partitions::Partition;
+use shared::read::values::Present;
 
 pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<Vec<Check>, StoreError> {
     let name = format!("holds.{}", partition.key);
@@ -29,6 +31,9 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
             return Ok(vec![Check::unseen(name, format!("the held files could not be read: {error}"), "run `muster doctor` again")]);
         }
     };
+    let paths: BTreeSet<&str> = holds.iter().map(|hold| hold.path.as_str()).collect();
+    let mut removed = Present::in_files(&relay.store, &partition.key, &paths).await?;
+    removed.retain(|value| value.operation_id.is_none() && value.new == Kept::Missing);
     let mut checks = Vec::new();
     for hold in &holds {
         let held = hold.hold_in_words();
@@ -38,6 +43,9 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
                 "if it has moved, and `muster holds` lacks the new path after a minute, run `muster set NEW_FILE KEY=VALUE --hold`; then {release}"
             );
             checks.push(Check::failed(&name, format!("{held}, but the branch has no such file"), todo));
+        } else if let Some(value) = removed.iter().find(|value| value.path == hold.path && hold.keys().contains(&value.key)) {
+            let todo = format!("{release}; if the value has another key now, then run `muster set FILE NEW_KEY=VALUE --hold`");
+            checks.push(Check::failed(&name, format!("{held}, but {} has removed {}", value.origin(), value.key), todo));
         } else if !is_allowed(&hold.path, &partition.settings.allowed_prefixes) {
             let todo = format!("add its folder with `muster partition set {}`, or {release}", partition.key);
             checks.push(Check::warning(&name, format!("{held}, but the file is outside the folders of the partition"), todo));

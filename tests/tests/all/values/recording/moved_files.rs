@@ -68,6 +68,11 @@ async fn a_move_can_take_two_reads_and_doctor_names_a_hold_without_its_file() {
     let journey = shop().await;
     landed(&journey, hold(&[("tag", "v41")])).await;
     let is_named = async || order(&journey, "doctor", json!({})).await.to_string().contains(&format!("muster release {SHOP}"));
+    for (content, has_lost_key) in [("app:\n  tag: v41\n".to_owned(), true), (text("v41", "one"), false)] {
+        by_hand(&journey, "main", &content).await;
+        follow_all(&journey.relay).await;
+        assert_eq!(is_named().await, has_lost_key);
+    }
     commit(&journey, &[(SHOP, None)]).await;
     assert_eq!((held(&journey).await, is_named().await), (format!("default {SHOP}"), true));
     push(&journey, &[(STORE, &text("v41", "one"))]).await;
