@@ -177,7 +177,7 @@ paths:
           schema: { type: string, maxLength: 128 }
         - name: text
           in: query
-          description: As `search`, but also a part of the requester, a file, a key or a new value. Not with `break_glass`.
+          description: As `search`, but also a part of the requester, a file, a key, or an old or new value. Not with `break_glass`.
           schema: { type: string, maxLength: 128 }
         - name: subject
           in: query
@@ -2017,7 +2017,7 @@ components:
         since: { type: string, format: date-time }
         by: { type: [string, "null"], description: "Null if the request has found the value on the branch, or the commit's author is unknown." }
         waiting: { type: array, items: { $ref: "#/components/schemas/WaitingValue" } }
-        failed: { type: array, description: The changes that are FAILED., items: { $ref: "#/components/schemas/WaitingValue" } }
+        failed: { type: array, description: The changes that have FAILED since this value., items: { $ref: "#/components/schemas/WaitingValue" } }
         holds:
           type: array
           items:

@@ -5210,6 +5210,13 @@
   replacement: "true"
   killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
 
+- id: R-sight-searched-old-value
+  what: "nor by such an old value"
+  file: functions/admit/src/request_list.rs
+  text: "sight.may(Act::ReadValue, &one.about().in_file(&value.path))"
+  replacement: "true"
+  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
+
 - id: R-sight-proposal
   what: "a caller reads no proposal of others"
   file: functions/admit/src/proposals.rs

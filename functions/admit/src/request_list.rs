@@ -26,7 +26,7 @@ pub(crate) struct ListQuery {
     only_own: bool,
     /// A part of the subject or the target, folded.
     search: Option<String>,
-    /// As `search`, or a part of the requester, a file, a key or a new value.
+    /// As `search`, or a part of the requester, a file, a key or a value.
     text: Option<String>,
     page: Page<OperationId>,
 }
@@ -120,6 +120,9 @@ async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &st
             for value in values.get(one.operation_id.as_str()).into_iter().flatten() {
                 if sight.may(Act::ReadSentValue, &one.about().in_file(&value.path)) {
                     names.extend([value.path.as_str(), value.key.as_str(), value.new.as_deref().unwrap_or_default()]);
+                }
+                if sight.may(Act::ReadValue, &one.about().in_file(&value.path)) {
+                    names.extend(value.old.as_deref());
                 }
             }
             if names.into_iter().any(has_text) {

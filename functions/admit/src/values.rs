@@ -153,6 +153,10 @@ impl Open {
     fn shown(&self, sight: &Sight<'_>, branches: &Branches, landed: &Landed) -> PresentValue {
         let is_in_file = |mark: &&Mark| mark.path == landed.path && branches.of(&mark.partition_key) == branches.of(&landed.partition_key);
         let touches = |mark: &&Mark| mark.each_place().any(|place| place.touches(ChangedPlace(landed.place.as_ref())));
+        let is_newest = |failed: &&Mark| match landed.operation_id {
+            Some(_) => failed.batch_id > Some(landed.batch_id),
+            None => landed.is_first_value() || failed.created_at > landed.merged_at,
+        };
         let waiting = |mark: &Mark| {
             let at = mark.each_place().position(|place| place.key_with_item() == landed.key);
             WaitingValue {
@@ -173,7 +177,7 @@ impl Open {
             since: landed.merged_at.to_rfc3339(),
             by: if landed.operation_id.is_some() && landed.changes_nothing() { None } else { landed.by() },
             waiting: self.waiting.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
-            failed: self.failed.iter().filter(is_in_file).filter(touches).map(waiting).collect(),
+            failed: self.failed.iter().filter(is_in_file).filter(touches).filter(is_newest).map(waiting).collect(),
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
             may_hold: sight.may(Act::AskForHold, &About::file(&landed.partition_key, &landed.target_key, &landed.path)),
             apply: self.apply(landed),

@@ -92,6 +92,7 @@ async fn reads(company: &Company, tried: &mut Tried) {
         ("/requests/{id}", hold, hold, "docs approver holder reader operator"),
         ("/requests/{id}", hold, "v4", "approver holder reader operator"),
         ("/requests", "?target=production", "v4", "approver holder reader operator"),
+        ("/requests", "?text=v40", hold, "approver holder reader operator"),
         ("/requests", "?text=V41", hold, "approver holder reader operator"),
         ("/proposals", "", proposal.as_str(), "docs proposer approver reader operator"),
         ("/proposals", "", "nine", "proposer approver reader operator"),

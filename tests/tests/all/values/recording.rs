@@ -95,6 +95,21 @@ async fn a_history_follows_a_split_and_a_rollback_counts_after_an_early_release(
 }
 
 #[tokio::test]
+async fn a_failed_change_marks_its_keys_until_each_has_a_later_value() {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, "image: a\ntag: v40\n")]).await;
+    landed(&journey, job(41, &[("image", "b"), ("tag", "v41")])).await;
+    journey.world.admitted(job(42, &[("image", "c"), ("tag", "v42")])).await;
+    let batch = journey.world.claimed("bad").await;
+    let _ = journey.world.run(&muster_tests::begin_fail(batch, model::state::FailCause::Content)).await;
+    let _ = journey.world.run(&muster_tests::fail(batch, "a test")).await;
+    landed(&journey, job(43, &[("tag", "v43")])).await;
+    let page = get(&journey.world, "/values", "").await;
+    let failed = [0, 1].map(|at| &page["rows"][at]["values"][0]["failed"][0]["value"]);
+    assert_eq!(json!(failed), json!(["c", null]), "{page}");
+}
+
+#[tokio::test]
 async fn the_view_has_the_newest_value_also_if_another_target_has_set_it() {
     let journey = shop().await;
     landed(&journey, job(41, &[("tag", "v41")])).await;
