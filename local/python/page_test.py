@@ -226,7 +226,10 @@ def finds_an_id_a_value_and_a_file(page: Page) -> None:
     page.get_by_role("banner").get_by_label("Search").fill(request["operation_id"][-8:])
     page.keyboard.press("Enter")
     expect(page.get_by_role("region", name="With this id")).to_contain_text("v12 → v13")
-    for text, service, change in (("staging/mail", "mail", "v3 → v4"), ("V13", "cart", "v12 → v13")):
+    page.get_by_label(SEARCH).fill(api(page, f"batches/{request['batch_id']}")["merge_sha"][:8])
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("region", name="Merged by this commit")).to_contain_text(f"Batch {request['batch_id']}")
+    for text, service, change in (("./apps/staging/mail", "mail", "v3 → v4"), ("V13", "cart", "v12 → v13")):
         page.get_by_label(SEARCH).fill(text)
         page.keyboard.press("Enter")
         expect(page.get_by_role("region", name="Values now").locator("tbody tr")).to_have_text([re.compile(f"^{service}")])

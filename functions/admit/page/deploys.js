@@ -3,7 +3,7 @@
 import { nextPage, withQuery } from "muster/address.js";
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { code, firstArrow } from "muster/changes.js";
+import { code, filesOf, firstArrow } from "muster/changes.js";
 import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { releaseButton, rollbackButton } from "muster/rollback.js";
@@ -137,15 +137,21 @@ function attentionLine({ row, environment, value }) {
 }
 
 /** @param {Row[]} found @param {Request[]} failed a key has no cell before its first value, so these may name more keys */
-function attention(found, failed) {
+function troublesOf(found, failed) {
   const cells = found.flatMap((row) => [...row.cells].map(([environment, value]) => ({ row, environment, value })));
   const troubles = cells.filter(({ value }) => troubleOf(value) > 0).sort((a, b) => troubleOf(b.value) - troubleOf(a.value));
-  const inCells = new Set(troubles.flatMap(({ value }) => value.failed ?? []).map(({ id }) => id));
-  const others = failed.filter((one) => one.action === "change" && !one.withdraw_requested && !inCells.has(one.operation_id));
+  const hasCell = (/** @type {Request} */ { operation_id, values = [], partition }) => cells.some(({ value }) => value.failed
+    && (value.failed.some(({ id }) => id === operation_id)
+      || (value.partition === partition && values.some(({ path, key }) => path === value.path && key === value.key))));
+  return { troubles, others: failed.filter((one) => one.action === "change" && !one.withdraw_requested && !hasCell(one)) };
+}
+
+/** @param {ReturnType<typeof troublesOf>} found */
+function attention({ troubles, others }) {
   const lines = [...troubles.slice(0, ATTENTION_MAX).map(attentionLine), ...others.slice(0, ATTENTION_MAX).map((one) => element("li", {},
-    element("strong", {}, link(`#/request/${one.operation_id}`, one.values?.[0]?.path ?? one.subject_id)), state("failed", "bad"),
+    element("strong", {}, link(`#/request/${one.operation_id}`, filesOf(one))), state("failed", "bad"),
     element("span", { class: "quiet" }, one.values?.[0]?.key, " ", firstArrow(one.values), " was not merged")))];
-  const all = troubles.length > ATTENTION_MAX && link("#/deploys?only=trouble", `All ${troubles.length}`);
+  const all = troubles.length > ATTENTION_MAX && link("#/deploys?only=trouble", `All ${troubles.length + others.length}`);
   return lines.length > 0 && panel("Needs attention", all, element("ul", { class: "box problems" }, lines));
 }
 
@@ -153,24 +159,26 @@ function attention(found, failed) {
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
   const [{ found, environments, more }, failed] = await Promise.all([
-    readValues([{ search, cursor }], READS_MAX), search || only ? null : read("requests", { status: "FAILED", limit: "20" }),
+    readValues([{ search, cursor }], READS_MAX), search ? null : read("requests", { status: "FAILED", limit: "20" }),
   ]);
+  const trouble = troublesOf(found, failed?.requests ?? []);
+  const troubleCount = trouble.troubles.length + trouble.others.length;
   const choices = [
     { name: null, text: "All", rows: found },
-    { name: "trouble", text: "Failed or held", rows: found.filter((row) => worstOf(row) > 0) },
+    { name: "trouble", text: "Failed or held", rows: found.filter((row) => worstOf(row) > 0), count: troubleCount },
     { name: "waiting", text: "A change waits", rows: found.filter((row) => [...row.cells.values()].some((one) => one.waiting.length > 0)) },
     { name: "different", text: "Production differs", rows: found.filter((row) => differing(row, environments).length > 0) },
   ];
   const chosen = choices.find(({ name }) => name === only) ?? choices[0];
-  const filters = choices.filter((one) => one === chosen || one.rows.length > 0).map((one) =>
-    link(withQuery("#/deploys", { search, cursor, only: one.name }), `${one.text} (${one.rows.length})`,
+  const filters = choices.filter((one) => one === chosen || (one.count ?? one.rows.length) > 0).map((one) =>
+    link(withQuery("#/deploys", { search, cursor, only: one.name }), `${one.text} (${one.count ?? one.rows.length})`,
       { "aria-current": String(one === chosen) }));
   const none = search || only
     ? empty("No service fits.")
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
   const view = screenOf("Deploys", null, element("p", { class: "lead" }, "The version of each service, as Git has it."),
-    failed && attention(found, failed.requests),
+    (!only || only === "trouble") && attention(trouble),
     (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),
       searchForm("#/deploys", "Filter", field("Service, file or key", text))),
     more && element("p", { class: "notice" }, `This page and its numbers cover only ${found.length} keys. The filter reads all.`),

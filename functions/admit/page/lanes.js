@@ -1,7 +1,7 @@
 // The lane of one partition: what waits, what runs, what has merged, and who must act.
 
 import { backlogLine } from "muster/apply.js";
-import { firstArrow } from "muster/changes.js";
+import { filesOf, firstArrow } from "muster/changes.js";
 import { ago, between, duration, element, link, linked, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
 import { quoted } from "muster/proposals.js";
@@ -40,7 +40,7 @@ function stateOf(partition, lane) {
 /** @param {Request} request */
 function requestLine(request) {
   const address = `#/request/${request.operation_id}`;
-  if (request.action === "change") return [link(address, request.values?.[0]?.path ?? request.subject_id), " ", firstArrow(request.values)];
+  if (request.action === "change") return [link(address, filesOf(request)), " ", firstArrow(request.values)];
   const effect = `${request.action === "grant" ? "gets" : "loses"} access to ${request.target_key}`;
   return [link(address, request.subject_id), " ", element("span", {}, effect)];
 }

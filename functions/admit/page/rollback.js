@@ -18,6 +18,11 @@ const READINGS = {
   undo_commit: "It was a mistake: undo it", go_further: "It was a rollback: go further", keep: "It was a rollback: hold it",
 };
 
+/** Counts what the user does. A late dialog would take the focus, and a text with Enter would confirm it. */
+let actions = 0;
+for (const name of ["hashchange", "input"]) addEventListener(name, () => actions++);
+addEventListener("keydown", (event) => event.key === "Escape" && actions++);
+
 /** @param {PresentValue} value */
 function nameOf({ path, key }) {
   return `${path} ${key}`.trim();
@@ -71,16 +76,20 @@ function chooseReading(readings, query) {
  * @param {Record<string, string>} query of `GET /values/rollback`
  */
 async function confirmPlan(wanted, query) {
+  const mine = ++actions;
+  const isLate = () => mine !== actions || document.querySelector("dialog[open], input:focus") !== null;
   let plan;
-  let isChecked;
+  let isChecked = false;
   try {
     plan = await readPlan(query);
     isChecked = await tried({ target_key: plan.target_key, change: plan.change });
   } catch (error) {
+    if (isLate()) return;
     if (error instanceof Refusal && error.problem?.readings) return chooseReading(error.problem.readings, query);
     scrollTo(0, 0);
     return fill("#done", problem(error));
   }
+  if (isLate()) return;
   const { values, subject_id, target_key, change, passed_over = [] } = plan;
   const notes = passed_over.map((one) => `This passes over ${one.key} ${one.new ?? "(not shown)"}, which failed to apply.`);
   const verb = plan.undoes_rollback ? UNDO : wanted;
@@ -92,6 +101,8 @@ async function confirmPlan(wanted, query) {
     "Its hold puts it first in the queue, and stops other changes of these keys until it is released.");
   confirmThen(`${verb}?`, [...shown, effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
+    // A deploy may have merged while the dialog was open.
+    if (isChecked) await tried({ target_key, change });
     const answer = await postRequest(request, change);
     if (!answer.operation_id) return "The request waits for approval.";
     return "The change waits for its merge. If it does not land, its hold ends too.";
@@ -136,18 +147,23 @@ export function holdButton(value) {
 export function releaseButton(value) {
   const { holds } = value;
   return holds.length > 0 && holds.every((hold) => hold.may_release)
-    && releasing(nameOf(value), holds.map((hold) => hold.operation_id), [...new Set(holds.flatMap((hold) => hold.also_holds))]);
+    && releasing(nameOf(value), value, holds.map((hold) => hold.operation_id), [...new Set(holds.flatMap((hold) => hold.also_holds))]);
 }
 
 /** @param {Hold} hold @param {Hold[]} all the same request can hold keys in other files */
 export function releaseHoldButton(hold, all) {
   const name = (/** @type {Hold} */ { path, keys }) => `${path} ${keys.join(", ")}`.trim();
   const others = all.filter((one) => one !== hold && one.operation_id === hold.operation_id);
-  return hold.may_release !== false && releasing(name(hold), [hold.operation_id], others.map(name));
+  return hold.may_release !== false && releasing(name(hold), hold, [hold.operation_id], others.map(name));
 }
 
-/** @param {string} name @param {string[]} ids of the holds @param {string[]} others what they also hold */
-function releasing(name, ids, others) {
+/**
+ * @param {string} name
+ * @param {{path: string, partition?: string}} file
+ * @param {string[]} ids of the holds
+ * @param {string[]} others what they also hold
+ */
+function releasing(name, { path, partition }, ids, others) {
   return button("Release hold…", { "aria-label": `Release hold: ${name}` }, () => {
     const reason = textInput("reason", "", { maxlength: "1000" });
     confirmThen("Release?", [
@@ -157,7 +173,9 @@ function releasing(name, ids, others) {
     ], "Release", async () => {
       const query = new URLSearchParams({ reason: reason.value.trim() });
       for (const id of ids) await call(`holds/${id}?${query}`, { method: "DELETE" });
-      return `The hold of ${name} is released.`;
+      const left = (await read("holds")).holds.filter((one) => one.path === path && one.partition === partition);
+      const stay = left.map((one) => ` Another hold stays: ${one.holder} holds ${one.keys.join(", ") || "the file"}.`);
+      return `This hold of ${name} is released.${stay.join("")}`;
     });
   });
 }

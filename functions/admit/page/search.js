@@ -7,9 +7,11 @@ import { element, link, panel, rows, screenOf } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 import { me, seesAll } from "muster/header.js";
 import { inboxRow } from "muster/proposals.js";
-import { requestRow } from "muster/requests.js";
+import { batchTable, requestRow } from "muster/requests.js";
 import { personLink } from "muster/titles.js";
 import { REQUEST_STATES } from "muster/words.js";
+
+/** @import { Reads } from "muster/answers.js" */
 
 /** One call searches only some thousand requests. The page continues until it has found this many, or has made this many calls. */
 const FOUND_MIN = 20;
@@ -55,17 +57,32 @@ async function withId(search) {
   return entries.length > 0 && panel("With this id", null, rows(entries));
 }
 
+/** The batch that this commit has merged, among the newest ones. @param {string} search */
+async function withCommit(search) {
+  if (!/^[0-9a-f]{7,64}$/.test(search)) return null;
+  /** @type {string | null} */
+  let cursor = null;
+  for (let reads = 0; reads === 0 || (cursor && reads < READS_MAX); reads++) {
+    /** @type {Reads["batches"]} */
+    const page = await read("batches", { limit: "100", cursor });
+    const found = page.batches.filter((batch) => batch.merge_sha?.startsWith(search));
+    if (found.length > 0) return panel("Merged by this commit", null, batchTable(found));
+    cursor = page.next_cursor;
+  }
+  return null;
+}
+
 /** A section for each other kind of thing that has the text. @param {string} search */
 async function otherFinds(search) {
-  const [ids, persons, values, { proposals }] = await Promise.all([
-    withId(search), findPersons(search),
+  const [ids, commit, persons, values, { proposals }] = await Promise.all([
+    withId(search), withCommit(search), findPersons(search),
     readValues([{ search, limit: VALUES_MAX }, { value: search, limit: VALUES_MAX }], 1).catch(nullIfRefused),
     read("proposals", { status: "OPEN", limit: "100" }),
   ]);
   const open = proposals.filter((one) =>
     [one.subject_id, one.target_key, one.requester, ...one.changes].join("\n").toLowerCase().includes(search.toLowerCase()));
   return [
-    ids,
+    ids, commit,
     persons.length > 0 && panel("Persons", persons.length > PERSONS_MAX && link(withQuery("#/targets", { search }), "More persons"),
       element("div", { class: "choices" }, persons.slice(0, PERSONS_MAX).map(personLink))),
     values && values.found.length > 0 && panel("Values now", values.more && link("#/deploys", "All values"), valueTables(values)),
@@ -89,6 +106,7 @@ function stateList(chosen) {
 /** @param {URLSearchParams} query */
 export async function findView(query) {
   const filter = Object.fromEntries(FILTERS.map((name) => [name, query.get(name)]));
+  filter.search &&= filter.search.replace(/^\.\//, "");
   const [{ requests, next_cursor }, others] = await Promise.all([
     requestsFor({ ...filter, adopted: "false" }), filter.search && query.size === 1 ? otherFinds(filter.search) : [],
   ]);
