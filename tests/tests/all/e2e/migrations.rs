@@ -146,7 +146,7 @@ async fn the_previous_version_works_after_each_migration() {
 }
 
 /// Admissions and claims use columns of this migration.
-const NEEDED: i32 = 32;
+const NEEDED: i32 = 50;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

@@ -69,7 +69,7 @@ fn returned_entry(seen: &Seen) -> Option<Place> {
 pub async fn judge_returns(seen: &Seen, muster: &Installation) -> Verdict {
     let Some(entry) = returned_entry(seen) else { return Ok(()) };
     let answer = muster.order("doctor", json!({})).await;
-    let mut checks = answer["checks"].as_array().into_iter().flatten().map(|check| check.to_string().to_lowercase());
+    let mut checks = answer["doctor"]["checks"].as_array().into_iter().flatten().map(|check| check.to_string().to_lowercase());
     if checks.any(|check| check.contains("returned_entries") && seen.names_of(entry.key).iter().any(|name| check.contains(name))) {
         Ok(())
     } else {
