@@ -242,7 +242,7 @@ async fn no_function_can_change_the_schema_or_the_history() {
         // A right of one function is not given to another.
         let mine = match user {
             "claim_round" => "INSERT INTO merge_partition (partition_key) VALUES ('x')",
-            "ops" => "DELETE FROM apply_state",
+            "ops" => "DELETE FROM merge_tally",
             "settle" | "sweep" => "INSERT INTO merge_batch (partition_key) VALUES ('x')",
             _ => "UPDATE merge_batch SET status = 2",
         };

@@ -66,7 +66,7 @@ fn codes_in_the_source() -> BTreeSet<String> {
             let literal = rest.strip_prefix(['"', '\'']).and_then(|rest| rest.split(['"', '\'']).next());
             codes.extend(literal.or_else(|| constants.get(name.rsplit(':').next()?).copied()));
         }
-        let inserts = text.split("INSERT INTO operation (").skip(1).filter_map(|rest| rest.split("\";").next());
+        let inserts = text.split("INSERT INTO operation (").skip(1).filter_map(|rest| rest.split(';').next());
         codes.extend(inserts.filter(|sql| sql.contains(" code,")).flat_map(|sql| sql.split('\'').skip(1).step_by(2)));
         if path.ends_with("model/src/proposal.rs") {
             codes.extend(text.split("=> Some(\"").skip(1).filter_map(|rest| rest.split('"').next()));
