@@ -125,6 +125,9 @@ async function refresh() {
       timer = setTimeout(refresh, SOON_MS);
       return;
     }
+    if (!made && main.querySelector("form.search[data-edited]:not(:focus-within)")) {
+      fill("#trouble", element("p", { class: "notice" }, "This view does not update until you send the text in its search field."));
+    }
     if (made && !isInUse()) {
       show(made);
       shownAddress = location.hash;
