@@ -704,6 +704,13 @@
   replacement: "? IS NOT NULL"
   killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
 
+- id: S-hand-later-head
+  what: "a reader replaces the noted head of an earlier one"
+  statement: note_comparison.set_other_head
+  text: "NOT compared_sha <=> ?"
+  replacement: "compared_sha IS NULL AND ? IS NOT NULL"
+  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
+
 - id: R-hand-newest-head
   what: "the compared commit is still the head"
   file: crates/pipeline/src/branch/accesses/pass.rs

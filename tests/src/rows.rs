@@ -70,6 +70,8 @@ fn right_row(table: &str) -> Vec<(&'static str, String)> {
             ("place", "'null'"),
             ("is_hold", "0"),
         ],
+        "due_comparison" => &[("operation_id", ID), ("partition_key", "'p'"), ("target_key", "'t'"), ("due_at", "'2030-01-01'")],
+        "hand_edit" => &[("operation_id", ID), ("target_key", "'t'"), ("kind", "1"), ("is_confirmed", "0")],
         "grant_role" => &[("operation_id", ID), ("role", "'null'")],
         "review" => &[
             ("review_id", ID),

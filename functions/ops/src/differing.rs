@@ -64,6 +64,8 @@ pub(crate) fn described(finding: &Finding) -> Option<DifferingAccess> {
     };
     if let Some(end) = lost_end(finding) {
         reason += &format!(", so its end at {} will not happen", end.to_rfc3339());
+    } else if gone && let Some(end) = finding.recorded.as_ref()?.row.expires_at {
+        reason += &format!("; if the person only has a new name there, `muster link` keeps the end at {}", end.to_rfc3339());
     }
     let AccessName { subject_id, target_key, by_hand } = name(finding);
     let operation_id = finding.recorded.as_ref()?.row.granted_by.as_ref()?.to_string();

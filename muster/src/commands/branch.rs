@@ -180,6 +180,9 @@ pub fn show_unrecorded(partition: &str, Counted { count, accesses }: &Counted<Ac
         let verb = if accesses.iter().any(|one| one.by_hand.is_some()) { "confirm" } else { "record" };
         screen.say(&format!("{which} not {verb}ed. `muster adopt{}` {verb}s {}:", partition_option(partition), form(*count, "it", "them")));
         list(accesses, screen);
+        if accesses.iter().any(|one| one.by_hand.is_some()) {
+            screen.say("`muster revoke` removes a wrong entry. For an ended access or an offboarded person, `adopt` needs --take-back.");
+        }
     }
 }
 

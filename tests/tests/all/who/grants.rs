@@ -76,7 +76,7 @@ async fn the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_a
         assert_eq!(listed.body["next_cursor"].is_string(), has_more, "{name}: {listed:?}");
     }
     let table = ::admit::csv::row(&extended);
-    assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\"\r\n"), "{table}");
+    assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\",\"\",\"\",\"\"\r\n"), "{table}");
 
     assert!(returned(&company).await.is_null());
     let again = company.granted("reader", json!({ "duration_s": HOUR }), None).await;
@@ -89,7 +89,7 @@ async fn an_adopted_access_is_marked_and_is_no_request() {
     push(&company.journey, &[("teams/prod-db.yaml", "admin: []\nreader: [ann@x.org]\n")]).await;
     order(&company.journey, "adopt", json!({ "partition": "default", "actor_person": "olga@x.org" })).await;
     let access = company.settled().await;
-    assert_eq!((&access["adopted"], &access["requester"]), (&json!(true), &json!("olga@x.org")));
+    assert_eq!((&access["adopted"], &access["by_hand"]["author"]), (&json!(true), &json!("dora")));
     for (query, count) in [("", 1), ("?adopted=false", 0)] {
         assert_eq!(company.get("ann", &format!("/requests{query}")).await.each("requests", "status").len(), count, "{query}");
     }

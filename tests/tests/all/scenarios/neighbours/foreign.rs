@@ -54,7 +54,7 @@ async fn a_manually_removed_access_can_be_granted_again() {
     assert_eq!((&clean["looked_at"], &clean["active"], &clean["differing"]), (&json!(3), &json!(3), &json!([])), "{clean}");
     let by_hand = [("access/db/ann.json", None), ("access/db/eve.json", Some("{\"role\":\"admin\"}"))];
     journey.forge.push_as("dora", "main", &by_hand, "By hand").await.expect("a push");
-    // Only the audit notices the removal.
+    // Muster has not read this commit yet.
     assert!(matches!(journey.world.run(&admit(grant("ann", "db"))).await, AdmitOutcome::BindingHeld { .. }));
     let seen = audited(&journey).await;
     let mut differing: Vec<(&str, bool)> = seen["differing"]
@@ -65,8 +65,7 @@ async fn a_manually_removed_access_can_be_granted_again() {
         .collect();
     differing.sort_unstable();
     assert_eq!(differing, [("ann", true), ("eve", false)], "{seen}");
-    assert!(matches!(journey.world.run(&admit(grant("eve", "db"))).await, AdmitOutcome::BindingHeld { .. }));
-    // The target is full, but ann still has her seat.
+    // The target was full, and the removal has freed a seat.
     journey.world.admitted(grant("ann", "db")).await;
     journey.world.assert_invariants().await;
     landed(&journey).await;
