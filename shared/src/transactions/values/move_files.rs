@@ -46,7 +46,7 @@ pub struct NewPath {
 outcomes! {
     pub enum MoveFilesOutcome {
         Moved = "moved",
-        /// Old rows of the history are left for the next transaction.
+        /// Old rows of the history may be left for the next transaction.
         PartlyMoved = "partly_moved",
         PositionMoved = "position_moved",
         Preempted = "preempted",
@@ -92,7 +92,8 @@ impl Guarded for MoveFiles {
         let paths: BTreeSet<&str> = self.files.iter().flat_map(|(old, new)| [old.as_str(), new.path.as_str()]).collect();
         let mut marks = complete_marks(tx.rows(READ_MARKS_OF_PATHS, (json!(paths).to_string(),)).await?)?;
         marks.retain(|mark| mark.status.is_some() && partitions.contains(&mark.partition_key));
-        for chunk in self.moving_marks(&marks).chunks(CHUNK) {
+        let moving = self.moving_marks(&marks);
+        for chunk in moving.chunks(CHUNK) {
             if let Inserted::Duplicate(_) = tx.insert_new(MOVE_MARKS, (json!(chunk).to_string(),)).await? {
                 return rerun(MoveFilesOutcome::Preempted);
             }
@@ -100,7 +101,11 @@ impl Guarded for MoveFiles {
         let mut current = read_current(tx, &paths).await?;
         current.retain(|row| row.left_on.is_none() && partitions.contains(&row.partition_key));
         tx.write_list(DELETE_VALUES, &listed(self.replaced_first_values(&current))).await?;
-        commit(self.move_values(tx, &partitions, current).await?)
+        match self.move_values(tx, &partitions, current).await? {
+            0 if moving.is_empty() => refuse(MoveFilesOutcome::Moved),
+            rows if rows < ROWS_MAX => commit(MoveFilesOutcome::Moved),
+            _ => commit(MoveFilesOutcome::PartlyMoved),
+        }
     }
 }
 
@@ -140,16 +145,11 @@ impl MoveFiles {
         first.filter(|row| arriving.contains(&row.path)).map(CurrentRow::id).collect()
     }
 
-    async fn move_values(
-        &self,
-        tx: &mut Tx<'_>,
-        partitions: &[PartitionKey],
-        current: Vec<CurrentRow>,
-    ) -> Result<MoveFilesOutcome, StoreError> {
+    /// Returns the number of rows.
+    async fn move_values(&self, tx: &mut Tx<'_>, partitions: &[PartitionKey], current: Vec<CurrentRow>) -> Result<usize, StoreError> {
         let partitions = partitions.iter().map(PartitionKey::as_str).collect::<Vec<_>>().join(",");
         let old_paths = json!(Vec::from_iter(self.files.keys())).to_string();
         let mut rows: Vec<(BatchId, String, u32, String)> = tx.rows(FIND_OUTDATED, (old_paths, partitions, ROWS_MAX)).await?;
-        let outcome = if rows.len() < ROWS_MAX { MoveFilesOutcome::Moved } else { MoveFilesOutcome::PartlyMoved };
         rows.extend(current.into_iter().map(|row| (row.batch_id, row.entry, row.number, row.path)));
         rows.sort_unstable();
         let item = |(batch, id, number, path): (BatchId, String, u32, String)| {
@@ -163,6 +163,6 @@ impl MoveFiles {
         for chunk in items.chunks(CHUNK) {
             tx.write_list(MOVE_VALUES, chunk).await?;
         }
-        Ok(outcome)
+        Ok(items.len())
     }
 }
