@@ -1,5 +1,7 @@
 //! The edits of a request whose results are still in the file after its last edit.
 
+use serde_json::Value;
+
 use crate::exchange::{adds_again, again};
 use crate::names::same_name;
 use crate::{Action, Edit, Step};
@@ -22,6 +24,19 @@ fn is_overwritten(edits: &[Edit], at: usize) -> bool {
             _ => false,
         },
         // A change in place stays, because it also checks that the old pairs are gone.
-        Action::Add { .. } => adds_again(later, edit) && again(edits, at).is_none(),
+        Action::Add { .. } => adds_again(later, edit) && again(edits, at).is_none() || adds_match(later, edit),
     })
+}
+
+/// Whether `later` adds an item that a removal without `by` would remove again, such as the old item with one more pair.
+fn adds_match(later: &Edit, removal: &Edit) -> bool {
+    let (Action::Add { value, .. }, Action::Remove { value: removed, by: None }) = (&later.action, &removal.action) else { return false };
+    later.at == removal.at && contains(value, removed)
+}
+
+fn contains(whole: &Value, part: &Value) -> bool {
+    match (whole, part) {
+        (Value::Object(all), Value::Object(pairs)) => pairs.iter().all(|(key, part)| all.get(key).is_some_and(|own| contains(own, part))),
+        _ => whole == part,
+    }
 }

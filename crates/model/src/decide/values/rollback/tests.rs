@@ -128,7 +128,7 @@ impl Branch {
         }
         self.texts.extend(file.content.clone());
         let [before, after] = [&base, &self.files()].map(|now| missing(&members, &base, now, Judged::AsRendered).len());
-        if is_hold && (before, after) != (1, 0) { Err(format!("missing before: {before}, after: {after}")) } else { Ok(()) }
+        if after > 0 || is_hold && before == 0 { Err(format!("missing before: {before}, after: {after}")) } else { Ok(()) }
     }
 
     fn roll_back(&mut self) -> Result<&str, String> {
