@@ -4910,8 +4910,8 @@
 - id: R-edit-deeper-key
   what: "a tag is not added beside image.tag"
   file: crates/edits/src/mistakes.rs
-  text: "self.deeper_key(key)"
-  replacement: "None"
+  text: "self.is_edited(&parent, key)"
+  replacement: "true"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-count

@@ -120,7 +120,7 @@ impl EditSite<'_> {
             return None;
         }
         let Some(near) = self.keys(last).filter(is_near).find(|other| !self.is_edited(found, other)) else {
-            return self.deeper_key(key);
+            return self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase()));
         };
         if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
@@ -130,7 +130,9 @@ impl EditSite<'_> {
 
     /// A new `tag` beside `image.tag` would deploy nothing.
     fn deeper_key(&self, key: &str) -> Option<String> {
-        if !matches!(self.edit.action, Action::Set(_)) {
+        // The removal of any other missing key succeeds, so that a job can run again.
+        let is_of_image = self.at.len() == 1 && matches!(key, "tag" | "digest");
+        if !(matches!(self.edit.action, Action::Set(_)) || is_of_image) {
             return None;
         }
         let parent = [&self.at[..self.at.len() - 1], &way_to(self.tree, self.parent?, key)?].concat();
@@ -138,7 +140,7 @@ impl EditSite<'_> {
             return None;
         }
         let deeper = describe::place(&[parent, vec![Step::Key(key.to_owned())]].concat());
-        Some(format!("there is no key {key:?}, but there is {deeper}; set that key, or send \"create\" for a new one"))
+        Some(format!("there is no key {key:?}, but there is {deeper}; name that key, or send \"create\" if yours is right"))
     }
 
     /// A list gets no item twice. So of `--workers` and `3`, only one may be added, which changes the meaning of the arguments.

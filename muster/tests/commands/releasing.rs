@@ -137,6 +137,7 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("tag: v1\n", "a.yaml tag=$TAG", "was not replaced"),
         ("app: v1\n", "a.yaml app=k:${CI_COMMIT_SHA}", "the variable CI_COMMIT_SHA"),
         ("app: v1\n", "a.yaml app=$(Build.BuildId)", "the variable Build.BuildId"),
+        ("image: {tag: v1}\n", "a.yaml image.tag=v2,replicas=3", "a space between two keys"),
         ("all: []\n", "a.yaml all[+]=pr-${{github.run_id}}", "was not replaced"),
         ("v: |\n  a\n", "a.yaml v=b\nc", "as JSON: KEY:="),
         ("on: true\n", "a.yaml on=false", "write KEY:=true or KEY:=false"),

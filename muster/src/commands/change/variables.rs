@@ -9,11 +9,16 @@ const PREFIXES: &str = "CI_ CIRCLE_ BUILDKITE_ DRONE_COMMIT DRONE_BUILD_ TRAVIS_
 const NAMES: &str = "GITHUB_SHA GITHUB_HEAD_REF GITHUB_BASE_REF GITHUB_REPOSITORY GITHUB_REPOSITORY_OWNER GITHUB_ACTOR GITEA_SHA FORGEJO_SHA \
     DRONE_TAG DRONE_BRANCH BITBUCKET_COMMIT BITBUCKET_TAG BITBUCKET_BRANCH BITBUCKET_BUILD_NUMBER BUILD_NUMBER BUILD_ID BUILD_TAG \
     BUILD_BUILDID BUILD_BUILDNUMBER GIT_COMMIT GIT_BRANCH BRANCH_NAME TAG_NAME COMMIT_SHA SHORT_SHA";
-/// The expressions of GitHub, GitLab and CircleCI.
-const EXPRESSIONS: [&str; 6] = ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters."];
+/// The expressions of GitHub, GitLab, CircleCI, TeamCity, Harness and Octopus.
+const EXPRESSIONS: [&str; 10] =
+    ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters.", "%build.", "%teamcity.", "<+pipeline.", "#{Octopus."];
 
 /// The message quotes only a known name, because the text may be a secret.
 pub fn check(at: &[Step], text: &str) -> Result<(), String> {
+    let is_image_tag = matches!(at, [.., Step::Key(parent), Step::Key(key)] if parent == "image" && key == "tag");
+    if is_image_tag && !text.contains('{') && text.contains([',', '"', '\'', '%', '<']) {
+        return Err("no tag has quotes, a comma, % or <; put a space between two keys, or write KEY:=JSON to keep this text".to_owned());
+    }
     let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
     let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
     let Some(found) = found.or_else(|| is_in_release(at, text).then(|| "a variable".to_owned())) else { return Ok(()) };
