@@ -34,7 +34,7 @@ const STORE_DUE: &str = "/* note_comparison.store_due */ \
 
 const DELETE_MADE: &str = "/* note_comparison.delete_made */ \
     DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ? AND target_key = ? \
-        AND due_at <= COALESCE(CAST(? AS DATETIME(6)), due_at)";
+        AND (? IS NULL OR due_at <= ?)";
 
 const CONFIRM_OPEN_EDITS: &str = sql!(
     "/* note_comparison.confirm_open_edits */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
@@ -68,7 +68,7 @@ impl Guarded for NoteComparison {
             }
             Self::Made { comparisons, read_at } => {
                 for one in sorted(comparisons) {
-                    changed += tx.write(DELETE_MADE, (&one.operation_id, &one.partition_key, &one.target_key, *read_at)).await?;
+                    changed += tx.write(DELETE_MADE, (&one.operation_id, &one.partition_key, &one.target_key, *read_at, *read_at)).await?;
                 }
             }
             Self::Confirmed(edits) => changed += tx.write(CONFIRM_OPEN_EDITS, (json!(sorted(edits)).to_string(),)).await?,
