@@ -16,7 +16,7 @@ fn change(change: Value) -> Request {
 
 #[tokio::test]
 async fn the_newest_value_lands_and_a_failed_older_one_stays_failed() {
-    let journey = with_places(teams(), &[(SHOP, "tag: v0 # by the build\nreplicas: 1\n")]).await;
+    let journey = with_places(teams(), &[(SHOP, "tag: v0 # by the build\nreplicas: one\n")]).await;
     let convicted = failed(&journey.world, Request { subject: subject("build-1"), ..tag("v1") }, FailCause::Content).await;
     journey.world.sql("UPDATE merge_batch SET code = 'pipeline_failed'", ()).await;
     let mut last = convicted.clone();
