@@ -163,7 +163,7 @@ mod tests {
             "since": "2027-01-31T09:00:00.000000Z", "expires_at": null, "approvers": ["bob", "cy"],
             "merge_request": { "iid": "1", "url": "https://forge/1" } });
         let line = "\"ann\",\"db\",\"\",\"level: 3, role: Prüfer \"\"x\"\"\",\"\",\"\",\"2027-01-31 09:00:00\",\"\",\"\",\"\",\"https://forge/1\",\
-                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
+                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
         assert_eq!(row(&access), line);
         assert!(start().starts_with("\u{feff}\"subject_id\",\"target_key\",") && start().ends_with("\"\r\n"));
     }

@@ -62,7 +62,8 @@ async fn a_stack_fences_its_new_database_and_shares_it_with_no_other() {
     assert!(!lift_fence().await, "only a new database is fenced");
 
     world.sql(&format!("ALTER TABLE {database}.refinery_schema_history COMMENT ''"), ()).await;
-    world.sql(&format!("INSERT INTO {database}.merge_partition SELECT * FROM merge_partition"), ()).await;
+    let columns = "partition_key, project, target_branch, path_template, allowed_prefixes";
+    world.sql(&format!("INSERT INTO {database}.merge_partition ({columns}) SELECT {columns} FROM merge_partition"), ()).await;
     let why = deploy("Create", "staging/4").await.expect_err("it has a partition");
     let (_, advice) = why.split_once("run in it: ALTER TABLE ").expect("advice");
     world.sql(&format!("ALTER TABLE {database}.{advice}"), ()).await;
