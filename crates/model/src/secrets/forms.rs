@@ -3,6 +3,7 @@
 /// A shorter text can look random by chance.
 const RANDOM_BYTES_MIN: usize = 16;
 const PASSWORD_BYTES_MIN: usize = 6;
+const NAME_HASH_BYTES: usize = 10;
 
 /// `v42`, `1.4.256` or `2026.10.1-rc.1`, also with a digest.
 pub(super) fn is_version(text: &str) -> bool {
@@ -34,9 +35,10 @@ pub(super) fn is_image(text: &str) -> bool {
     is_commit(text) || has_tag || text.starts_with("sha256:") || is_object_name(text)
 }
 
-/// A name as people give it to a Secret: `shop-env-2`.
+/// A name as people give it to a Secret: `shop-env-2`. Kustomize adds a hash to it.
 pub(super) fn is_object_name(text: &str) -> bool {
-    text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.')) && !is_random(text)
+    let given = text.rsplit_once('-').filter(|(_, hash)| hash.len() == NAME_HASH_BYTES).map_or(text, |(name, _)| name);
+    text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'.')) && !is_random(given)
 }
 
 /// A name as people give it to an entry of a Secret: `tls.key` or `DB_PASSWORD`.

@@ -155,7 +155,7 @@ fn is_secret_by_value(name: &str, text: &str) -> bool {
     let has = |list: &str| words.iter().any(|word| is_one_of(list, word));
     let is_key = last.ends_with("key") || is_one_of("salt pepper", last);
     let is_setting = last != "secret" && is_one_of(SETTINGS, last) || is_one_of(ABOUT_SECRETS, last);
-    if !(is_key || has(HINTS)) || is_setting || has(OPEN_KINDS) || last == "pubkey" {
+    if !(is_key || has(HINTS)) || is_setting || has(OPEN_KINDS) || last == "pubkey" || last == "secret" && forms::is_object_name(text) {
         return false;
     }
     let is_variable = words.len() > 1 && !name.contains(char::is_lowercase);
