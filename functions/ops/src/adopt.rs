@@ -58,10 +58,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let taken_back = fields.texts("take_back").unwrap_or_default();
     let (command, wanted) = fields.checked(command.zip(wanted))?;
     let scope = wanted.scope(relay).await?;
-    // Only the reader of the branch knows the authors of edits, and the files that have moved.
-    if !command.dry_run && from.branch == Cursor::default() && scope.partition.closed_at.is_none() {
-        pipeline::branch::try_to_follow(relay, &scope.project()).await?;
-    }
+    scope.follow_first(relay, &from.branch, &command).await?;
     let mut reader = scope.full_reader(relay, from.branch, stop_at).await?;
     let mut done = Done::default();
     let mut files_left = 0;

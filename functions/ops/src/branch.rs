@@ -149,6 +149,14 @@ impl Scope {
         }
     }
 
+    /// For an order that records entries. Only the reader of the branch knows the authors of edits, and the files that have moved.
+    pub async fn follow_first(&self, relay: &Relay, from: &Cursor, command: &Command) -> Result<(), StoreError> {
+        if !command.dry_run && *from == Cursor::default() && self.partition.closed_at.is_none() {
+            pipeline::branch::try_to_follow(relay, &self.project()).await?;
+        }
+        Ok(())
+    }
+
     /// A reader that finds every difference.
     pub async fn full_reader(&self, relay: &Relay, cursor: Cursor, stop_at: Instant) -> Result<Reader<'_>, StoreError> {
         let expected = self.targets(relay).await?;

@@ -144,6 +144,17 @@ async fn a_waiting_return_and_a_waiting_offboard_follow_a_renamed_file() {
 }
 
 #[tokio::test]
+async fn an_offboard_just_after_a_rename_leaves_no_lost_end() {
+    let journey = promoted().await;
+    let text = file(&journey, CORE);
+    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
+    order(&journey, "offboard", json!({ "subject_id": "ann" })).await;
+    finish(&journey).await;
+    assert_eq!(listed(&journey).await, [""; 0]);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
 async fn doctor_names_an_end_whose_list_has_left_the_places() {
     let journey = with_places(teams(), &[(CORE, "reader: [ben]\nadmin: []\n")]).await;
     ended(&journey, admin_for_a_time("ann")).await;
