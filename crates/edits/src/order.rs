@@ -77,7 +77,7 @@ impl Orders {
             return false;
         }
         // Options sort before other words, so a command line is often sorted by chance.
-        if matches!(names.named(names.sequence.iter()).next(), Some((_, Name::Text(first))) if first.starts_with('-') && first.parse::<f64>().is_err())
+        if matches!(names.named(names.sequence.iter()).next(), Some((_, Name::Text(first))) if first.starts_with('-') && first.trim_start_matches('-').starts_with(char::is_alphabetic))
         {
             return false;
         }

@@ -14,7 +14,7 @@ use crate::change::expect;
 use crate::locate::values_of;
 use crate::mistakes::{encrypted, is_digest_of};
 use crate::tree::{Kind, Tree};
-use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, documents, parts, selector, syntax};
+use crate::{Action, Cause, Edit, Format, Order, Refusal, Step, describe, documents, parts, selector, syntax};
 use version::{Copied, Version};
 
 /// What returns to its earlier text.
@@ -184,7 +184,12 @@ impl<'p> Rollback<'p> {
     fn by_difference(&self) -> Option<Version> {
         let change = self.earlier.edits_toward(&self.present, &self.earlier_edits).ok()?;
         let read = |text: &str| Version::read(self.format, text, &self.earlier_edits).ok();
-        let changed = applied(self.path, &self.earlier.text, change).ok().and_then(|text| read(&text));
+        let repeat = |change: Vec<Edit>| applied(self.path, &self.earlier.text, change).ok().and_then(|text| read(&text));
+        // The history does not say whether a new item went to its sorted position.
+        let adds = change.iter().any(|edit| matches!(edit.action, Action::Add { .. }));
+        let appended = adds.then(|| change.iter().map(|edit| Edit { order: Some(Order::Append), ..edit.clone() }).collect());
+        let appended = appended.and_then(repeat).filter(|changed| changed.positions() == self.present.positions());
+        let changed = appended.or_else(|| repeat(change));
         let spelled = |copied| changed.as_ref().map(|changed| changed.spelled_like(&self.present, copied));
         // The first text leaves a later comment inside a map. The others fit a map or an item that a person has written.
         let in_place = self.earlier.spelled_like(&self.present, Copied::All);

@@ -116,6 +116,15 @@ impl Version {
         self.sites.iter().map(|site| site.nodes.iter().map(|id| self.whole(*id)).collect()).collect()
     }
 
+    /// For each place, how many entries of its list or map stand before it.
+    pub fn positions(&self) -> Vec<Option<usize>> {
+        let position = |site: &Site| {
+            let parent = *site.parents.last()?;
+            (0..).map_while(|at| self.tree.entry(parent, at)).position(|entry| site.nodes.contains(&entry.value))
+        };
+        self.sites.iter().map(position).collect()
+    }
+
     /// Everything else that the file says.
     pub fn rest(&self) -> Vec<Option<Value>> {
         self.tree.documents.iter().map(|root| self.rest_of(*root)).collect()

@@ -27,6 +27,17 @@ struct Side {
     items: Vec<Option<Value>>,
 }
 
+/// Whether the request of this edit removes an item and adds it again. Only the whole list shows that change.
+pub(super) fn is_moved(edits: &[(&OperationId, &Edit)], number: usize) -> bool {
+    let (operation, edit) = edits[number];
+    let opposite = match edit.action.clone() {
+        Action::Add { value, by } => Action::Remove { value, by },
+        Action::Remove { value, by } => Action::Add { value, by },
+        Action::Set(_) | Action::Unset => return false,
+    };
+    edits.iter().any(|(own, other)| *own == operation && other.at == edit.at && other.action == opposite)
+}
+
 impl<'b> Items<'b> {
     pub fn read(path: &'b str, texts: &[&str], edits: &'b [(&'b OperationId, &'b Edit)], patterns: &'b Patterns) -> Self {
         let keys: Vec<&Edit> = edits.iter().map(|(_, edit)| *edit).collect();
@@ -44,6 +55,9 @@ impl<'b> Items<'b> {
         let (operation, edit) = self.edits[number];
         let (Action::Add { by, .. } | Action::Remove { by, .. }) = &edit.action else { return None };
         let mut selectors = self.sides.iter().find_map(|side| self.selectors(side, number)).unwrap_or_default();
+        if is_moved(self.edits, number) {
+            selectors.clear();
+        }
         selectors.sort_by_key(|(key, _)| (Some(key) != by.as_ref(), key != "name"));
         let list = place_of(Edit { action: Action::Unset, ..edit.clone() });
         let mut places = selectors.into_iter().filter(|(key, text)| self.selects_only_own(number, key, text)).map(|(key, text)| {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::{Action, Edit};
 use places::Places;
 
-use super::items::Items;
+use super::items::{Items, is_moved};
 use super::{Kept, found, is_single};
 use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, Rendered};
@@ -97,7 +97,7 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
             }
             // The place of an item contains the item, which may be a secret. A rollback has its places from the history.
             let is_new_item = matches!(edit.action, Action::Add { .. } | Action::Remove { .. }) && !rollbacks.contains(operation);
-            if is_new_item && !(old.is_known() && new.is_known()) {
+            if is_new_item && (!(old.is_known() && new.is_known()) || is_moved(&edits, number)) {
                 unnamed.extend((!layout.touches_access(path, Some(edit))).then_some((changes.len(), number)));
                 changes.push(ValueChange::unknown(operation, path, ChangedPlace(Some(edit)).key()));
             } else {

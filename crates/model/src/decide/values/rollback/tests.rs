@@ -174,6 +174,7 @@ fn rollbacks_restore_maps_lists_long_items_and_secrets_one_after_the_other() {
         json!([{ "at": ["m", "a"], "set": ["y", "z"], "was": ["x", "y"] }]),
         json!([{ "at": ["new", "more"], "set": 1 }]),
         json!([{ "at": ["m"], "unset": true }, { "at": ["run"], "unset": true }]),
+        json!([{ "at": ["env"], "remove": { "name": "B" } }, { "at": ["env"], "add": { "name": "D" } }, { "at": ["env"], "add": { "name": "B" } }]),
         json!([{ "at": ["password"], "set": "hunter2" }]),
         json!([{ "at": ["password"], "set": "hunter3" }]),
         json!([{ "at": ["args"], "remove": "--token=hunter1" }, { "at": ["args"], "add": "--token=hunter2" }]),
