@@ -1581,6 +1581,7 @@ components:
         outcome: { enum: [done, already, refused, dry_run] }
         reason: { type: string, description: Why the order was refused. }
         new_values: { type: integer, description: "Of `adopt` with `only_values`: the keys that have got their first value." }
+        later_keys: { type: array, items: { type: string }, description: "Of `try_rollback`: the other keys of the file that commits have changed later." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
       additionalProperties: true
     Health:

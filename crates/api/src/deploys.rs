@@ -172,8 +172,11 @@ impl Reading {
 }
 
 /// The answer of the action `try_rollback`.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct TriedRollback {
     /// Why a round would reject the change now.
     pub rejection: Option<String>,
+    /// The other keys of the file that commits have changed after the keys of the rollback.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub later_keys: Vec<String>,
 }

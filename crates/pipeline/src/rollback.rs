@@ -2,13 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use model::decide::order::ChangedPlace;
 use model::decide::render::{Expelled, Members};
 use model::decide::values::changed::{Landed, path_at};
+use model::decide::values::differing;
 use model::decide::values::rollback::{is_from_history, undoes_only_its_change};
 use model::ids::PartitionKey;
 use model::request::{Change, EarlierFile};
 use shared::StoreError;
-use shared::read::values::rollbacks;
+use shared::read::partitions::Partition;
+use shared::read::values::{LISTED_MAX, Present, rollbacks};
 
 use crate::contents::texts;
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
@@ -78,6 +81,27 @@ pub(crate) async fn prepare_again(
         }
     }
     Ok(())
+}
+
+/// The other keys of a rollback's first file that commits have changed since the last change of its own keys. The history may lack them.
+pub async fn later_keys(relay: &Relay, partition: &Partition, head: &str, change: &Change) -> Result<Vec<String>, EffectError> {
+    let Some(file) = change.edits().first() else { return Ok(Vec::new()) };
+    let path = file.path.as_str();
+    let present = Present::in_files(&relay.store, &partition.key, &[path].into()).await?;
+    let is_own = |row: &Landed| change.written_in().iter().any(|one| one.key == row.key);
+    let newest = present.iter().filter(|row| is_own(row)).max_by(|a, b| a.position().cmp(&b.position()));
+    let Some(commit) = newest.and_then(|row| row.merge_sha.as_deref()).filter(|commit| *commit != head) else { return Ok(Vec::new()) };
+    let project = ProjectRef::of(&partition.settings);
+    let old = read_file(project.at(&*relay.forge, commit), path_at(&present, path, commit)).await?;
+    let new = read_file(project.at(&*relay.forge, head), path).await?;
+    let (EarlierFile::Text(old), EarlierFile::Text(new)) = (old, new) else { return Ok(Vec::new()) };
+    let layout = partition.settings.layout();
+    let places = layout.places();
+    let known: Vec<&edits::Edit> =
+        present.iter().filter(|row| row.operation_id.is_some() || is_own(row)).filter_map(|row| row.place.as_ref()).collect();
+    let mut keys = differing::keys(path, file.edit.format, &old, &new);
+    keys.retain(|key| !places.touches_access(path, Some(key)) && !known.iter().any(|place| edits::collide(place, key)));
+    Ok(keys.iter().take(LISTED_MAX).map(|key| ChangedPlace(Some(key)).key()).collect())
 }
 
 async fn read_files(relay: &Relay, project: &ProjectRef, history: &[Landed], change: &mut Change) -> ForgeResult<()> {

@@ -35,8 +35,8 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
         Err(refusal) => return Ok(refusal),
     };
     let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
-    match Box::pin(rejection(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
-        Ok(rejection) => Ok(OpsAnswer::done(&TriedRollback { rejection })),
+    match Box::pin(trial(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
+        Ok(tried) => Ok(OpsAnswer::done(&tried)),
         Err(EffectError::Forge(error)) => Err(Halt::refused(error)),
         Err(EffectError::Store(error)) => Err(error.into()),
     }
@@ -49,18 +49,19 @@ fn planned_change(text: &str) -> Result<Change, String> {
     change.filter(Change::is_rollback).ok_or_else(|| "send the change as GET /values/rollback gives it".to_owned())
 }
 
-async fn rejection(
+async fn trial(
     relay: &Relay,
     partition: &Partition,
     file: Option<(&str, Wanted<'_>)>,
     change: Option<Change>,
-) -> Result<Option<String>, EffectError> {
+) -> Result<TriedRollback, EffectError> {
     let project = ProjectRef::of(&partition.settings);
     let head = pipeline::branch::follow(relay, &project).await?;
     if let Some((path, wanted)) = file {
         Box::pin(earlier::record(relay, partition, &head, path, wanted)).await?;
     }
-    let Some(change) = change else { return Ok(None) };
+    let Some(change) = change else { return Ok(TriedRollback::default()) };
+    let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
     if refused.is_empty() {
@@ -71,5 +72,5 @@ async fn rejection(
             .1
             .expelled;
     }
-    Ok(refused.pop().map(|one| one.reason))
+    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys })
 }

@@ -190,6 +190,10 @@ async fn a_rollback_restores_every_byte_or_sends_nothing() {
 async fn a_rollback_asks_after_a_revert_and_passes_over_a_deleted_file() {
     let shop = Shop::new("tag: v1\nreplicas: 2\n").await;
     shop.deploy("tag=v2").await;
+    shop.push("tag: v2\nreplicas: 4\n").await;
+    shop.expect("olga", "rollback FILE --yes", 2, "muster rollback FILE replicas").await;
+    shop.expect("olga", "rollback FILE tag --dry-run", 0, "tag v2 → v1").await;
+    shop.push("tag: v2\nreplicas: 2\n").await;
     shop.deploy("replicas:=10").await;
     shop.push("tag: v2\nreplicas: 2\n").await;
     let asked = shop.expect("olga", "rollback FILE --yes", 2, "replicas 2 → 10\n    muster rollback FILE replicas --to 10").await;

@@ -79,27 +79,56 @@ impl Rollback {
             format!("nothing was sent, because a commit has brought back an earlier state of {}; choose with --to", self.named);
         for reading in &readings {
             let key = reading.key.as_deref().or(self.only_key.as_deref());
-            let (file, key) = match key.and_then(|key| key.strip_prefix('#')?.split_once(' ')) {
-                Some((document, key)) => {
-                    (format!("{}#{document}", self.named.rsplit_once('#').map_or(&*self.named, |(file, _)| file)), Some(key))
-                }
-                None => (self.named.clone(), key),
-            };
-            let mut words = vec![for_shell(&file)];
-            words.extend(key.map(for_shell));
-            words.push(format!("--to{}{}", if reading.to.starts_with('-') { '=' } else { ' ' }, for_shell(&reading.to)));
-            words.extend(self.subject.iter().map(|subject| format!("--subject {}", for_shell(subject))));
-            message += &format!("\n- {}\n    {}", reading.in_words(), to.command(&format!("muster rollback {}", words.join(" "))));
+            message += &format!("\n- {}\n    {}", reading.in_words(), self.command(key, Some(reading.to.as_str()), to));
         }
         wrong(message).with(problem)
+    }
+
+    /// Without a key, the user may mean the keys that a commit has changed after those of the plan.
+    fn check_newest(&self, plan: &deploys::Rollback, later_keys: &[String], to: Option<&Destination>) -> Result<(), Failure> {
+        let (None, None, Some(to), [_, ..]) = (&self.only_key, &self.to, to, later_keys) else { return Ok(()) };
+        let later: Vec<String> = later_keys.iter().map(|key| self.command(Some(key.as_str()), None, to)).collect();
+        let planned = match &plan.values[..] {
+            [one] if !one.key.ends_with(']') => self.command(Some(one.key.as_str()), None, to),
+            all => {
+                // A plan lists its oldest commit last.
+                let change = exact_json(&plan.change).map_err(wrong)?;
+                let commit = change["written_in"][all.len().saturating_sub(1)]["commit"].as_str().unwrap_or_default();
+                self.command(None, Some(format!("commit:{commit:.12}").as_str()), to)
+            }
+        };
+        let values: Vec<String> = plan.values.iter().map(ChangedValue::in_words).collect();
+        Err(wrong(format!(
+            "nothing was sent, because a later commit has changed other keys of {}; choose one\n\
+             - if that commit is wrong, revert it, or return a value that it has replaced:\n    {}\n- if you mean {}:\n    {planned}",
+            self.named,
+            later.join("\n    "),
+            values.join("; ")
+        )))
+    }
+
+    /// The command for a key and a value, as the history names them.
+    fn command(&self, key: Option<&str>, value: Option<&str>, to: &Destination) -> String {
+        let (file, key) = match key.and_then(|key| key.strip_prefix('#')?.split_once(' ')) {
+            Some((document, key)) => {
+                (format!("{}#{document}", self.named.rsplit_once('#').map_or(&*self.named, |(file, _)| file)), Some(key))
+            }
+            None => (self.named.clone(), key),
+        };
+        let mut words = vec![for_shell(&file)];
+        words.extend(key.map(for_shell));
+        words.extend(value.map(|value| format!("--to{}{}", if value.starts_with('-') { '=' } else { ' ' }, for_shell(value))));
+        words.extend(self.subject.iter().map(|subject| format!("--subject {}", for_shell(subject))));
+        to.command(&format!("muster rollback {}", words.join(" ")))
     }
 }
 
 pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
     let (query, to) = rollback.query(client, screen).await?;
     let label = to.as_ref().map(|to| to.label.clone()).unwrap_or_default();
-    let (plan, mut notes) =
-        checked_plan(client, &rollback, query).await.map_err(|failure| label.explain(rollback.with_choices(failure, to.as_ref())))?;
+    let (plan, mut notes) = checked_plan(client, &rollback, query, to.as_ref())
+        .await
+        .map_err(|failure| label.explain(rollback.with_choices(failure, to.as_ref())))?;
     let label = if to.is_some() { label } else { rollback.which.repository.of_target(client, &plan.target_key).await? };
     let to = Destination { target: plan.target_key, label, is_elsewhere: false };
     let Rollback { subject, which, yes, dry_run, mut sending, .. } = rollback;
@@ -132,7 +161,12 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
 }
 
 /// The plan for the branch as it is now, and notes about it. A plan that a round would reject is an error.
-async fn checked_plan(client: &Client, rollback: &Rollback, query: Parameters) -> Result<(deploys::Rollback, Vec<String>), Failure> {
+async fn checked_plan(
+    client: &Client,
+    rollback: &Rollback,
+    query: Parameters,
+    to: Option<&Destination>,
+) -> Result<(deploys::Rollback, Vec<String>), Failure> {
     let plan = fresh_plan(client, rollback, &query).await.map_err(with_next_step)?;
     if plan.was_sent {
         return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
@@ -145,8 +179,8 @@ async fn checked_plan(client: &Client, rollback: &Rollback, query: Parameters) -
         notes.push("Warning: this undoes a rollback, and brings back what that rollback has removed.".to_owned());
     }
     match tried(client, &plan.target_key, json!({ "change": plan.change })).await {
-        Ok(TriedRollback { rejection: None }) => {}
-        Ok(TriedRollback { rejection: Some(why) }) => {
+        Ok(TriedRollback { rejection: None, later_keys }) => rollback.check_newest(&plan, &later_keys, to)?,
+        Ok(TriedRollback { rejection: Some(why), .. }) => {
             // The trial has read the newest commits, so a new plan can name the one that is in the way.
             read_plan(client, query, None).await.map_err(with_next_step)?;
             return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));

@@ -36,7 +36,7 @@ pub fn keys(path: &str, text: &str) -> Vec<Edit> {
     keys
 }
 
-fn name_of(document: &Value) -> Option<String> {
+pub(super) fn name_of(document: &Value) -> Option<String> {
     Some(format!("{}/{}", document["kind"].as_str()?, document["metadata"]["name"].as_str()?))
 }
 

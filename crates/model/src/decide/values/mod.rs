@@ -2,6 +2,7 @@
 
 pub mod changed;
 pub mod deployed;
+pub mod differing;
 pub mod environments;
 mod items;
 pub mod recording;
