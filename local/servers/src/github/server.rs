@@ -51,7 +51,7 @@ pub(super) async fn answer(State(world): State<Arc<Mutex<World>>>, request: Requ
     let call = Call {
         method: head.method.to_string(),
         path: percent_decode_str(path).decode_utf8_lossy().into_owned(),
-        query: pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
+        query: pairs.map(|(name, value)| (name.to_owned(), percent_decode_str(value).decode_utf8_lossy().into_owned())).collect(),
         body: serde_json::from_slice(&to_bytes(body, usize::MAX).await.unwrap_or_default()).unwrap_or_default(),
         token: header("authorization").strip_prefix("Bearer ").unwrap_or_default().to_owned(),
     };
