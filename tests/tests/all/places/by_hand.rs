@@ -155,6 +155,23 @@ async fn an_offboard_just_after_a_rename_leaves_no_lost_end() {
 }
 
 #[tokio::test]
+async fn a_rename_keeps_its_end_if_the_settings_change_during_the_read() {
+    let journey = promoted().await;
+    let text = file(&journey, CORE);
+    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
+    let pause = Pause::new("note_comparison", At::Named("note_comparison.set_other_head"));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let meanwhile = async {
+        pause.reached().await;
+        journey.world.sql("UPDATE merge_partition SET waiting_max = waiting_max - 1, version = version + 1", ()).await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), meanwhile);
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1 by dora?"]);
+}
+
+#[tokio::test]
 async fn doctor_names_an_end_whose_list_has_left_the_places() {
     let journey = with_places(teams(), &[(CORE, "reader: [ben]\nadmin: []\n")]).await;
     ended(&journey, admin_for_a_time("ann")).await;

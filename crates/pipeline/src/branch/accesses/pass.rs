@@ -71,7 +71,9 @@ impl<'p> Pass<'p> {
                 Attempt::Preempted => preempted += 1,
             }
         }
-        if preempted < ATTEMPTS - 1 {
+        // A later comparison would not know the moves, and a new read has the new settings. Only a `forget` can refuse that read, too.
+        if preempted < ATTEMPTS - 1 || spellings::being_forgotten(&self.relay.store, 1).await?.is_empty() && !self.touched.moves.is_empty()
+        {
             return Err(self.outrun());
         }
         tracing::warn!(event = "entries_not_recorded", partition = %self.partition.key, error = "the accesses have changed at each attempt");
@@ -83,7 +85,10 @@ impl<'p> Pass<'p> {
 
     /// The read must begin again.
     fn outrun(&self) -> EffectError {
-        ForgeError::Busy { detail: format!("the branch {} has moved while its entries were read", self.moved.project.target_branch) }.into()
+        ForgeError::Busy {
+            detail: format!("the branch {} or its settings have changed while its entries were read", self.moved.project.target_branch),
+        }
+        .into()
     }
 
     async fn attempt(&self, head: &str) -> Result<Attempt, EffectError> {
