@@ -2137,8 +2137,8 @@
 - id: R-secret-plain
   what: "a plain pattern overrules the guess"
   file: crates/model/src/secrets/mod.rs
-  text: "!is_plain && "
-  replacement: ""
+  text: "!is_plain && is_guessed(at, value, file.origin)"
+  replacement: "is_guessed(at, value, file.origin)"
   killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
 - id: R-secret-shared
@@ -2148,9 +2148,9 @@
   replacement: "one.settings.closed"
   killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
-- id: R-secret-later
+- id: S-secret-later
   what: "a pattern also hides what was stored before it"
-  file: shared/src/read/secrets.rs
+  statement: secrets.read_patterns
   text: "IS NOT NULL"
   replacement: "IS NOT NULL AND 0"
   killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
@@ -3002,8 +3002,8 @@
 - id: R-typed-other-person
   what: "offboard takes no login of another person"
   file: functions/ops/src/names/typed.rs
-  text: "!are_two && "
-  replacement: ""
+  text: "!are_two"
+  replacement: "true"
   killers: [lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
 
 - id: R-verdict-of-all-parts
@@ -3023,8 +3023,8 @@
 - id: R-typed-second-entry
   what: "@login is not added beside its login"
   file: crates/model/src/decide/render/entries/checks.rs
-  text: "grant.listed.is_none() || !start"
-  replacement: "true || !start"
+  text: "grant.listed.is_none() || !start.of(access).is_empty()"
+  replacement: "true"
   killers: [lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
 
 - id: R-names-doubt

@@ -194,7 +194,7 @@ async fn more_repositories_join_a_stopped_and_a_distant_server() {
     first.says("muster accesses", 0, &format!("{name}-web")).await;
     let mut again = second.command("muster setup --yes");
     again.env("FORGE_TOKEN", gitea.token(User::Admin));
-    says(again, 0, &format!("its first repository.\nThe partition {name} exists")).await;
+    says(again, 0, &format!("change forge_token in muster.toml.\nThe partition {name} exists")).await;
     second.says("muster setup --yes --separate", 2, "has joined").await;
     let places = || std::fs::read_to_string(second.checkout.join("muster-places.yaml")).expect("the places");
     let before = places();
