@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import datetime
 import json
+import os
 import pathlib
 import platform
 import sys
@@ -166,7 +167,7 @@ def upload_template(template: Json) -> str:
 def zipped(bootstrap: pathlib.Path) -> pathlib.Path:
     archive = bootstrap.with_name("code.zip")
     if not archive.exists() or archive.stat().st_mtime < bootstrap.stat().st_mtime:
-        unfinished = archive.with_suffix(".unfinished")
+        unfinished = archive.with_suffix(f".unfinished-{os.getpid()}")
         with zipfile.ZipFile(unfinished, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as zip_file:
             zip_file.write(bootstrap, "bootstrap")
         unfinished.rename(archive)
