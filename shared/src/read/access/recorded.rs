@@ -23,7 +23,8 @@ macro_rules! recorded {
         sql!(
             "/* ",
             $name,
-            " */ SELECT binding.subject_id, binding.target_key, binding.status, binding.version, binding.expires_at, binding.updated_at, \
+            " */ SELECT STRAIGHT_JOIN binding.subject_id, binding.target_key, \
+                binding.status, binding.version, binding.expires_at, binding.updated_at, \
                 binding.created_at, CURRENT_TIMESTAMP(6) AS now, \
                 target.partition_key, newest.operation_id AS last_request, newest.action AS last_action, \
                 newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
