@@ -1971,7 +1971,7 @@
   file: crates/pipeline/src/relay/order.rs
   text: "has_lost_value(mark, removed)"
   replacement: "false"
-  killers: [values::reverts::a_force_push_back_to_the_value_at_the_admission_rejects_only_the_builds_before_it]
+  killers: [values::reverts::a_force_push_back_to_the_old_value_rejects_only_the_builds_before_it]
 
 - id: S-left-history
   what: "a history stays on its branch"

@@ -153,7 +153,7 @@ async fn adopt_ends_nothing_unasked_after_the_files_of_a_place_have_moved() {
 }
 
 #[tokio::test]
-async fn a_revoke_finds_an_entry_that_was_just_pushed_and_adopt_asks_before_it_comes_back() {
+async fn a_revoke_finds_a_new_entry_and_adopt_asks_before_it_comes_back() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[("SWEEP_EVERY_S", "3600")]).await;
     expect(set_places(&server, PLACES).await, 0, "Changed the partition");

@@ -17,7 +17,7 @@ pub enum NoteComparison {
     Begun(ComparedHead),
     /// A comparison that is already stored keeps its commit.
     Due { comparisons: Vec<Comparison>, delay_s: u32 },
-    /// A comparison stays if somebody has asked for it again after `read_at`. `None`: nobody waits for it any more.
+    /// A comparison stays if it has become due again after `read_at`. `None`: no caller waits for it any more.
     Made { comparisons: Vec<Comparison>, read_at: Option<Moment> },
     /// An operator accepts the edits by hand for which these requests stand.
     Confirmed(Vec<OperationId>),

@@ -34,7 +34,7 @@ async fn a_waiting_build_does_not_replace_a_revert() {
 }
 
 #[tokio::test]
-async fn a_force_push_back_to_the_value_at_the_admission_rejects_only_the_builds_before_it() {
+async fn a_force_push_back_to_the_old_value_rejects_only_the_builds_before_it() {
     let journey = shop().await;
     assert_ends(&journey, &sent(&journey, job(41, &[("tag", "v41")])).await, "MERGED").await;
     let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");

@@ -37,7 +37,10 @@ fn run_at(url: &str) -> Option<u64> {
 
 /// `None`: it is no job of Actions for a push.
 fn run_of_push(check: &Check) -> Option<u64> {
-    run_at(check.url.as_deref()?).filter(|_| check.name.ends_with(PUSH))
+    if !check.name.ends_with(PUSH) {
+        return None;
+    }
+    run_at(check.url.as_deref()?)
 }
 
 impl Repository<'_> {

@@ -77,7 +77,7 @@ impl Repository<'_> {
 fn required_end(suite: &Value, target_branch: &str) -> Option<String> {
     let event = suite["workflowRun"]["event"].as_str()?;
     // A deleted branch has no name.
-    let branch = suite["branch"]["name"].as_str().filter(|_| suite["branch"]["prefix"] != "refs/tags/");
+    let branch = if suite["branch"]["prefix"] == "refs/tags/" { None } else { suite["branch"]["name"].as_str() };
     match (event, branch.map(|name| name == target_branch)) {
         ("push" | BY_HAND, Some(true)) => None,
         ("push" | BY_HAND, None) | (_, Some(false)) => Some(OTHER_REF.to_owned()),

@@ -29,7 +29,10 @@ pub(super) async fn find(
     }
     let mut open: Vec<&mut Finding> = findings.iter_mut().collect();
     for commit in commits.into_iter().take(COMMITS_MAX) {
-        let Some(parent) = commit.parents.first().filter(|_| !open.is_empty()) else { break };
+        if open.is_empty() {
+            break;
+        }
+        let Some(parent) = commit.parents.first() else { break };
         let selected = open.iter().map(|one| (one.key.1.clone(), Some(one.key.0.clone()))).collect();
         let selection = Selection { selected: &selected, recorded: &[], ..*whole };
         let parent = At { commit: parent, ..at };

@@ -117,7 +117,8 @@ impl<'h> Stack<'h> {
                 same.or(top.checked_sub(1).filter(is_possible))
             }
             Point::After(change) if change.operation_id.is_some() => None,
-            Point::Before(_) | Point::After(_) => same.filter(|_| may_return),
+            Point::Before(_) | Point::After(_) if may_return => same,
+            Point::Before(_) | Point::After(_) => None,
         }
     }
 
