@@ -2,6 +2,7 @@
 
 mod actions;
 mod expiry;
+mod unversioned;
 
 mod slow {
     mod pairs;
@@ -16,21 +17,22 @@ use serde_json::{Value, json};
 
 use crate::places::{CORE, file, finish, grant_with, with_places};
 
-/// The moment before a reader sends a command.
+/// The moment before a reader sends a command, or a later point in that command.
 #[derive(Debug, Clone, Copy)]
 struct Gap {
     transaction: &'static str,
     /// So many of these transactions run before it.
     passing: u32,
+    at: At,
 }
 
 fn before(transaction: &'static str) -> Gap {
-    Gap { transaction, passing: 0 }
+    Gap { transaction, passing: 0, at: At::Statement(1) }
 }
 
 /// Stops the reader at the gap, runs `others` to their end, and lets the reader go on.
 async fn interrupted<T>(journey: &Journey, gap: Gap, reader: impl AsyncFnOnce(&Relay) -> T, others: impl Future<Output = ()>) -> T {
-    let pause = Pause::after(gap.passing, gap.transaction, At::Statement(1));
+    let pause = Pause::after(gap.passing, gap.transaction, gap.at);
     let relay = Relay { store: journey.world.store_probed(pause.clone()), ..journey.runner(|_| {}) };
     let mut reading = Box::pin(reader(&relay));
     tokio::select! {
@@ -48,6 +50,11 @@ async fn sweep(relay: &Relay) -> Value {
 
 async fn act(relay: &Relay, action: &str, fields: Value) -> Value {
     ops::handle(relay, muster_tests::journey::order(action, fields), stop_at()).await.expect("the database answers")
+}
+
+async fn done(journey: &Journey, action: &str, fields: Value) {
+    let answer = act(&journey.relay, action, fields).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
 }
 
 async fn adopt(relay: &Relay) -> Value {

@@ -2,11 +2,6 @@
 
 use super::*;
 
-async fn done(journey: &Journey, action: &str, fields: Value) {
-    let answer = act(&journey.relay, action, fields).await;
-    assert_eq!(answer["outcome"], "done", "{answer}");
-}
-
 #[tokio::test]
 async fn adopt_records_no_access_in_a_partition_that_was_closed_meanwhile() {
     let journey = team("ann").await;

@@ -84,7 +84,7 @@ impl Reader {
     fn gap(self) -> Gap {
         match self {
             Self::RevokesExpired | Self::RestoresEarlier | Self::BringsEndBack | Self::Offboards => before("admit"),
-            Self::MeetsWaitingReturn => Gap { transaction: "admit", passing: 1 },
+            Self::MeetsWaitingReturn => Gap { passing: 1, ..before("admit") },
             Self::RejectsExpiredRequest => before("withdraw"),
             Self::RetriesRevoke => before("recover"),
             Self::ClosesWithdrawn => before("close_failed"),
