@@ -1040,6 +1040,13 @@
   replacement: ""
   killers: [ops::removing::an_open_partition_loses_nothing]
 
+- id: R-remove-opened
+  what: "a removal ends no request after the partition was opened again"
+  file: functions/ops/src/removal.rs
+  text: "!now.settings.closed"
+  replacement: "false"
+  killers: [scenarios::stale_reads::actions::a_removal_ends_no_request_of_a_partition_that_was_opened_meanwhile]
+
 - id: S-drop-closed
   what: "only a closed partition loses its accesses"
   statement: drop_accesses.read_active_accesses

@@ -17,7 +17,7 @@ use serde_json::Value;
 use shared::StoreError;
 use shared::read::marks;
 use shared::read::operate::removal;
-use shared::read::partitions::{unknown_partition, with_removed};
+use shared::read::partitions::{partition, unknown_partition, with_removed};
 use shared::read::settle::batch;
 use shared::read::sweep::obsolete_proposals::open_proposals;
 use shared::store::Store;
@@ -76,10 +76,20 @@ pub async fn remove(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         CommandOutcome::Refused(RemovalRefusal::StillInUse) | CommandOutcome::Preempted => {
             Ok(answer(Outcome::Done, None, Removal { is_unfinished: true, ..ended }))
         }
-        CommandOutcome::Refused(RemovalRefusal::Opened | RemovalRefusal::UnknownPartition) => Err(Halt::refused(format!(
-            "an operator has opened {key} during its removal; run the command again, or record its accesses again with `muster adopt`"
-        ))),
+        CommandOutcome::Refused(RemovalRefusal::Opened | RemovalRefusal::UnknownPartition) => Err(opened(&key)),
     }
+}
+
+fn opened(key: &PartitionKey) -> Halt {
+    Halt::refused(format!(
+        "an operator has opened {key} during its removal; run the command again, or record its accesses again with `muster adopt`"
+    ))
+}
+
+/// Call it after the read of what must end. Then that read has nothing that came after an operator has opened the partition again.
+async fn require_closed(store: &Store, key: &PartitionKey) -> Answered<()> {
+    let is_open = partition(store, key).await?.is_some_and(|now| !now.settings.closed);
+    if is_open { Err(opened(key)) } else { Ok(()) }
 }
 
 async fn to_end(store: &Store, key: &PartitionKey) -> Result<Removal, StoreError> {
@@ -111,8 +121,9 @@ async fn settle_if_merged(relay: &Relay, key: &PartitionKey, stop_at: Instant) -
 }
 
 /// Also closes its merge request, if the forge answers.
-async fn reject_batch(relay: &Relay, key: &PartitionKey, command: &Command, stop_at: Instant) -> Result<(), StoreError> {
+async fn reject_batch(relay: &Relay, key: &PartitionKey, command: &Command, stop_at: Instant) -> Answered<()> {
     let Some(stored) = active_batch(&relay.store, key).await? else { return Ok(()) };
+    require_closed(&relay.store, key).await?;
     let id = stored.id;
     let transaction = FailAsOrdered {
         batch: id,
@@ -125,18 +136,21 @@ async fn reject_batch(relay: &Relay, key: &PartitionKey, command: &Command, stop
     // Here and below, the last step finds what has not ended.
     let _ = relay.store.run(&transaction).await?;
     let until = stop_at.min(Instant::now() + FORGE_LIMIT * 2);
-    relay.within(until).drive_batch(id, PATIENCE, until).await.map(drop)
+    relay.within(until).drive_batch(id, PATIENCE, until).await.map(drop).map_err(Halt::from)
 }
 
-async fn end_the_rest(store: &Store, key: &PartitionKey, command: &Command, until: Instant) -> Result<(), StoreError> {
+async fn end_the_rest(store: &Store, key: &PartitionKey, command: &Command, until: Instant) -> Answered<()> {
     let actor = &command.actor;
-    for proposal in proposals(store, key).await? {
+    let proposals = proposals(store, key).await?;
+    let requests = removal::open_requests(store, key).await?;
+    require_closed(store, key).await?;
+    for proposal in proposals {
         let _ = store.run(&EndProposal { proposal, actor: actor.clone(), ending: Ending::PartitionRemoved }).await?;
         if Instant::now() >= until {
             return Ok(());
         }
     }
-    for operation in removal::open_requests(store, key).await? {
+    for operation in requests {
         let withdrawn = store.run(&Withdraw { operation: operation.clone(), actor: actor.clone(), ending: WaitingEnd::Withdrawn }).await?;
         if matches!(withdrawn, WithdrawOutcome::Noted { status: OperationStatus::Failed }) {
             let _ = store.run(&CloseFailed { operation, actor: actor.clone() }).await?;

@@ -1,5 +1,7 @@
 //! An action does not undo what another operator has done since its read.
 
+use muster_tests::grant;
+
 use super::*;
 
 #[tokio::test]
@@ -41,4 +43,26 @@ async fn a_pause_does_not_stop_an_adoption() {
     interrupted(&journey, before("adopt"), adopt, done(&journey, "pause", json!({ "partition": "default" }))).await;
 
     assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");
+}
+
+#[tokio::test]
+async fn a_removal_ends_no_request_of_a_partition_that_was_opened_meanwhile() {
+    for has_batch in [false, true] {
+        let journey = Journey::new().await;
+        let world = &journey.world;
+        if has_batch {
+            world.admitted(grant("ann", "db")).await;
+            world.claimed("open").await;
+        }
+        let remove = async |relay: &Relay| act(relay, "remove_partition", json!({ "partition": "default" })).await;
+        let others = async {
+            done(&journey, "set_partition", json!({ "partition": "default", "closed": false })).await;
+            world.admitted(grant("ben", "db")).await;
+        };
+
+        let answer = interrupted(&journey, Gap { at: At::AfterCommit, ..before("remove_partition") }, remove, others).await;
+
+        assert!(answer.to_string().contains("an operator has opened default"), "{answer}");
+        assert_eq!(world.count("operation WHERE settled_at IS NULL").await, 1 + u64::from(has_batch));
+    }
 }
