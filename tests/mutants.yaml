@@ -1110,6 +1110,13 @@
   replacement: "false"
   killers: [ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
 
+- id: R-move-since-read
+  what: "the partition still has the project and the branch that were read"
+  file: shared/src/transactions/operate/set_partition/mod.rs
+  text: "self.wish.read_location.is_some()"
+  replacement: "false"
+  killers: [scenarios::stale_reads::actions::a_partition_that_has_moved_meanwhile_keeps_its_new_project]
+
 - id: R-move-waits-for-batch
   what: "only a renamed branch can be left during a batch"
   file: shared/src/transactions/operate/set_partition/mod.rs

@@ -39,6 +39,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         Some(key) => partition(&relay.store, key).await?,
         None => None,
     };
+    wish.read_location = current.as_ref().map(|now| now.settings.location());
     let settings = wish.over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
     let ((command, key), settings) = fields.checked(command.zip(key).zip(settings))?;
     let now = json!(current.as_ref().map(|now| now.to_json()));
@@ -179,6 +180,7 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         limits,
         project_id: None,
         renamed_from: None,
+        read_location: None,
         closed: fields.flag("closed"),
         require_rules: fields.flag("require_rules").unwrap_or_default(),
     }

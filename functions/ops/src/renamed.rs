@@ -39,7 +39,8 @@ pub async fn move_others(relay: &Relay, key: &PartitionKey, wish: &PartitionWish
     let mut moved = Vec::new();
     for other in siblings::others(&relay.store, key).await? {
         let command = order.causing(order.action, &order.reason);
-        match relay.store.run(&SetPartition { partition: other.key.clone(), wish: wish.clone(), command }).await? {
+        let wish = PartitionWish { read_location: Some(other.settings.location()), ..wish.clone() };
+        match relay.store.run(&SetPartition { partition: other.key.clone(), wish, command }).await? {
             CommandOutcome::Done { .. } | CommandOutcome::WouldDo { .. } | CommandOutcome::Already { .. } => moved.push(other.key),
             outcome @ (CommandOutcome::Refused(_) | CommandOutcome::Preempted) => {
                 let refused =
@@ -60,10 +61,12 @@ pub async fn share_name(relay: &Relay, new: &Settings, order: &Command) -> Answe
     for other in others {
         let key = other.key;
         let command = order.causing(order.action, &order.reason);
-        match relay.store.run(&SetPartition { partition: key.clone(), wish: wish.clone(), command }).await? {
+        let wish = PartitionWish { read_location: Some(other.settings.location()), ..wish.clone() };
+        match relay.store.run(&SetPartition { partition: key.clone(), wish, command }).await? {
             CommandOutcome::Done { .. } => warnings.extend(crate::rules::read_on_new_branch(relay, &key).await?),
             CommandOutcome::WouldDo { .. } | CommandOutcome::Already { .. } => {}
-            CommandOutcome::Refused(_) | CommandOutcome::Preempted => {
+            CommandOutcome::Preempted => warnings.push(format!("the partition {key} has changed meanwhile; run this command again")),
+            CommandOutcome::Refused(_) => {
                 warnings.push(format!(
                     "the partition {key} still has the old name; run `muster partition set {key} --project {}`",
                     new.project

@@ -47,6 +47,8 @@ pub struct PartitionWish {
     pub project_id: Option<u64>,
     /// The earlier name of `target_branch`, which the forge no longer has. A partition can leave that branch during a batch.
     pub renamed_from: Option<String>,
+    /// The [`Settings::location`] that the caller has read. A partition that has moved since stays as it is.
+    pub read_location: Option<(String, String)>,
     pub closed: Option<bool>,
     /// The partition must have rules. The first one of a branch accepts no request until Muster has read them.
     pub require_rules: bool,
@@ -85,6 +87,11 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// The project and the target branch.
+    pub fn location(&self) -> (String, String) {
+        (self.project.clone(), self.target_branch.clone())
+    }
+
     pub fn layout(&self) -> Layout {
         Layout { path_template: self.path_template.clone(), listing: self.listing.clone() }
     }

@@ -130,6 +130,9 @@ impl Guarded for SetPartition {
         {
             return refuse(CommandOutcome::Already { state: now.to_json() });
         }
+        if self.wish.read_location.is_some() && self.wish.read_location != current.as_ref().map(|now| now.settings.location()) {
+            return refuse(CommandOutcome::Preempted);
+        }
         let mut siblings = lock_siblings(tx, &self.partition, &settings).await?;
         let position = position(stored.as_ref(), &settings, &siblings);
         siblings.retain(|one| !one.is_removed);

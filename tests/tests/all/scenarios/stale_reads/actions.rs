@@ -1,6 +1,6 @@
 //! An action does not undo what another operator has done since its read.
 
-use muster_tests::grant;
+use muster_tests::{World, grant};
 
 use super::*;
 
@@ -64,5 +64,24 @@ async fn a_removal_ends_no_request_of_a_partition_that_was_opened_meanwhile() {
 
         assert!(answer.to_string().contains("an operator has opened default"), "{answer}");
         assert_eq!(world.count("operation WHERE settled_at IS NULL").await, 1 + u64::from(has_batch));
+    }
+}
+
+/// The order has read the number of the project for `default`, and `other` still has an old name of that project.
+#[tokio::test]
+async fn a_partition_that_has_moved_meanwhile_keeps_its_new_project() {
+    for (moved, passing, order) in [
+        ("default", 0, json!({ "partition": "default", "max_requests": 7 })),
+        ("other", 1, json!({ "partition": "default", "project": "acme/access" })),
+    ] {
+        let journey = Journey::with_world(World::new().await.with_partition("other").await).await;
+        let world = &journey.world;
+        world.sql("UPDATE merge_partition SET project = 'acme/old' WHERE partition_key = 'other'", ()).await;
+        let set = async |relay: &Relay| act(relay, "set_partition", order).await;
+        let moving = world.sql("UPDATE merge_partition SET project = 'acme/new', project_id = 999 WHERE partition_key = ?", (moved,));
+
+        let answer = interrupted(&journey, Gap { passing, ..before("set_partition") }, set, moving).await;
+
+        assert_eq!(world.count("merge_partition WHERE project = 'acme/new' AND project_id = 999").await, 1, "{answer}");
     }
 }
