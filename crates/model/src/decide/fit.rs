@@ -9,7 +9,7 @@ use places::{Access, Places};
 use serde_json::Value;
 use similar::TextMerge;
 
-use crate::decide::render::{BaseFile, BaseFiles, Kind, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
+use crate::decide::render::{self, BaseFiles, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
 use crate::decide::settlement::Start;
 use crate::secrets::Patterns;
 
@@ -42,11 +42,7 @@ pub fn has_same_files(one: &BaseFiles, other: &BaseFiles) -> bool {
 }
 
 fn is_same_file(path: &str, one: &BaseFiles, other: &BaseFiles) -> bool {
-    file_at(one, path).map(|file| &file.blob_id) == file_at(other, path).map(|file| &file.blob_id)
-}
-
-fn file_at<'f>(files: &'f BaseFiles, path: &str) -> Option<&'f BaseFile> {
-    files.get(path).filter(|file| file.kind != Kind::Folder)
+    render::at(one, path).map(|file| &file.blob_id) == render::at(other, path).map(|file| &file.blob_id)
 }
 
 fn text_at<'f>(files: &'f BaseFiles, path: &str) -> Option<&'f str> {

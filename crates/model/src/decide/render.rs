@@ -161,7 +161,7 @@ fn left_out(asked: &[FileEdit], undo: &[FileEdit]) -> Vec<usize> {
 }
 
 /// The object at this path, unless it is a folder.
-fn at<'b>(base: &'b BaseFiles, path: &str) -> Option<&'b BaseFile> {
+pub(super) fn at<'b>(base: &'b BaseFiles, path: &str) -> Option<&'b BaseFile> {
     base.get(path).filter(|found| found.kind != Kind::Folder)
 }
 

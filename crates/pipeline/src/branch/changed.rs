@@ -74,7 +74,9 @@ async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<
     let doubtful = doubtful_files(scope, spans).await?;
     let mut last_spans: BTreeMap<&str, Option<&Span>> = doubtful.iter().map(|path| (path.as_str(), None)).collect();
     last_spans.extend(moves.earlier_paths.iter().map(|(path, (_, span))| (path.as_str(), Some(*span))));
+    let mut earlier_ids = BTreeMap::new();
     for span in spans.of_others.iter().chain(&spans.of_line) {
+        earlier_ids.extend(span.files.iter().map(|file| (file.path.as_str(), file.before.as_ref())));
         last_spans.extend(span.files.iter().map(|file| (file.path.as_str(), Some(span))));
     }
     let earlier = |path: &str| moves.earlier_paths.get(path).map(|(paths, _)| paths.as_slice()).unwrap_or_default();
@@ -84,7 +86,7 @@ async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<
     let file = |(path, span): (&str, Option<&Span>)| ChangedFile {
         path: path.to_owned(),
         blob_id: at_head.get(path).cloned(),
-        earlier_blob_id: span.and_then(|span| span.files.iter().find(|file| file.path == path)?.before.clone()),
+        earlier_blob_id: earlier_ids.get(path).copied().flatten().cloned(),
         // A path that has a file again keeps what it has. Otherwise a repeated read would move the state of that file, too.
         moved_from: earlier(path).iter().filter(|old| at_head.contains_key(path) && !at_head.contains_key(*old)).cloned().collect(),
         commit: span.map_or(scope.moved.head, |span| &span.after).to_owned(),
