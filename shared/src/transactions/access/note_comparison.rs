@@ -36,7 +36,7 @@ const DELETE_MADE: &str = "/* note_comparison.delete_made */ \
     DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ? AND target_key = ? \
         AND (? IS NULL OR due_at <= ?)";
 
-const CONFIRM_OPEN_EDITS: &str = sql!(
+pub(crate) const CONFIRM_OPEN_EDITS: &str = sql!(
     "/* note_comparison.confirm_open_edits */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN hand_edit edit FORCE INDEX (PRIMARY) ON edit.operation_id = asked.operation_id \
     SET edit.is_confirmed = 1, edit.version = edit.version + 1 WHERE edit.is_confirmed = 0"

@@ -57,6 +57,11 @@ async fn nothing_stumbles_over_a_deleted_repository_after_its_removal() {
     world.claimed("open").await;
     world.admitted(set("shop", &[("tag", "v1")])).await;
     let waiting = world.admitted(set("shop", &[("tag", "v2")])).await;
+    let due = "INSERT INTO due_comparison (operation_id, partition_key, target_key, due_at) VALUES (?, 'default', 'db', '2099-01-01')";
+    world.sql(due, (&in_batch,)).await;
+    let returned = "INSERT INTO hand_edit (operation_id, target_key, kind, is_confirmed) \
+        SELECT operation_id, target_key, 4, 0 FROM binding WHERE subject_id = 'cy'";
+    world.sql(returned, ()).await;
     world.sql("UPDATE merge_partition SET project = 'acme/deleted', project_id = 999", ()).await;
 
     let done = rehearsed_then_done(&journey, "remove_partition", default()).await;
@@ -67,6 +72,7 @@ async fn nothing_stumbles_over_a_deleted_repository_after_its_removal() {
         assert_eq!(journey.status_of(&request).await, status);
     }
     assert_eq!(world.count("place_mark WHERE partition_key = 'default' AND 1 IN (holds, may_return)").await, 0);
+    assert_eq!([world.count("due_comparison").await, world.count("hand_edit WHERE is_confirmed = 0").await], [0, 0]);
     assert_eq!(world.count("apply_state").await + world.count("outbox WHERE delivered_at IS NULL AND kind <> 'publish'").await, 0);
     world.assert_invariants().await;
     already(&journey, "remove_partition", default()).await;

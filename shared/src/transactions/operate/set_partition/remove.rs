@@ -1,7 +1,9 @@
 //! The first and the last step of the removal of a partition. Between them, other transactions end its requests and its accesses.
 //!
 //! Guard of the last step: the partition is still closed, and has no open request and no access.
-//! Locks, in house order: gates, rules, marks, values, states of applying, outbox, targets. The audit comes last.
+//! Locks, in house order: gates, rules, marks, values, edits by hand, comparisons, states of applying, outbox, targets. The audit comes last.
+
+use std::collections::BTreeSet;
 
 use model::ids::{OperationId, PartitionKey};
 use serde_json::Value;
@@ -13,6 +15,7 @@ use crate::packet::CHUNK;
 use crate::read::operate::removal::LIST_OPEN_REQUESTS;
 use crate::read::partitions::Partition;
 use crate::sql::sql;
+use crate::transactions::access::note_comparison::CONFIRM_OPEN_EDITS;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
 use crate::transactions::operate::store_rules::await_rules;
 use crate::tx::{Guarded, Tx, TxResult, refuse};
@@ -60,6 +63,18 @@ const END_RETURNS: &str = sql!(
     STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.operation_id \
     SET mark.may_return = 0, mark.version = mark.version + 1"
 );
+
+/// No `adopt` can confirm them after the removal.
+const LIST_OPEN_EDITS: &str = "/* remove_partition.list_open_edits */ \
+    SELECT edit.operation_id FROM hand_edit edit FORCE INDEX (idx_unconfirmed) \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = edit.target_key \
+    WHERE edit.is_confirmed = 0 AND target.partition_key = ?";
+
+const LIST_COMPARISONS: &str = "/* remove_partition.list_comparisons */ \
+    SELECT operation_id FROM due_comparison FORCE INDEX (PRIMARY) WHERE operation_id > '' AND partition_key = ?";
+
+const DELETE_COMPARISONS: &str =
+    "/* remove_partition.delete_comparisons */ DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ?";
 
 /// The condition on `expected` is always true. Without it, MySQL can plan a scan of the whole index.
 const LIST_UNAPPLIED: &str = sql!(
@@ -141,6 +156,10 @@ impl RemovePartition {
         }
         self.update_listed(tx, LIST_REPLACED, END_RETURNS).await?;
         left::leave(tx, own, branch).await?;
+        self.update_listed(tx, LIST_OPEN_EDITS, CONFIRM_OPEN_EDITS).await?;
+        for operation in BTreeSet::from_iter(tx.rows::<String>(LIST_COMPARISONS, (key,)).await?) {
+            tx.write(DELETE_COMPARISONS, (operation, key)).await?;
+        }
         for operation in self.sorted(tx, LIST_UNAPPLIED).await? {
             tx.write(DELETE_UNAPPLIED, (operation,)).await?;
         }
