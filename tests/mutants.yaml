@@ -1959,6 +1959,20 @@
   replacement: "tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await.is_err()"
   killers: [values::recording::moved_files::a_slow_read_does_not_repeat_a_move_that_was_taken_back]
 
+- id: R-move-once
+  what: "a repeated read leaves the new file at the old path alone"
+  file: shared/src/transactions/values/move_files.rs
+  text: "tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await?"
+  replacement: "tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await.is_err()"
+  killers: [values::recording::moved_files::a_file_whose_path_gets_another_file_moves_once]
+
+- id: R-move-copy
+  what: "doctor does not name the hold of a copied file"
+  file: crates/pipeline/src/branch/values/replaced.rs
+  text: "!still_fits(hold, &before, &now)"
+  replacement: "true"
+  killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
+
 - id: R-move-unsettled
   what: "a hold moves although its merge is not settled"
   file: shared/src/transactions/values/move_files.rs

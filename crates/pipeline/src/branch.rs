@@ -14,6 +14,7 @@ mod notes;
 mod read;
 pub mod rewrites;
 mod spans;
+mod unclear_moves;
 pub mod values;
 
 use model::ids::PartitionKey;

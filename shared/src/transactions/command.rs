@@ -4,6 +4,7 @@
 
 use model::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId};
 use serde_json::Value;
+use sha2::{Digest, Sha256};
 
 use crate::error::StoreError;
 use crate::read::recorded;
@@ -72,6 +73,13 @@ const RECORD_COMMAND: &str = "/* command.record_new_command */ \
 impl Command {
     pub fn new(action: &'static str, actor: Principal, reason: impl Into<String>) -> Self {
         Self { action, actor, person: None, is_unverified: false, reason: reason.into(), dry_run: false, token: rand::random() }
+    }
+
+    /// The action has at most one record for this subject.
+    #[must_use]
+    pub fn once_for(mut self, subject: &str) -> Self {
+        self.token.copy_from_slice(&Sha256::digest(subject)[..16]);
+        self
     }
 
     /// Another command of the same operator, which this one causes.

@@ -236,6 +236,7 @@ impl Command {
                     partition: partition_key("default"),
                     files: [("a.yaml".into(), NewPath { path: "b.yaml".into(), owner: None })].into(),
                     merged: [].into(),
+                    unless_recorded: None,
                 };
                 spawned(store, transaction)
             }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 48] = [
+pub const ACTIONS: [&str; 49] = [
     "abort",
     "accept",
     "admit",
@@ -22,6 +22,7 @@ pub const ACTIONS: [&str; 48] = [
     "drop_access",
     "end_proposal",
     "expire",
+    "file_replaced",
     "forget",
     "hold",
     "keep",

@@ -120,6 +120,15 @@ impl Lines {
         Self(text.lines().map(str::trim).filter(|line| line.contains(char::is_alphanumeric)).take(LINES_MAX).map(hash).collect())
     }
 
+    pub fn is_like(&self, other: &Self) -> bool {
+        self.share(other) >= SHARE_WITH_SAME_NAME
+    }
+
+    /// Whether the `added` file continues this text at least as well as the `present` file at its path.
+    pub fn may_have_become(&self, added: &Self, present: Option<&Self>) -> bool {
+        self.is_like(added) && present.is_none_or(|present| self.share(added) >= self.share(present))
+    }
+
     fn share(&self, other: &Self) -> usize {
         2_000 * self.0.intersection(&other.0).count() / (self.0.len() + other.0.len()).max(1)
     }

@@ -25,6 +25,7 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
     Box::pin(values::first::drop_renamed(scope)).await?;
     let moves = Moves::find(scope, spans).await?;
     let mut files = list(scope, spans, &moves).await?;
+    Box::pin(values::replaced::follow(scope, spans, &moves, &files)).await?;
     if let Some(done) = &position.done_part {
         drop_done(scope, done, &mut files);
     }
@@ -87,7 +88,7 @@ async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<
         path: path.to_owned(),
         blob_id: at_head.get(path).cloned(),
         earlier_blob_id: earlier_ids.get(path).copied().flatten().cloned(),
-        // A path that has a file again keeps what it has. Otherwise a repeated read would move the state of that file, too.
+        // `values::replaced` follows a path that has a file again. Here, a repeated read would move the state of that file, too.
         moved_from: earlier(path).iter().filter(|old| at_head.contains_key(path) && !at_head.contains_key(*old)).cloned().collect(),
         commit: span.map_or(scope.moved.head, |span| &span.after).to_owned(),
         author: span.and_then(|span| span.author.clone()),

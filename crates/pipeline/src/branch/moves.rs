@@ -11,7 +11,7 @@ use crate::contents::each_text;
 use crate::forge::ForgeResult;
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
-const COMPARED_TEXTS_MAX: usize = 300;
+pub(super) const COMPARED_TEXTS_MAX: usize = 300;
 /// The position keeps so many half moves, for so long.
 const HALF_MOVES_MAX: usize = 3;
 const HALF_MOVE_S: i64 = 24 * 60 * 60;
@@ -52,6 +52,12 @@ impl<'s> Moves<'s> {
         found.halves.extend(halves);
         found.halves.drain(..found.halves.len().saturating_sub(HALF_MOVES_MAX));
         Ok(found)
+    }
+
+    /// Each earlier path of a file with its last one.
+    pub fn pairs(&self) -> Vec<Move> {
+        let all = self.earlier_paths.iter().flat_map(|(new, (paths, _))| paths.iter().map(move |old| (old.clone(), new.clone())));
+        all.filter(|(old, new)| old != new).collect()
     }
 
     fn add(&mut self, moves: Vec<Move>, span: &'s Span) {

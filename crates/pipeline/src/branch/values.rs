@@ -5,6 +5,7 @@ mod contents;
 pub mod earlier;
 mod file;
 pub mod first;
+pub mod replaced;
 
 use std::collections::{BTreeMap, BTreeSet};
 

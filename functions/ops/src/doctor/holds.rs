@@ -7,6 +7,7 @@ use api::ops::checks::Check;
 use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
 use model::paths::is_allowed;
+use pipeline::branch::values::replaced;
 use pipeline::forge::{PathQuery, ProjectRef};
 use pipeline::relay::Relay;
 use shared::StoreError;
@@ -43,6 +44,12 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
                 "if it has moved, and `muster holds` lacks the new path after a minute, run `muster set NEW_FILE KEY=VALUE --hold`; then {release}"
             );
             checks.push(Check::failed(&name, format!("{held}, but the branch has no such file"), todo));
+        } else if replaced::doubt_about(hold).is_recorded(&relay.store).await? {
+            let todo = format!(
+                "`muster log --action {}` has the other path; {release}, and run `muster set FILE KEY=VALUE --hold` for the right file",
+                replaced::ACTION
+            );
+            checks.push(Check::failed(&name, format!("{held}, but a push may have moved the file and put another one at its path"), todo));
         } else if let Some(value) = removed.iter().find(|value| value.path == hold.path && hold.keys().contains(&value.key)) {
             let todo = format!("{release}; if the value has another key now, then run `muster set FILE NEW_KEY=VALUE --hold`");
             checks.push(Check::failed(&name, format!("{held}, but {} has removed {}", value.origin(), value.key), todo));

@@ -1,6 +1,6 @@
 //! Carries the holds, the numbers and the history of moved files to their new paths. A change that has not landed keeps its path.
 //!
-//! Guards: the branch has the position read, and no admission has taken the positions of the marks.
+//! Guards: the branch has the position read, the move is not recorded, and no admission has taken the positions of the marks.
 //! Refusals: `PositionMoved`, `Preempted`. Locks, in house order: position, marks, values.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +14,7 @@ use super::record_commits::LOCK_READ_POSITION;
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::marks::READ_MARKS_OF_PATHS;
+use crate::read::recorded::READ_RECORDED_COMMAND;
 use crate::read::siblings::READ_KEYS;
 use crate::read::values::current::{CurrentRow, RowId};
 use crate::sql::sql;
@@ -34,6 +35,8 @@ pub struct MoveFiles {
     pub files: BTreeMap<String, NewPath>,
     /// The batches that the branch has, although they are not settled.
     pub merged: BTreeSet<BatchId>,
+    /// The id of an audit record. Once it exists, the rows of the old paths belong to other files, and stay.
+    pub unless_recorded: Option<String>,
 }
 
 #[derive(Debug, Clone)]
@@ -87,6 +90,11 @@ impl Guarded for MoveFiles {
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<MoveFilesOutcome> {
         if !tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await? {
             return refuse(MoveFilesOutcome::PositionMoved);
+        }
+        if let Some(audit_id) = &self.unless_recorded
+            && tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await?
+        {
+            return refuse(MoveFilesOutcome::Moved);
         }
         let partitions: Vec<PartitionKey> = tx.rows(READ_KEYS, (&self.partition,)).await?;
         let paths: BTreeSet<&str> = self.files.iter().flat_map(|(old, new)| [old.as_str(), new.path.as_str()]).collect();

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::decide::moves::Move;
 use model::ids::BatchId;
 use shared::transactions::values::move_files::{MoveFiles, MoveFilesOutcome, NewPath};
 
@@ -12,19 +13,29 @@ use crate::branch::spans::Scope;
 use crate::relay::EffectError;
 
 pub(super) async fn moved_files(scope: Scope<'_>, changed: &[ChangedFile], merged: &BTreeSet<BatchId>) -> Result<(), EffectError> {
-    let Scope { relay, moved, partitions, .. } = scope;
-    let Some(partition) = partitions.first() else { return Ok(()) };
-    if changed.iter().all(|file| file.moved_from.is_empty()) {
-        return Ok(());
+    let moves: Vec<Move> =
+        changed.iter().flat_map(|file| file.moved_from.iter().map(move |old| (old.clone(), file.path.clone()))).collect();
+    if !moves.is_empty() {
+        move_files(scope, &moves, merged, None).await?;
     }
+    Ok(())
+}
+
+/// Returns whether the state is at the new paths. Otherwise another read has moved the position.
+pub(super) async fn move_files(
+    scope: Scope<'_>,
+    moves: &[Move],
+    merged: &BTreeSet<BatchId>,
+    unless_recorded: Option<String>,
+) -> Result<bool, EffectError> {
+    let Scope { relay, moved, partitions, .. } = scope;
+    let Some(partition) = partitions.first() else { return Ok(false) };
     let target = target_of(&relay.store, partition).await?;
     let key_of = |path: &str| scope.owner(path).map(|owner| owner.key.clone());
     let mut files = BTreeMap::new();
-    for file in changed {
-        for old in &file.moved_from {
-            let owner = if key_of(old) == key_of(&file.path) { None } else { key_of(&file.path) };
-            files.insert(old.clone(), NewPath { path: file.path.clone(), owner: owner.map(|key| (key, target.clone())) });
-        }
+    for (old, new) in moves {
+        let owner = if key_of(old) == key_of(new) { None } else { key_of(new) };
+        files.insert(old.clone(), NewPath { path: new.clone(), owner: owner.map(|key| (key, target.clone())) });
     }
     let transaction = MoveFiles {
         project: moved.project.path.clone(),
@@ -33,10 +44,12 @@ pub(super) async fn moved_files(scope: Scope<'_>, changed: &[ChangedFile], merge
         partition: partition.key.clone(),
         files,
         merged: merged.clone(),
+        unless_recorded,
     };
     loop {
         match relay.store.run(&transaction).await? {
-            MoveFilesOutcome::Moved | MoveFilesOutcome::PositionMoved => return Ok(()),
+            MoveFilesOutcome::Moved => return Ok(true),
+            MoveFilesOutcome::PositionMoved => return Ok(false),
             MoveFilesOutcome::PartlyMoved => {}
             MoveFilesOutcome::Preempted => return Err(outrun(moved.project)),
         }

@@ -135,3 +135,38 @@ async fn the_next_read_goes_on_with_a_large_commit_and_looks_again_at_what_has_c
     assert_eq!(journey.world.count("value_change").await, 101, "the last file and the change are new, and no other file was read again");
     assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, 1);
 }
+
+#[tokio::test]
+async fn a_file_whose_path_gets_another_file_moves_once() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    move_file(&journey, SHOP, STORE, "v41").await;
+    push(&journey, &[(SHOP, "imageTag: v1\n")]).await;
+    let pause = Pause::new("advance_branch", At::Named("advance_branch.move_read_position"));
+    let mut slow = journey.runner(|_| {});
+    slow.store = journey.world.store_probed(pause.clone());
+    let repeated = async {
+        pause.reached().await;
+        follow_all(&journey.relay).await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), repeated);
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    let paths: Vec<String> = journey.world.rows("SELECT path FROM value_change WHERE key_name = 'imageTag'", ()).await;
+    assert_eq!(paths, [SHOP]);
+    assert!(matches!(journey.world.run(&admit(build(43, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
+}
+
+#[tokio::test]
+async fn doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    for (new_path, at_old_path, is_named) in [("access/copy.yaml", text("v41", "two"), false), (STORE, text("v1", "two"), true)] {
+        let old_text = journey.file_on_main(SHOP).expect("the file");
+        push(&journey, &[(new_path, old_text.as_str()), (SHOP, at_old_path.as_str())]).await;
+        assert_eq!(held(&journey).await, format!("default {SHOP}"));
+        let answer = order(&journey, "doctor", json!({})).await.to_string();
+        assert_eq!(answer.contains("may have moved the file"), is_named, "{answer}");
+    }
+    assert!(order(&journey, "log", json!({})).await.to_string().contains(STORE));
+}
