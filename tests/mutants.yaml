@@ -1973,6 +1973,13 @@
   replacement: "true"
   killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
 
+- id: R-move-secret
+  what: "a secret pattern follows its file"
+  file: crates/pipeline/src/branch/secrets.rs
+  text: "patterns.clone().after_moves(&moved_files) == *patterns"
+  replacement: "true"
+  killers: [values::recording::moved_files::a_secret_stays_hidden_when_its_file_moves]
+
 - id: R-move-unsettled
   what: "a hold moves although its merge is not settled"
   file: shared/src/transactions/values/move_files.rs

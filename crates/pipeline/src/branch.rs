@@ -13,6 +13,7 @@ mod moves;
 mod notes;
 mod read;
 pub mod rewrites;
+mod secrets;
 mod spans;
 mod unclear_moves;
 pub mod values;

@@ -181,6 +181,7 @@ fn wish_from(fields: &mut Fields) -> PartitionWish {
         project_id: None,
         renamed_from: None,
         read_location: None,
+        moved_files: Vec::new(),
         closed: fields.flag("closed"),
         require_rules: fields.flag("require_rules").unwrap_or_default(),
     }

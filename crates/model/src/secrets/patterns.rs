@@ -1,13 +1,18 @@
 //! The patterns by which a team says what is secret and what is not. They overrule the guess.
 
+use std::collections::BTreeSet;
+
 use edits::Step;
 use serde::{Deserialize, Serialize};
 
 use super::{InFile, Origin, enters_text};
+use crate::decide::moves::Move;
 use crate::rules::Pattern;
 
 const PATTERNS_MAX: usize = 100;
 const PATTERN_BYTES_MAX: usize = 500;
+/// If more files leave a pattern at once, they get one pattern for their common folder.
+const SINGLE_FILES_MAX: usize = 10;
 
 /// The settings `secret_values` and `plain_values`. Each text is `KEY` or `FILE:KEY`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,6 +45,31 @@ impl Patterns {
             own.extend_from_slice(more);
         }
         self.plain.retain(|text| !self.secret.contains(text));
+        self
+    }
+
+    /// Whether a secret pattern depends on this path.
+    pub fn names_file(&self, path: &str) -> bool {
+        self.secret.iter().any(|text| file_and_key(text).0.is_some_and(|file| file != "**" && covers(file, path)))
+    }
+
+    /// What was secret at an old path is also secret at the new one. If the list cannot say that, the key is secret in all files.
+    #[must_use]
+    pub fn after_moves(mut self, moves: &[Move]) -> Self {
+        for (number, text) in self.secret.clone().iter().enumerate() {
+            let (Some(file), key) = file_and_key(text) else { continue };
+            let shown = moves.iter().filter(|(old, new)| covers(file, old) && !has_pattern(&self.secret, new, key));
+            let paths: BTreeSet<&str> = shown.map(|(_, new)| new.as_str()).collect();
+            let more = patterns_for(&paths, key);
+            let is_valid = more.iter().all(|text| mistake(text).is_none()) && paths.iter().all(|path| has_pattern(&more, path, key));
+            if more.is_empty() || is_valid && self.secret.len() + more.len() <= PATTERNS_MAX {
+                self.plain.retain(|text| !more.contains(text));
+                self.secret.extend(more);
+            } else {
+                self.secret[number] = format!("**:{key}");
+                self.plain.retain(|text| *text != self.secret[number]);
+            }
+        }
         self
     }
 
@@ -95,6 +125,21 @@ impl InFile<'_> {
     fn keys(self, list: &[String]) -> impl Iterator<Item = Vec<Pattern>> {
         let own = list.iter().map(|text| file_and_key(text)).filter(move |(file, _)| file.is_none_or(|file| covers(file, self.path)));
         own.map(|(_, key)| parts(key))
+    }
+}
+
+fn has_pattern(list: &[String], path: &str, key: &str) -> bool {
+    list.iter().map(|text| file_and_key(text)).any(|(file, own)| own == key && file.is_none_or(|file| covers(file, path)))
+}
+
+fn patterns_for(paths: &BTreeSet<&str>, key: &str) -> Vec<String> {
+    let pattern = |file: &str| format!("/{}:{key}", file.replace([':', '"', '[', ',', '\\', '#', '{', '?'], "*"));
+    match paths.first() {
+        Some(first) if paths.len() > SINGLE_FILES_MAX => {
+            let mut folders = first.rmatch_indices('/').map(|(end, _)| &first[..=end]);
+            vec![pattern(folders.find(|folder| paths.iter().all(|path| path.starts_with(*folder))).unwrap_or("**"))]
+        }
+        _ => paths.iter().copied().map(pattern).collect(),
     }
 }
 

@@ -249,3 +249,23 @@ proptest! {
         prop_assert!(!shown_file("a.yaml", &text, Patterns::NONE).contains("hunter2") && !log.contains("hunter2"));
     }
 }
+
+#[test]
+fn a_secret_pattern_follows_moved_files() {
+    for (pattern, other_patterns, files, folder, expected) in [
+        ("a/*:pin", 0_usize, 2, "b", "a/*:pin /b/0.yaml:pin /b/1.yaml:pin"),
+        ("a/:*", 0, 11, "b/c", "a/:* /b/c/:*"),
+        ("a/:pin", 0, 1, "b:c", "a/:pin /b*c/0.yaml:pin"),
+        ("a/:pin", 99, 1, "b", "**:pin"),
+        ("a/:pin", 0, 1, "a/b", "a/:pin"),
+        ("c/:pin", 0, 1, "b", "c/:pin"),
+        ("pin", 0, 1, "b", "pin"),
+    ] {
+        let secret = (0..other_patterns).map(|number| format!("key{number}")).chain([pattern.to_owned()]).collect();
+        let moves: Vec<_> = (0..files).map(|number| (format!("a/{number}.yaml"), format!("{folder}/{number}.yaml"))).collect();
+        let after = Patterns { secret, plain: Vec::new() }.after_moves(&moves);
+        assert_eq!(after.secret[other_patterns..].join(" "), expected);
+        assert_eq!(after.problems(), Vec::<String>::new());
+        assert_eq!(after.clone().after_moves(&moves), after);
+    }
+}

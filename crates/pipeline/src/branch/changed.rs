@@ -9,7 +9,7 @@ use shared::transactions::sweep::note_branch::BranchNote;
 use super::line::Line;
 use super::moves::Moves;
 use super::spans::{Scope, Span, Spans};
-use super::{ChangedFile, accesses, note, values};
+use super::{ChangedFile, accesses, note, secrets, values};
 use crate::contents::exist;
 use crate::forge::{ForgeError, Kind, PathQuery};
 use crate::relay::EffectError;
@@ -25,6 +25,8 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
     Box::pin(values::first::drop_renamed(scope)).await?;
     let moves = Moves::find(scope, spans).await?;
     let mut files = list(scope, spans, &moves).await?;
+    let partitions = Box::pin(secrets::follow(scope, spans, &moves, &files)).await?;
+    let scope = Scope { partitions: &partitions, ..scope };
     Box::pin(values::replaced::follow(scope, spans, &moves, &files)).await?;
     if let Some(done) = &position.done_part {
         drop_done(scope, done, &mut files);

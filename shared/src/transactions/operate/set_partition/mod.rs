@@ -167,7 +167,9 @@ impl Guarded for SetPartition {
         if let Some(now) = &stored {
             keep_former_projects(tx, now, &settings).await?;
         }
+        // The reader of a branch also sets patterns, and its database user may not insert rules.
         if let Some(sibling) = siblings.first()
+            && self.wish.moved_files.is_empty()
             && !tx.exists(FIND_RULES, (&self.partition,)).await?
         {
             copy_rules(tx, &sibling.key, &self.partition).await?;

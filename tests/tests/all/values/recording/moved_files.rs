@@ -170,3 +170,19 @@ async fn doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one() {
     }
     assert!(order(&journey, "log", json!({})).await.to_string().contains(STORE));
 }
+
+#[tokio::test]
+async fn a_secret_stays_hidden_when_its_file_moves() {
+    let journey = shop().await;
+    let patterns = json!({ "partition": "default", "secret_values": [format!("{SHOP}:tag")] });
+    assert_eq!(order(&journey, "set_partition", patterns).await["outcome"], "done");
+    landed(&journey, by_person(&[("tag", "hunter1")])).await;
+    move_file(&journey, SHOP, STORE, "hunter1").await;
+    push(&journey, &[(STORE, &text("hunter2", "one"))]).await;
+    follow_all(&journey.relay).await;
+    push(&journey, &[(STORE, "other: file\n"), ("access/unclear.yaml", &text("hunter2", "one"))]).await;
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change WHERE CONCAT_WS('', old_value, new_value) LIKE '%hunter%'").await, 0);
+    let read = order(&journey, "get", json!({ "target_key": "production", "path": "access/unclear.yaml", "at": ["tag"] })).await;
+    assert_eq!(read["code"], "forbidden", "{read}");
+}
