@@ -10,6 +10,7 @@ mod own_changes;
 mod record;
 pub mod rejected_end;
 
+pub(crate) use compare::folded;
 pub use compare::{Difference, Finding, compare};
 pub use origins::Origins;
 pub use own_changes::compare_own_changes;

@@ -98,6 +98,15 @@ pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<Base
     Ok(existing.into_iter().map(|(path, found)| (path, file(found))).collect())
 }
 
+/// The object ids of the paths that are files.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn file_ids(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BTreeMap<String, String>> {
+    let found = exist(at, queries).await?;
+    Ok(found.into_iter().filter(|(_, file)| file.kind == Kind::File).map(|(path, file)| (path, file.blob_id)).collect())
+}
+
 /// Reads the texts of the paths that are files.
 pub(crate) async fn read_texts(at: At<'_>, files: &mut BaseFiles, paths: &BTreeSet<String>) -> ForgeResult<()> {
     let unread = |path: &String| files.get(path).filter(|file| file.kind == Kind::File && file.text.is_none());

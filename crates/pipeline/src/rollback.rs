@@ -55,16 +55,7 @@ pub async fn prepare_comparison(
     project: &ProjectRef,
     members: &mut Members,
 ) -> Result<ForgeResult<()>, StoreError> {
-    for (_, change) in members {
-        if !change.has_values_in_git() {
-            continue;
-        }
-        let history = rollbacks::history_for(&relay.store, partition, change).await?;
-        if let Err(error) = read_files(relay, project, &history, change).await {
-            return Ok(Err(error));
-        }
-    }
-    Ok(Ok(()))
+    read_files_of(relay, partition, project, members, Change::has_values_in_git).await
 }
 
 /// Prepares members that were rendered before.
@@ -74,13 +65,26 @@ pub(crate) async fn prepare_again(
     project: &ProjectRef,
     members: &mut Members,
 ) -> Result<(), EffectError> {
+    Ok(read_files_of(relay, partition, project, members, Change::is_rollback).await??)
+}
+
+async fn read_files_of(
+    relay: &Relay,
+    partition: &PartitionKey,
+    project: &ProjectRef,
+    members: &mut Members,
+    needs_files: fn(&Change) -> bool,
+) -> Result<ForgeResult<()>, StoreError> {
     for (_, change) in members {
-        if change.is_rollback() {
-            let history = rollbacks::history_for(&relay.store, partition, change).await?;
-            read_files(relay, project, &history, change).await?;
+        if !needs_files(change) {
+            continue;
+        }
+        let history = rollbacks::history_for(&relay.store, partition, change).await?;
+        if let Err(error) = read_files(relay, project, &history, change).await {
+            return Ok(Err(error));
         }
     }
-    Ok(())
+    Ok(Ok(()))
 }
 
 /// The other keys of a rollback's first file that commits have changed since the last change of its own keys. The history may lack them.

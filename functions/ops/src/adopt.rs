@@ -5,7 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use api::ops::branch::{AccessName, AdoptState, Adopted, LostEnd};
+use api::ops::branch::{AccessName, AdoptState, Adopted};
+use api::ops::partitions::LostEnd;
 use model::ids::{OperationId, TargetKey};
 use model::state::HandChange;
 use pipeline::accesses::{AT_ONCE, Difference, Finding};
@@ -91,7 +92,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let lost_ends = adoption.lost_ends.into_iter().map(|((subject, target), end)| LostEnd {
         subject_id: subject.to_string(),
         target_key: target.to_string(),
-        expires_at: end.to_rfc3339(),
+        expires_at: Some(end.to_rfc3339()),
     });
     let mut refused = Shown::default();
     refused.extend(adoption.refused.into_values());

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pipeline::contents::file_ids;
+
 use super::{At, FileDifference, FolderEntry, ForgeError, ForgeResult, Kind, PathQuery};
 
 /// Object ids by path.
@@ -32,11 +34,6 @@ pub(super) async fn of_comparison(
         Err(error) => return Err(error),
     };
     Ok(between(file_ids(before, &queries).await?, file_ids(after, &queries).await?))
-}
-
-async fn file_ids(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<Ids> {
-    let found = at.forge.existing_paths(at.project, at.commit, queries).await?;
-    Ok(found.into_iter().filter(|(_, file)| file.kind == Kind::File).map(|(path, file)| (path, file.blob_id)).collect())
 }
 
 pub(super) async fn of_folders(before: At<'_>, after: At<'_>) -> ForgeResult<Vec<FileDifference>> {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Changed;
+use super::partitions::LostEnd;
 use crate::accesses::ByHand;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -35,15 +36,6 @@ pub struct DifferingAccess {
     /// An edit that Muster has recorded, and that `adopt` must confirm.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<ByHand>,
-}
-
-/// An end that will not happen: its list is gone, or a person has replaced its temporary role.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(default)]
-pub struct LostEnd {
-    pub subject_id: String,
-    pub target_key: String,
-    pub expires_at: String,
 }
 
 /// The first accesses, and the number of all.

@@ -122,7 +122,7 @@ pub struct Removal {
 }
 
 /// An end of an access that will no longer happen.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct LostEnd {
     /// `None`: its revoke has not merged yet.
     pub expires_at: Option<String>,

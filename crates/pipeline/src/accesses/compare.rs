@@ -63,7 +63,7 @@ impl Finding {
     }
 }
 
-pub(super) fn folded((subject, target): &Key) -> (String, String) {
+pub(crate) fn folded((subject, target): &Key) -> (String, String) {
     (subject.folded(), target.folded())
 }
 

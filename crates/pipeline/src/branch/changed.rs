@@ -10,8 +10,8 @@ use super::line::Line;
 use super::moves::Moves;
 use super::spans::{Scope, Span, Spans};
 use super::{ChangedFile, accesses, note, secrets, values};
-use crate::contents::exist;
-use crate::forge::{ForgeError, Kind, PathQuery};
+use crate::contents::file_ids;
+use crate::forge::{ForgeError, PathQuery};
 use crate::relay::EffectError;
 
 /// Only the texts of so many files are in memory.
@@ -131,7 +131,6 @@ async fn ids_at_head(scope: Scope<'_>, spans: &Spans, paths: BTreeSet<&str>) -> 
             None => queries.push(PathQuery { path: path.to_owned(), hash: false }),
         }
     }
-    let found = exist(scope.moved.project.at(&*scope.relay.forge, scope.moved.head), &queries).await?;
-    ids.extend(found.into_iter().filter(|(_, file)| file.kind == Kind::File).map(|(path, file)| (path, file.blob_id)));
+    ids.extend(file_ids(scope.moved.project.at(&*scope.relay.forge, scope.moved.head), &queries).await?);
     Ok(ids)
 }

@@ -75,6 +75,15 @@ impl<'m> Line<'m> {
     }
 }
 
+/// Divides a series, to find the commit that has changed a file: into its commits if it has at most `short`, and otherwise into halves.
+pub(super) fn parts(before: usize, after: usize, short: usize) -> Vec<(usize, usize)> {
+    if after - before <= short {
+        return (before..after).map(|number| (number, number + 1)).collect();
+    }
+    let middle = before.midpoint(after);
+    vec![(before, middle), (middle, after)]
+}
+
 /// The commits after `start` up to the head. It prefers first parents, but after a `git pull` only a second parent leads there.
 fn chain<'m>(moved: &'m Moved<'_>, start: &str) -> Option<Vec<&'m Commit>> {
     let mut unseen: BTreeMap<&str, &Commit> = moved.commits.iter().map(|commit| (commit.id.as_str(), commit)).collect();

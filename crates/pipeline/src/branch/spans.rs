@@ -6,7 +6,7 @@ use shared::read::partitions::Partition;
 use shared::read::sweep::branches::{Position, RecentBatch};
 
 use super::Moved;
-use super::line::Line;
+use super::line::{Line, parts};
 use crate::forge::trailer::token_of;
 use crate::forge::{Commit, FileDifference, ForgeError, ForgeResult};
 use crate::relay::{EffectError, Relay};
@@ -106,10 +106,8 @@ impl Scope<'_> {
                 spans.of_line.push(span);
             } else if cost + open.len() >= COMPARISONS_MAX {
                 spans.of_line.push(span);
-            } else if after - before <= SHORT_SERIES {
-                open.extend((before..after).map(|number| (number, number + 1)));
             } else {
-                open.extend([(before, before.midpoint(after)), (before.midpoint(after), after)]);
+                open.extend(parts(before, after, SHORT_SERIES));
             }
         }
         spans.of_line.reverse();

@@ -103,7 +103,10 @@ fn taken_back(returned: &[AccessName], screen: &Screen) -> Vec<String> {
 fn show_lost_ends(found: &Adopted, screen: &Screen) {
     if !found.lost_ends.is_empty() {
         screen.say("These ends will not happen, because the list is gone or a person has changed the role. `muster grant` sets a new end:");
-        let rows = found.lost_ends.iter().map(|end| [end.subject_id.clone(), end.target_key.clone(), at(&end.expires_at)]);
+        let rows = found
+            .lost_ends
+            .iter()
+            .map(|end| [end.subject_id.clone(), end.target_key.clone(), end.expires_at.as_deref().map(at).unwrap_or_default()]);
         screen.table(&["PERSON", "TARGET", "END"], rows);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use shared::transactions::access::by_hand::Committed;
 
 use super::touched::Touched;
-use crate::accesses::Finding;
+use crate::accesses::{Finding, folded};
 use crate::branch::Moved;
 use crate::contents::texts;
 use crate::forge::{At, ForgeResult};
@@ -38,9 +38,8 @@ pub(super) async fn find(
         let parent = At { commit: parent, ..at };
         let known = if is_single { earlier_files(parent, touched).await? } else { Known::new() };
         let before = selection.read(parent, &known).await?;
-        let before: BTreeMap<_, _> =
-            before.accesses.iter().map(|((subject, target), entry)| ((subject.folded(), target.folded()), entry)).collect();
-        for finding in open.extract_if(.., |one| before.get(&(one.key.0.folded(), one.key.1.folded())).copied() != one.entry.as_ref()) {
+        let before: BTreeMap<_, _> = before.accesses.iter().map(|(key, entry)| (folded(key), entry)).collect();
+        for finding in open.extract_if(.., |one| before.get(&folded(&one.key)).copied() != one.entry.as_ref()) {
             finding.by = Some(Committed { commit: commit.id.clone(), author: Some(commit.author.clone()) });
         }
     }

@@ -15,7 +15,7 @@ use shared::transactions::access::by_hand::Committed;
 use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
-use crate::accesses::{AT_ONCE, Difference, Finding};
+use crate::accesses::{AT_ONCE, Difference, Finding, folded};
 use crate::branch::Moved;
 use crate::forge::trailer::token_of;
 
@@ -39,8 +39,8 @@ pub(super) async fn take_own_work(
     let mut awaiting = Vec::new();
     let mut later = BTreeMap::new();
     for finding in std::mem::take(findings) {
-        let (subject, target) = &finding.key;
-        let names = (subject.folded(), target.folded());
+        let target = &finding.key.1;
+        let names = folded(&finding.key);
         let underway = finding.recorded.as_ref().filter(|own| own.is_underway()).map(|own| &own.row.last_request);
         if let Some(request) = underway.or(active.get(&names)) {
             if has_obsolete_failure(&finding) && !late.contains_key(&names) {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::render::{BaseFile, BaseFiles, Kind};
 
-use crate::branch::line::{Line, Step};
+use crate::branch::line::{Line, Step, parts};
 use crate::contents::{exist, read_texts};
 use crate::forge::{Forge, ForgeResult, PathQuery, ProjectRef};
 
@@ -84,8 +84,7 @@ impl<'c> Contents<'c> {
             paths.retain(|path| self.blob(line.id(before), path) != self.blob(line.id(after), path));
             if !paths.is_empty() && before + 1 < after && halvings < HALVINGS_MAX {
                 halvings += 1;
-                let middle = before.midpoint(after);
-                open.extend([(before, middle, paths.clone()), (middle, after, paths)]);
+                open.extend(parts(before, after, 1).into_iter().map(|(start, end)| (start, end, paths.clone())));
                 continue;
             }
             self.read_texts(line.id(before), &paths).await?;
