@@ -718,6 +718,13 @@
   replacement: "false"
   killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
 
+- id: R-hand-moved-revoke
+  what: "the revoke of a moved entry carries the version that it read"
+  file: crates/pipeline/src/branch/accesses/pass.rs
+  text: "Some(moved.row.version)"
+  replacement: "None"
+  killers: [places::by_hand::the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

@@ -199,6 +199,25 @@ async fn the_earlier_role_returns_when_its_file_is_repaired() {
 }
 
 #[tokio::test]
+async fn the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    order(&journey, "offboard", json!({ "subject_id": "ben" })).await;
+    let text = file(&journey, CORE);
+    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
+    let pause = Pause::new("admit", At::Statement(0));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let meanwhile = async {
+        pause.reached().await;
+        order(&journey, "unlock", json!({ "subject_id": "ben" })).await;
+        journey.world.admitted(with_role("ben", "billing", "admin")).await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), meanwhile);
+    finish(&journey).await;
+    assert_eq!(file(&journey, BILLING), team("ann: reader, ben: admin"));
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
     journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });

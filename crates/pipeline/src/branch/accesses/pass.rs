@@ -196,8 +196,11 @@ async fn write(recorder: &Recorder<'_>, at: At<'_>, findings: &[Finding], origin
     Ok(Attempt::Done)
 }
 
-/// The revoke of an offboard follows its entry to the new target. Returns whether it is admitted there.
-async fn revoke_moved(recorder: &Recorder<'_>, (subject, target): Key, grant: &OperationId) -> Result<bool, StoreError> {
+/// The revoke of an offboard follows its entry to the new target, unless that access has a newer request. Returns whether it is admitted there.
+async fn revoke_moved(recorder: &Recorder<'_>, key: Key, grant: &OperationId) -> Result<bool, StoreError> {
+    let stored = recorded::of_names(recorder.store, std::slice::from_ref(&key)).await?;
+    let Some(moved) = stored.iter().find(|own| own.row.last_request == *grant) else { return Ok(false) };
+    let (subject, target) = key;
     if locked_out(recorder.store, &[subject.as_str()]).await?.is_empty() {
         return Ok(false);
     }
@@ -208,7 +211,7 @@ async fn revoke_moved(recorder: &Recorder<'_>, (subject, target): Key, grant: &O
         request: Request::offboarding(subject, target),
         is_operator: true,
         caller: None,
-        read_version: None,
+        read_version: Some(moved.row.version),
     };
     Ok(matches!(admit_one(recorder.store, member, Terms::STRICT_TARGETS).await?, AdmitOutcome::Admitted(_)))
 }
