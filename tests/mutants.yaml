@@ -725,6 +725,13 @@
   replacement: "None"
   killers: [places::by_hand::the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant]
 
+- id: R-hand-dry-run
+  what: "a dry run knows the moved files"
+  file: functions/ops/src/branch.rs
+  text: "at.head_sha.is_none()"
+  replacement: "true"
+  killers: [places::by_hand::a_dry_run_just_after_a_rename_has_the_plan_of_adopt]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

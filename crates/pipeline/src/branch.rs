@@ -62,17 +62,6 @@ pub async fn follow_all(relay: &Relay) {
     }
 }
 
-/// As [`follow`], but an error of the forge is only logged. Returns whether there was none.
-///
-/// # Errors
-/// The database did not answer.
-pub async fn try_to_follow(relay: &Relay, project: &ProjectRef) -> Result<bool, StoreError> {
-    match follow(relay, project).await {
-        Err(EffectError::Store(error)) => Err(error),
-        result => Ok(result.inspect_err(|error| tell_unread(project, error)).is_ok()),
-    }
-}
-
 pub fn tell_unread(project: &ProjectRef, error: &EffectError) {
     tracing::warn!(event = "branch_not_checked", project = project.path, branch = project.target_branch, %error);
 }

@@ -59,8 +59,12 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let taken_back = fields.texts("take_back").unwrap_or_default();
     let (command, wanted) = fields.checked(command.zip(wanted))?;
     let scope = wanted.scope(relay).await?;
-    scope.follow_first(relay, &from.branch, &command).await?;
+    let followed = scope.follow_first(relay, &from.branch, &command).await?;
     let mut reader = scope.full_reader(relay, from.branch, stop_at).await?;
+    if command.dry_run {
+        // The plan would take each move that is not followed yet for a removal.
+        reader.check(followed)?;
+    }
     let mut done = Done::default();
     let mut files_left = 0;
     done.ending.allowed = end_at_most.saturating_sub(from.ended);

@@ -17,6 +17,7 @@ use shared::StoreError;
 use shared::read::access::recorded;
 use shared::read::partitions::{Partition, partition, unknown_partition};
 use shared::read::spellings;
+use shared::read::sweep::branches::position;
 use shared::read::targets::{all_of, target};
 use shared::transactions::command::Command;
 
@@ -150,11 +151,19 @@ impl Scope {
     }
 
     /// For an order that records entries. Only the reader of the branch knows the authors of edits, and the files that have moved.
-    pub async fn follow_first(&self, relay: &Relay, from: &Cursor, command: &Command) -> Result<(), StoreError> {
-        if !command.dry_run && *from == Cursor::default() && self.partition.closed_at.is_none() {
-            pipeline::branch::try_to_follow(relay, &self.project()).await?;
+    /// A dry run needs the moves, too, but the first read of a branch finds none. The outer error is that of the database.
+    pub async fn follow_first(&self, relay: &Relay, from: &Cursor, command: &Command) -> Result<Result<(), EffectError>, StoreError> {
+        if *from != Cursor::default() || self.partition.closed_at.is_some() {
+            return Ok(Ok(()));
         }
-        Ok(())
+        let project = self.project();
+        if command.dry_run && position(&relay.store, &project.path, &project.target_branch).await?.is_none_or(|at| at.head_sha.is_none()) {
+            return Ok(Ok(()));
+        }
+        match pipeline::branch::follow(relay, &project).await {
+            Err(EffectError::Store(error)) => Err(error),
+            result => Ok(result.map(drop).inspect_err(|error| pipeline::branch::tell_unread(&project, error))),
+        }
     }
 
     /// A reader that finds every difference.

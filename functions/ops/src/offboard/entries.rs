@@ -26,7 +26,8 @@ pub(super) async fn read_branch(
     report: &mut Report,
 ) -> Result<Option<Cursor>, StoreError> {
     let key = &scope.partition.key;
-    scope.follow_first(relay, &cursor, command).await?;
+    // The entries must go, also if the new commits cannot be read.
+    let _ = scope.follow_first(relay, &cursor, command).await?;
     let mut reader = scope.reader(cursor, Some(stop_at));
     let mut adoption = Adoption { planned_targets: report.planned_targets.clone(), ..Adoption::default() };
     reader.has_progressed = report.has_progressed;

@@ -218,6 +218,17 @@ async fn the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant() {
 }
 
 #[tokio::test]
+async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
+    let journey = promoted().await;
+    let text = file(&journey, CORE);
+    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
+    for dry_run in [true, false] {
+        let done = order(&journey, "adopt", json!({ "partition": "default", "dry_run": dry_run })).await;
+        assert_eq!(json!([done["after"]["adopted"], done["absent"]["count"], done["lost_ends"]]), json!([1, 0, null]), "{done}");
+    }
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
     journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });
