@@ -732,6 +732,13 @@
   replacement: "true"
   killers: [places::by_hand::a_dry_run_just_after_a_rename_has_the_plan_of_adopt]
 
+- id: R-hand-renamed-person
+  what: "the end of a renamed entry is named"
+  file: shared/src/read/access/recorded.rs
+  text: "new.has_replaced(self)"
+  replacement: "false"
+  killers: [places::by_hand::doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

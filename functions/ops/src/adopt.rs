@@ -132,6 +132,11 @@ async fn finish_part(
     let [mut accepted, left] = done.ending.end(&recorder, &removed).await?;
     let adoption = &mut done.adoption;
     adoption.lost_ends.extend(removed.iter().chain(&others).filter_map(|one| Some((one.key.clone(), differing::lost_end(one)?))));
+    for finding in &removed {
+        let stored = branch.findings.iter().filter_map(|one| one.recorded.as_ref());
+        let end = finding.recorded.as_ref().and_then(|old| old.end_lost_by_rename(stored));
+        adoption.lost_ends.extend(end.map(|end| (finding.key.clone(), end)));
+    }
     for &finding in &others {
         if let Some(edit) = differing::unconfirmed(finding) {
             adoption.held = adoption.held.saturating_sub(1);

@@ -1,5 +1,6 @@
 //! The doctor's checks of accesses that should have ended, and of the file with the places.
 
+use std::collections::BTreeSet;
 use std::time::Instant;
 
 use api::ops::checks::Check;
@@ -45,6 +46,16 @@ async fn without_file(relay: &Relay, until: Instant) -> Result<Vec<Recorded>, St
     Ok(lost)
 }
 
+/// The removed accesses with an end whose entries may only have a new name.
+async fn maybe_renamed(relay: &Relay) -> Result<Vec<Recorded>, StoreError> {
+    let mut removed = recorded::unconfirmed(&relay.store, HandChange::Removed).await?;
+    removed.retain(|old| old.row.expires_at.is_some());
+    let targets: BTreeSet<_> = removed.iter().map(|old| old.row.target_key.clone()).collect();
+    let others = recorded::of_targets(&relay.store, &Vec::from_iter(targets)).await?;
+    removed.retain(|old| old.end_lost_by_rename(others.iter()).is_some());
+    Ok(removed)
+}
+
 pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreError> {
     let store = &relay.store;
     let lost = without_file(relay, until).await?;
@@ -66,6 +77,13 @@ pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreE
             lost,
             "these ends will not happen, because no file has the list of their target any more",
             "bring the file back, or correct the places. If the target has a new name, set the end there with `muster grant`. \
+             Then run `muster adopt`",
+        ),
+        (
+            "ends_without_entry",
+            maybe_renamed(relay).await?,
+            "these ends will not happen, because a commit has removed the entry, and a new entry of the target may be the same person",
+            "`muster drift` lists the new entries. If the person has a new name, `muster link OLD NEW` keeps the end. \
              Then run `muster adopt`",
         ),
     ];

@@ -35,6 +35,7 @@ macro_rules! recorded {
             ", FALSE) AS in_force, written.kind AS written, removed.kind AS removed, \
                 IF(removed.kind IS NULL, written.commit_sha, removed.commit_sha) AS commit_sha, \
                 IF(removed.kind IS NULL, written.author, removed.author) AS author, \
+                (SELECT own.kind FROM hand_edit own WHERE own.operation_id = granted.operation_id) AS granted_for, \
                 0 < (SELECT COUNT(*) FROM hand_edit heir FORCE INDEX (idx_carried_from) \
                     WHERE heir.carried_from = binding.granted_by_operation_id) AS is_carried FROM ",
             $bindings,
@@ -161,6 +162,8 @@ pub struct AccessRow {
     /// A moved entry continues its grant.
     pub is_carried: bool,
     content: Option<String>,
+    /// The edit for which its grant stands, also if it is confirmed.
+    granted_for: Option<HandChange>,
     /// The unconfirmed edit for which its grant stands.
     pub written: Option<HandChange>,
     /// The unconfirmed edit that has ended it.
@@ -207,6 +210,13 @@ impl Recorded {
             HandChange::Removed => None,
             HandChange::Added | HandChange::Changed | HandChange::Moved | HandChange::Returned => self.granted.cut_short()?.expires_at,
         }
+    }
+
+    /// The end of a removed entry that may only have a new name: since its grant, a person has added one of `others`, which has no end.
+    pub fn end_lost_by_rename<'o>(&self, mut others: impl Iterator<Item = &'o Self>) -> Option<Moment> {
+        let end = self.row.expires_at?;
+        let is_added_later = |new: &Self| new.row.granted_for == Some(HandChange::Added) && new.row.granted_by > self.row.granted_by;
+        others.any(|new| is_added_later(new) && new.has_replaced(self)).then_some(end)
     }
 
     /// Whether Muster has found this access without an end, and the entry of `old` is gone, although it was in force or should have been.

@@ -229,6 +229,20 @@ async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
 }
 
 #[tokio::test]
+async fn doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name() {
+    let journey = adopted("ben: reader").await;
+    edit(&journey, "ben: reader, cy: reader").await;
+    ended(&journey, admin_for_a_time("ann")).await;
+    edit(&journey, "ben: admin, cy: reader").await;
+    assert_eq!(problem(&journey, "ends_without_entry").await, "", "both were there before her");
+    edit(&journey, "ben: admin, cy: reader, anna: admin").await;
+    assert_eq!(adopt(&journey).await["lost_ends"][0]["subject_id"], "ann");
+    assert!(problem(&journey, "ends_without_entry").await.contains("ann on core until 2098-01-01"));
+    adopt_all(&journey).await;
+    assert_eq!(problem(&journey, "ends_without_entry").await, "");
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
     journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });
