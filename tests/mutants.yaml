@@ -739,6 +739,13 @@
   replacement: "false"
   killers: [places::by_hand::doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name]
 
+- id: R-hand-kept-mark
+  what: "a temporary grant does not approve the role that returns"
+  file: shared/src/read/access/access_list/kept_edits.rs
+  text: "!one.is_temporary"
+  replacement: "true"
+  killers: [places::by_hand::the_mark_stays_until_a_grant_replaces_what_a_person_wrote]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

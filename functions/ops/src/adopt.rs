@@ -177,7 +177,7 @@ fn recorded_edit(finding: &Finding) -> Option<OperationId> {
     let row = &finding.recorded.as_ref()?.row;
     match (&finding.difference, row.written, row.removed) {
         (Difference::Same, _, Some(_)) => Some(row.last_request.clone()),
-        (Difference::Same, Some(_), None) => row.granted_by.clone(),
+        (Difference::Same, Some(_), None) => row.written_by.clone(),
         _ => None,
     }
 }

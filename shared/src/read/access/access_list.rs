@@ -4,6 +4,7 @@
 
 mod few;
 mod grants;
+pub(super) mod kept_edits;
 mod statements;
 
 use std::ops::Bound::{Excluded, Unbounded};

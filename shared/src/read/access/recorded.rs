@@ -9,7 +9,7 @@ use mysql_async::prelude::FromRow;
 use places::Attributes;
 use serde_json::{Value, json};
 
-use super::access_list::attributes_of;
+use super::access_list::{attributes_of, kept_edits};
 use crate::access::in_force;
 use crate::error::StoreError;
 use crate::packet::CHUNK;
@@ -33,6 +33,7 @@ macro_rules! recorded {
                 granted.requested_by <=> 'muster:expiry' AS is_restored, content.content, COALESCE(",
             in_force!("binding", "granted"),
             ", FALSE) AS in_force, written.kind AS written, removed.kind AS removed, \
+                written.operation_id AS written_by, granted.changes <=> 1 AS is_change, \
                 IF(removed.kind IS NULL, written.commit_sha, removed.commit_sha) AS commit_sha, \
                 IF(removed.kind IS NULL, written.author, removed.author) AS author, \
                 (SELECT own.kind FROM hand_edit own WHERE own.operation_id = granted.operation_id) AS granted_for, \
@@ -159,13 +160,17 @@ pub struct AccessRow {
     pub is_adopted: bool,
     /// Its grant has brought back an earlier state.
     pub is_restored: bool,
+    /// Its grant has changed an access in force.
+    pub is_change: bool,
     /// A moved entry continues its grant.
     pub is_carried: bool,
     content: Option<String>,
     /// The edit for which its grant stands, also if it is confirmed.
     granted_for: Option<HandChange>,
-    /// The unconfirmed edit for which its grant stands.
+    /// The unconfirmed edit for which its grant stands, or which that grant has kept.
     pub written: Option<HandChange>,
+    /// The request that stands for that edit.
+    pub written_by: Option<OperationId>,
     /// The unconfirmed edit that has ended it.
     pub removed: Option<HandChange>,
     /// Of the later one of these edits.
@@ -208,6 +213,7 @@ impl Recorded {
         match self.unconfirmed()? {
             HandChange::ListRemoved => self.row.expires_at,
             HandChange::Removed => None,
+            HandChange::Changed if !self.row.is_adopted => None,
             HandChange::Added | HandChange::Changed | HandChange::Moved | HandChange::Returned => self.granted.cut_short()?.expires_at,
         }
     }
@@ -233,7 +239,9 @@ async fn read(store: &Store, sql: &'static str, params: Params) -> Result<Vec<Re
         let granted = from_optional_json("recorded", row.content.take())?.unwrap_or_default();
         Ok(Recorded { row, granted })
     };
-    store.rows::<AccessRow>(sql, params).await?.into_iter().map(parsed).collect()
+    let mut all = store.rows::<AccessRow>(sql, params).await?.into_iter().map(parsed).collect::<Result<Vec<_>, StoreError>>()?;
+    Box::pin(kept_edits::add_to(store, &mut all)).await?;
+    Ok(all)
 }
 
 /// Those of these accesses that are stored, in any spelling.

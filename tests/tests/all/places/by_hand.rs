@@ -243,6 +243,21 @@ async fn doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name() {
 }
 
 #[tokio::test]
+async fn the_mark_stays_until_a_grant_replaces_what_a_person_wrote() {
+    let journey = adopted("ben: reader, cy: reader").await;
+    edit(&journey, "ann: guest, ben: admin, cy: admin").await;
+    journey.world.admitted(admin_for_a_time("ann")).await;
+    journey.world.admitted(grant_with("ben", "core", json!({ "expires_at": "2098-01-01T00:00:00Z" }))).await;
+    journey.world.admitted(with_role("cy", "core", "reader")).await;
+    finish(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!(listed(&journey).await, ["ann core guest by dora?", "ben core admin 2098 by dora?", "cy core reader"]);
+    assert_eq!(drift(&journey).await["differing"]["count"], 2);
+    adopt(&journey).await;
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
     journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });

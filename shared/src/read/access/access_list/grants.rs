@@ -9,7 +9,7 @@ use model::state::HandChange;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::AccessView;
+use super::{AccessView, kept_edits};
 use crate::error::StoreError;
 use crate::read::origin::Origin;
 use crate::read::view::from_json;
@@ -22,6 +22,7 @@ const REASONS_MAX: usize = 5;
 /// For each listed grant: the merged grants of its access, from the last one that began the access up to the listed one.
 const READ_GRANTS: &str = sql!(
     "/* access_list.read_grants */ SELECT listed.operation_id, JSON_OBJECT( \
+        'operation_id', merged.operation_id, \
         'requested_by', merged.requested_by, 'approval_ref', merged.approval_ref, 'requester', merged.requester, 'reason', merged.reason, \
         'clearance', merged.clearance, 'proposal_id', proposal.proposal_id, 'expires_at', CAST(merged.expires_at AS CHAR), \
         'since', DATE_FORMAT(merged.settled_at, {RFC_3339}), 'code', merged.code, \
@@ -49,29 +50,36 @@ pub struct EarlierGrants {
 }
 
 #[derive(Clone, Deserialize)]
-struct Grant {
+pub(super) struct Grant {
+    pub operation_id: OperationId,
     requested_by: String,
     approval_ref: Option<String>,
     #[serde(flatten, deserialize_with = "crate::read::origin::stored")]
     origin: Origin,
-    expires_at: Option<String>,
+    pub expires_at: Option<String>,
     since: String,
     code: Option<String>,
     #[serde(deserialize_with = "truth")]
     is_withdrawn: bool,
     /// The code of a [`HandChange`], if the grant stands for an edit by hand.
-    edit: Option<i64>,
+    pub edit: Option<i64>,
     commit: Option<String>,
     author: Option<String>,
     #[serde(deserialize_with = "truth")]
-    is_confirmed: bool,
+    pub is_confirmed: bool,
     carried_from: Option<OperationId>,
+}
+
+impl Grant {
+    pub fn mark(&self) -> Option<ByHand> {
+        Some(ByHand { commit: self.commit.clone()?, author: self.author.clone(), confirmed: self.is_confirmed })
+    }
 }
 
 type Grants = BTreeMap<OperationId, Vec<Grant>>;
 
 /// Also reads the grants of the accesses that moved entries continue.
-async fn read(store: &Store, mut listed: Vec<OperationId>) -> Result<Grants, StoreError> {
+pub(super) async fn read(store: &Store, mut listed: Vec<OperationId>) -> Result<Grants, StoreError> {
     let mut all = Grants::new();
     while !listed.is_empty() {
         let asked = json!(std::mem::take(&mut listed)).to_string();
@@ -88,7 +96,7 @@ async fn read(store: &Store, mut listed: Vec<OperationId>) -> Result<Grants, Sto
 }
 
 /// The grants up to this one. Before a move, they are those of the earlier target.
-fn up_to(all: &Grants, last: &OperationId) -> Vec<Grant> {
+pub(super) fn up_to(all: &Grants, last: &OperationId) -> Vec<Grant> {
     let mut grants = Vec::new();
     for grant in all.get(last).into_iter().flatten() {
         if let Some(earlier) = grant.carried_from.as_ref().filter(|earlier| *earlier < last) {
@@ -104,9 +112,8 @@ pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Resu
     let all = read(store, listed).await?;
     for access in accesses {
         let mut grants = up_to(&all, &access.operation_id);
-        access.by_hand = grants
-            .last()
-            .and_then(|last| Some(ByHand { commit: last.commit.clone()?, author: last.author.clone(), confirmed: last.is_confirmed }));
+        let kept = kept_edits::find(store, &access.subject_id, &access.target_key, &grants).await?;
+        access.by_hand = kept.or(grants.last()).and_then(Grant::mark);
         access.first_since = grants.first().map_or(&access.since, |first| &first.since).clone();
         // Muster itself adopts what `requires` has just added.
         let is_adopted = |first: &Grant| first.code.as_deref() == Some("adopted") && first.requested_by != Principal::muster().as_str();
