@@ -746,6 +746,13 @@
   replacement: "true"
   killers: [places::by_hand::the_mark_stays_until_a_grant_replaces_what_a_person_wrote]
 
+- id: R-hand-pending-own
+  what: "what an open batch writes gets no mark"
+  file: crates/pipeline/src/branch/accesses/pending.rs
+  text: "may_have_written(places, change, own, finding)"
+  replacement: "false"
+  killers: [places::by_hand::an_edit_shows_while_a_request_for_its_entry_is_underway]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

@@ -10,8 +10,8 @@ mod own_changes;
 mod record;
 pub mod rejected_end;
 
-pub(crate) use compare::folded;
 pub use compare::{Difference, Finding, compare};
+pub(crate) use compare::{folded, of_access, of_entry};
 pub use origins::Origins;
 pub use own_changes::compare_own_changes;
 pub use record::{AT_ONCE, Recorder};

@@ -138,6 +138,9 @@ async fn finish_part(
         adoption.lost_ends.extend(end.map(|end| (finding.key.clone(), end)));
     }
     for &finding in &others {
+        if differing::pending(finding).is_some() {
+            adoption.refuse(&finding.key, "a request for this edited entry has not ended; wait for it or withdraw it, and adopt again");
+        }
         if let Some(edit) = differing::unconfirmed(finding) {
             adoption.held = adoption.held.saturating_sub(1);
             if edit == HandChange::Returned && !adoption.takes_back(finding) {

@@ -148,7 +148,7 @@ impl Adoption {
         self.returned.insert(finding.key.clone(), differing::name(finding));
     }
 
-    fn refuse(&mut self, (subject, target): &Key, why: &str) {
+    pub fn refuse(&mut self, (subject, target): &Key, why: &str) {
         self.refused.insert(format!("{subject} {target}"), format!("{subject} on {target}: {why}"));
     }
 }

@@ -19,7 +19,15 @@ pub(crate) fn unconfirmed(finding: &Finding) -> Option<HandChange> {
     if finding.difference == Difference::Same { finding.recorded.as_ref()?.unconfirmed() } else { None }
 }
 
+/// The edit by hand that `adopt` can confirm only when the request for the access has ended.
+pub(crate) fn pending(finding: &Finding) -> Option<HandChange> {
+    if finding.difference == Difference::Underway { finding.recorded.as_ref()?.row.pending } else { None }
+}
+
 fn by_hand(finding: &Finding) -> Option<ByHand> {
+    if pending(finding).is_some() {
+        return finding.recorded.as_ref()?.pending_mark();
+    }
     unconfirmed(finding)?;
     let row = &finding.recorded.as_ref()?.row;
     Some(ByHand { commit: row.commit_sha.clone()?, author: row.author.clone(), confirmed: false })
@@ -42,6 +50,7 @@ pub(crate) fn name(finding: &Finding) -> AccessName {
 /// Whether neither a request nor an operator has given this entry.
 pub(crate) fn is_without_access(finding: &Finding) -> bool {
     finding.difference == Difference::Unrecorded
+        || pending(finding) == Some(HandChange::Added)
         || matches!(unconfirmed(finding), Some(HandChange::Added | HandChange::Moved | HandChange::Returned))
 }
 
@@ -51,8 +60,8 @@ pub(crate) fn is_removed(finding: &Finding) -> bool {
 
 /// `None`: the branch has the access as it was granted, or it was never granted.
 pub(crate) fn described(finding: &Finding) -> Option<DifferingAccess> {
-    let gone = is_removed(finding) || finding.difference == Difference::Incomplete;
-    let mut reason = match (&finding.difference, unconfirmed(finding)) {
+    let gone = is_removed(finding) || finding.difference == Difference::Incomplete || pending(finding) == Some(HandChange::Removed);
+    let mut reason = match (&finding.difference, unconfirmed(finding).or(pending(finding))) {
         _ if gone => MISSING.to_owned(),
         (Difference::Misfit { reason }, _) => reason.clone(),
         (Difference::Hidden, _) => "Muster cannot read a file that may have its entry".to_owned(),

@@ -107,7 +107,7 @@ fn may_have(places: &Places, path: &str, access: &Key) -> bool {
     places.is_source(path, Some(&Wish { access: named(access), attributes: None, skips_unreadable: false }))
 }
 
-fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry: Option<&BranchAccess>) -> Difference {
+pub(crate) fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry: Option<&BranchAccess>) -> Difference {
     let granted = &recorded.granted;
     let difference = match entry {
         Some(entry) => of_entry(places, recorded, entry),
@@ -125,7 +125,7 @@ fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry: Option<&B
     difference
 }
 
-pub(super) fn of_entry(places: &Places, recorded: &Recorded, entry: &BranchAccess) -> Difference {
+pub(crate) fn of_entry(places: &Places, recorded: &Recorded, entry: &BranchAccess) -> Difference {
     let writes = &recorded.granted.writes;
     match (entry, &writes.files[..]) {
         (BranchAccess::Entries(found), _) => of_attributes(places, recorded, found),

@@ -2,6 +2,7 @@
 
 mod authors;
 mod pass;
+mod pending;
 mod postponed;
 mod touched;
 

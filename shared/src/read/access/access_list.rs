@@ -18,11 +18,12 @@ use model::layout::attributes::attributes;
 use model::moment::Moment;
 use model::request::GrantChange;
 use model::rules::rights::About;
-use model::state::AccessStatus;
+use model::state::{AccessStatus, HandChange};
 use mysql_async::Value as Sql;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
+use super::recorded;
 use crate::error::StoreError;
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
@@ -191,7 +192,29 @@ pub async fn accesses(store: &Store, filter: &AccessFilter, page: &Page<AccessCu
     };
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
-    Ok(Listed::cut(items, page.limit, AccessCursor::text_after))
+    let mut listed = Listed::cut(items, page.limit, AccessCursor::text_after);
+    if filter.at.is_none() {
+        let removed = show_pending_edits(store, &mut listed.items).await?;
+        listed.items.retain(|access| !removed.contains(&access.operation_id));
+    }
+    Ok(listed)
+}
+
+/// Shows the edits by hand that wait for the end of a request. Returns the grants whose entries are removed.
+async fn show_pending_edits(store: &Store, accesses: &mut [AccessView]) -> Result<Vec<OperationId>, StoreError> {
+    let mut removed = Vec::new();
+    for edited in recorded::with_pending_edit(store).await? {
+        let Some(access) = accesses.iter_mut().find(|one| edited.row.granted_by.as_ref() == Some(&one.operation_id)) else { continue };
+        access.by_hand = edited.pending_mark();
+        if edited.row.pending == Some(HandChange::Removed) {
+            removed.push(access.operation_id.clone());
+        } else if let Some(role) = from_optional_json::<Value>("access_list", edited.row.pending_role)? {
+            access.attributes.get_or_insert_default().insert("role".to_owned(), role);
+        } else if let Some(attributes) = &mut access.attributes {
+            attributes.remove("role");
+        }
+    }
+    Ok(removed)
 }
 
 /// Those of these accesses that are in force.
@@ -201,6 +224,7 @@ pub(super) async fn of_keys(store: &Store, keys: &[(&SubjectId, &TargetKey)]) ->
         AccessFilter::default().rows(store, &[], (OF_KEYS, AT_OF_KEYS), Some(listed.to_string().into()), Vec::new(), u32::MAX).await?;
     let mut items = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     grants::complete(store, &mut items).await?;
+    show_pending_edits(store, &mut items).await?;
     Ok(items)
 }
 
@@ -215,9 +239,9 @@ pub async fn wanted_of_person(
     let mut wanted = Vec::new();
     loop {
         let Listed { items, next_cursor } = accesses(store, filter, &next).await?;
-        next.after = items.last().map(|last| AccessCursor { subject: last.subject_id.to_string(), target: last.target_key.to_string() });
+        next.after = next_cursor.and_then(|cursor| AccessCursor::parse(&cursor).ok());
         wanted.extend(items.into_iter().filter(&is_wanted));
-        if next_cursor.is_none() || wanted.len() > page.limit as usize {
+        if next.after.is_none() || wanted.len() > page.limit as usize {
             return Ok(Listed::cut(wanted, page.limit, AccessCursor::text_after));
         }
     }

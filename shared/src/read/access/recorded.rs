@@ -1,5 +1,6 @@
 //! Accesses with all that a comparison with the branch needs: their grants, their last requests, and what persons did to their entries.
 
+use api::accesses::ByHand;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::GrantChange;
@@ -34,6 +35,8 @@ macro_rules! recorded {
             in_force!("binding", "granted"),
             ", FALSE) AS in_force, written.kind AS written, removed.kind AS removed, \
                 written.operation_id AS written_by, granted.changes <=> 1 AS is_change, \
+                pending.edit_kind AS pending, pending.edit_role AS pending_role, \
+                pending.commit_sha AS pending_commit, pending.author AS pending_author, \
                 IF(removed.kind IS NULL, written.commit_sha, removed.commit_sha) AS commit_sha, \
                 IF(removed.kind IS NULL, written.author, removed.author) AS author, \
                 (SELECT own.kind FROM hand_edit own WHERE own.operation_id = granted.operation_id) AS granted_for, \
@@ -45,6 +48,9 @@ macro_rules! recorded {
             LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
             LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
             LEFT JOIN hand_edit written FORCE INDEX (PRIMARY) ON written.operation_id = granted.operation_id AND written.is_confirmed = 0 \
+            LEFT JOIN due_comparison pending FORCE INDEX (PRIMARY) ON pending.operation_id = newest.operation_id \
+                AND pending.partition_key = target.partition_key AND pending.target_key = binding.target_key \
+                AND newest.status <> {OperationStatus::Merged} \
             LEFT JOIN hand_edit removed FORCE INDEX (PRIMARY) \
                 ON removed.operation_id = newest.operation_id AND newest.action = {Action::Revoke} AND removed.is_confirmed = 0 ",
             $where
@@ -84,6 +90,14 @@ const UNCONFIRMED_OF_KIND: &str = recorded!(
     STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
     "WHERE edit.is_confirmed = 0 AND edit.kind = ? AND edit.operation_id IN (binding.operation_id, binding.granted_by_operation_id)"
+);
+
+const WITH_PENDING_EDIT: &str = recorded!(
+    "recorded.with_pending_edit",
+    "due_comparison due FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = due.operation_id \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
+    "WHERE due.operation_id > '' AND due.edit_kind IS NOT NULL AND pending.edit_kind IS NOT NULL"
 );
 
 const OVERDUE: &str = recorded!(
@@ -176,6 +190,12 @@ pub struct AccessRow {
     /// Of the later one of these edits.
     pub commit_sha: Option<String>,
     pub author: Option<String>,
+    /// The edit that can be recorded only when its last request has ended.
+    pub pending: Option<HandChange>,
+    /// As JSON.
+    pub pending_role: Option<String>,
+    pending_commit: Option<String>,
+    pending_author: Option<String>,
 }
 
 impl Recorded {
@@ -186,6 +206,11 @@ impl Recorded {
     /// Its last request waits, is in a batch, or has failed.
     pub fn is_underway(&self) -> bool {
         matches!(self.row.last_status, OperationStatus::Waiting | OperationStatus::InBatch | OperationStatus::Failed)
+    }
+
+    pub fn pending_mark(&self) -> Option<ByHand> {
+        self.row.pending?;
+        Some(ByHand { commit: self.row.pending_commit.clone()?, author: self.row.pending_author.clone(), confirmed: false })
     }
 
     /// It has ended, because the branch did not have its entry.
@@ -277,6 +302,10 @@ pub async fn unconfirmed(store: &Store, kind: HandChange) -> Result<Vec<Recorded
     let mut all = read(store, UNCONFIRMED_OF_KIND, (kind,).into()).await?;
     all.retain(|access| access.unconfirmed() == Some(kind));
     Ok(all)
+}
+
+pub(super) async fn with_pending_edit(store: &Store) -> Result<Vec<Recorded>, StoreError> {
+    read(store, WITH_PENDING_EDIT, Params::Empty).await
 }
 
 /// The accesses in force whose end has passed so long ago, or whose end a round has rejected.

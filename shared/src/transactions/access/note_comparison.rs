@@ -1,15 +1,26 @@
 //! Stores what the comparisons of accesses with a branch tell each other. No access changes, and each note can be repeated.
 //!
-//! Guards: see [`NoteComparison`]. Locks: the position, or the rows of one table in the order of their keys.
+//! Guards: see [`NoteComparison`]. Locks: the position, then the rows of one table in the order of their keys.
 
 use model::ids::OperationId;
 use model::moment::Moment;
+use model::state::HandChange;
 use serde_json::json;
 
 use super::by_hand::{ComparedHead, stored_author};
 use crate::read::access::comparisons::Comparison;
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
+
+/// What a person has done to the entry of the request for which a comparison waits.
+#[derive(Debug, Clone)]
+pub struct PendingEdit {
+    pub comparison: Comparison,
+    /// `None`: the edit is undone.
+    pub kind: Option<HandChange>,
+    /// As JSON.
+    pub role: Option<String>,
+}
 
 #[derive(Debug, Clone)]
 pub enum NoteComparison {
@@ -19,6 +30,8 @@ pub enum NoteComparison {
     Due { comparisons: Vec<Comparison>, delay_s: u32 },
     /// A comparison stays if it has become due again after `read_at`. `None`: no caller waits for it any more.
     Made { comparisons: Vec<Comparison>, read_at: Option<Moment> },
+    /// Nothing is written if a reader has begun with another head.
+    Pending { compared: ComparedHead, edit: Box<PendingEdit> },
     /// An operator accepts the edits by hand for which these requests stand.
     Confirmed(Vec<OperationId>),
 }
@@ -31,6 +44,13 @@ const STORE_DUE: &str = "/* note_comparison.store_due */ \
     VALUES (?, ?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND) \
     ON DUPLICATE KEY UPDATE author = IF(commit_sha IS NULL, ?, author), commit_sha = COALESCE(commit_sha, ?), \
         due_at = GREATEST(due_at, CURRENT_TIMESTAMP(6)), version = version + 1";
+
+const PIN_SAME_HEAD: &str = "/* note_comparison.pin_same_head */ \
+    SELECT 1 FROM branch_position FORCE INDEX (PRIMARY) WHERE project = ? AND target_branch = ? AND compared_sha = ? LOCK IN SHARE MODE";
+
+const SET_PENDING_EDIT: &str = "/* note_comparison.set_pending_edit */ \
+    UPDATE due_comparison SET edit_kind = ?, edit_role = ?, commit_sha = ?, author = ?, version = version + 1 \
+    WHERE operation_id = ? AND partition_key = ? AND target_key = ?";
 
 const DELETE_MADE: &str = "/* note_comparison.delete_made */ \
     DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ? AND target_key = ? \
@@ -70,6 +90,15 @@ impl Guarded for NoteComparison {
                 for one in sorted(comparisons) {
                     changed += tx.write(DELETE_MADE, (&one.operation_id, &one.partition_key, &one.target_key, *read_at, *read_at)).await?;
                 }
+            }
+            Self::Pending { compared: ComparedHead { project, branch, head }, edit } => {
+                let pinned: Vec<i64> = tx.rows(PIN_SAME_HEAD, (project, branch, head)).await?;
+                if pinned.is_empty() {
+                    return refuse(false);
+                }
+                let Comparison { operation_id, partition_key, target_key, commit_sha, author } = &edit.comparison;
+                let row = (edit.kind, &edit.role, commit_sha, stored_author(author.as_deref()), operation_id, partition_key, target_key);
+                changed += tx.write(SET_PENDING_EDIT, row).await?;
             }
             Self::Confirmed(edits) => changed += tx.write(CONFIRM_OPEN_EDITS, (json!(sorted(edits)).to_string(),)).await?,
         }

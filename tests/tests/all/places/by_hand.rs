@@ -258,6 +258,25 @@ async fn the_mark_stays_until_a_grant_replaces_what_a_person_wrote() {
 }
 
 #[tokio::test]
+async fn an_edit_shows_while_a_request_for_its_entry_is_underway() {
+    let journey = adopted("ann: reader, ben: reader, eve: reader").await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    journey.world.admitted(with_role("eve", "core", "admin")).await;
+    journey.armed(journey.claimed().await).await;
+    for request in [revoke("ann", "core"), with_role("ben", "core", "admin"), with_role("cy", "core", "reader")] {
+        journey.world.admitted(request).await;
+    }
+    edit(&journey, "ann: admin, cy: admin, eve: guest").await;
+    assert_eq!(listed(&journey).await, ["ann core admin by dora?", "eve core guest by dora?"]);
+    let found = drift(&journey).await;
+    assert_eq!([&found["differing"]["count"], &found["without_access"]["count"]], [3, 1], "{found}");
+    assert_eq!(adopt_all(&journey).await["refused"].as_array().map(Vec::len), Some(4));
+
+    edit(&journey, "ann: reader, ben: reader, eve: admin").await;
+    assert_eq!(listed(&journey).await, ["ann core reader", "ben core reader", "eve core reader"], "her batch may have written that");
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
     journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });

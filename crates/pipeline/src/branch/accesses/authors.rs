@@ -19,7 +19,7 @@ pub(super) async fn find(
     moved: &Moved<'_>,
     touched: &Touched,
     whole: &Selection<'_>,
-    findings: &mut [Finding],
+    mut open: Vec<&mut Finding>,
 ) -> ForgeResult<()> {
     let mut commits = moved.line();
     commits.retain(|commit| !moved.own.contains(&commit.id));
@@ -27,7 +27,6 @@ pub(super) async fn find(
     if !moved.is_complete || is_single && !touched.moves.is_empty() {
         return Ok(());
     }
-    let mut open: Vec<&mut Finding> = findings.iter_mut().collect();
     for commit in commits.into_iter().take(COMMITS_MAX) {
         if open.is_empty() {
             break;

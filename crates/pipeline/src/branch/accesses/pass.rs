@@ -19,6 +19,7 @@ use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::Command;
 use shared::{BoxFuture, StoreError};
 
+use super::pending::Pending;
 use super::touched::Touched;
 use super::{authors, postponed};
 use crate::accesses::{AT_ONCE, Difference, Finding, Origins, Recorder, compare, compare_own_changes};
@@ -119,18 +120,23 @@ impl<'p> Pass<'p> {
         }
         origins.correct(&mut findings);
         findings.retain(|one| one.is_new() || matches!(one.difference, Difference::Absent | Difference::Underway));
+        let command = Command::new("adopt", Principal::branch(), format!("found on the target branch at commit {head}"));
+        let recorder = Recorder { store, partition, places, command: &command, compared: Some(compared.clone()) };
+        let mut pending = Box::pin(Pending::find(&recorder, at, moved, &part, &findings)).await?;
         postponed::take_own_work(store, moved, partition, places, &mut findings).await?;
-        if !findings.is_empty() {
+        if !findings.is_empty() || !pending.findings.is_empty() {
             if head == moved.head && !touched.known.is_empty() {
-                authors::find(at, moved, touched, &selection, &mut findings).await?;
+                let edited = findings.iter_mut().chain(&mut pending.findings).collect();
+                authors::find(at, moved, touched, &selection, edited).await?;
             }
             let newest = relay.forge.target_head(project).await?;
             if newest != head {
                 return Ok(Attempt::NewerHead(newest));
             }
         }
-        let command = Command::new("adopt", Principal::branch(), format!("found on the target branch at commit {head}"));
-        let recorder = Recorder { store, partition, places, command: &command, compared: Some(compared) };
+        if !Box::pin(pending.note(&recorder, &compared)).await? {
+            return Ok(Attempt::Preempted);
+        }
         let with_entry: BTreeSet<String> = part.accesses.keys().map(|(_, target)| target.folded()).collect();
         for target in &part.targets {
             if !with_entry.contains(&target.folded()) {

@@ -76,7 +76,7 @@ pub(super) async fn compare_later(
     note(store, &all, delay_s).await
 }
 
-fn comparison(operation_id: OperationId, partition: &Partition, target_key: TargetKey, by: Option<Committed>) -> Comparison {
+pub(super) fn comparison(operation_id: OperationId, partition: &Partition, target_key: TargetKey, by: Option<Committed>) -> Comparison {
     let (commit_sha, author) = by.map_or((None, None), |by| (Some(by.commit), by.author));
     Comparison { operation_id, partition_key: partition.key.clone(), target_key, commit_sha, author }
 }
@@ -97,7 +97,7 @@ async fn implying_members(store: &Store, partition: &Partition, places: &Places)
     }
 }
 
-async fn members_of_failed_batches(store: &Store, moved: &Moved<'_>) -> Result<Members, StoreError> {
+pub(super) async fn members_of_failed_batches(store: &Store, moved: &Moved<'_>) -> Result<Members, StoreError> {
     let tokens: BTreeSet<&str> = moved.commits.iter().filter_map(|commit| token_of(&commit.message)).collect();
     let mut members = Members::new();
     for token in tokens {
@@ -112,7 +112,7 @@ async fn members_of_failed_batches(store: &Store, moved: &Moved<'_>) -> Result<M
 }
 
 /// The folded names of each access that a member changes, with that member.
-fn accesses_of(members: &Members) -> BTreeMap<(String, String), OperationId> {
+pub(super) fn accesses_of(members: &Members) -> BTreeMap<(String, String), OperationId> {
     let mut all = BTreeMap::new();
     for (member, change) in members {
         for access in change.purpose().into_iter().flat_map(|purpose| purpose.under_all_names()) {

@@ -48,6 +48,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V48__files_that_move.sql"),
     include_str!("../../../../../migrations/V49__removed_and_renamed_repositories.sql"),
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
+    include_str!("../../../../../migrations/V51__edits_beside_a_request.sql"),
 ];
 
 /// Number of the newest migration.
