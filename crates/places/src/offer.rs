@@ -57,6 +57,11 @@ impl Places {
         self.scopes_of(access).iter().any(|(place, _)| self.all[*place].is_person(&access.subject))
     }
 
+    /// Whether a place can have a target of this name.
+    pub fn can_have(&self, target: &str) -> bool {
+        !self.scopes_of(&Access { subject: String::new(), target: target.to_owned() }).is_empty()
+    }
+
     /// Whether the same places can have these two targets.
     pub fn have_same_places(&self, target: &str, other: &str) -> bool {
         let has = |place: &Place, target: &str| !place.marks_of(&Access { subject: String::new(), target: target.to_owned() }).is_empty();

@@ -129,12 +129,20 @@ async fn repeat_unknown_revokes(
         return;
     }
     let revokes: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
-    let again = match unseen_entry::look_for(state, &revokes, until).await {
-        Ok(true) => admit_within(state, until, &revokes, dry_run).await,
-        Ok(false) => revokes.iter().map(|_| Err(unseen_entry::unread())).collect(),
-        Err(error) => revokes.iter().map(|_| Err(problems::store(&error))).collect(),
-    };
-    for (at, outcome) in positions.into_iter().zip(again) {
+    let unread = unseen_entry::look_for(state, &revokes, until).await;
+    let mut read = Vec::new();
+    for at in positions {
+        match unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at])) {
+            Some(problem) => outcomes[at] = Err(problem),
+            None => read.push(at),
+        }
+    }
+    if read.is_empty() {
+        return;
+    }
+    let revokes: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
+    let again = admit_within(state, until, &revokes, dry_run).await;
+    for (at, outcome) in read.into_iter().zip(again) {
         outcomes[at] = outcome;
     }
 }

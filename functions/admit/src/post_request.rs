@@ -56,8 +56,9 @@ async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Prob
     let revoke = (member.request.action == Action::Revoke).then(|| member.clone());
     let outcome = admit_in_group(state, member, deadline).await?;
     let Some(revoke) = revoke.filter(|revoke| unseen_entry::may_explain(state, revoke, &outcome)) else { return Ok(outcome) };
-    if !unseen_entry::look_for(state, std::slice::from_ref(&revoke), deadline).await.map_err(problems::store)? {
-        return Err(unseen_entry::unread());
+    let unread = unseen_entry::look_for(state, std::slice::from_ref(&revoke), deadline).await.map_err(problems::store)?;
+    if let Some(problem) = unread.problem(&revoke) {
+        return Err(problem);
     }
     admit_in_group(state, revoke, deadline).await
 }

@@ -9,8 +9,9 @@ use model::ids::{OperationId, TargetKey};
 use model::state::{AccessStatus, Action};
 use shared::StoreError;
 use shared::read::access::comparisons::{self, Comparison};
-use shared::read::partitions::partitions;
+use shared::read::partitions::{Partition, partitions};
 use shared::read::{spellings, targets};
+use shared::store::Store;
 use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::{AdmitOutcome, Member};
 
@@ -28,41 +29,86 @@ pub(crate) fn may_explain(state: &AdmitState, member: &Member, outcome: &AdmitOu
     is_unknown && member.request.action == Action::Revoke && state.rounds.is_some()
 }
 
-pub(crate) fn unread() -> Problem {
-    problems::try_again("Muster knows no such access, and could not read the target branch in time to look for its entry")
+/// The partitions that may have a target, by its folded name.
+#[derive(Default)]
+pub(crate) struct Unread(BTreeMap<String, Vec<Partition>>);
+
+impl Unread {
+    /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
+    pub fn problem(&self, member: &Member) -> Option<Problem> {
+        let name = |one: &Partition| {
+            if member.is_operator {
+                format!("{} (partition {})", one.settings.project, one.key)
+            } else {
+                format!("of the partition {}", one.key)
+            }
+        };
+        let names: Vec<String> = self.0.get(&member.request.target.folded())?.iter().map(name).collect();
+        Some(problems::try_again(&format!(
+            "Muster knows no such access, but could not read the repository {} in time, which may have its entry. Check the names of \
+             the person and the target. If this lasts, `muster doctor` shows the cause, and `muster partition remove` retires a \
+             repository that is gone",
+            names.join(" and ")
+        )))
+    }
 }
 
-/// Returns whether the entries of the members' targets were recorded, with time left for an admission before `deadline`. An unknown target
-/// may be in any partition.
-pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<bool, StoreError> {
+/// Each target of the members with each partition that may have it: its own, or else each one whose places fit its name.
+async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) -> Result<Vec<(TargetKey, &'p Partition)>, StoreError> {
+    let named = members.iter().map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
+    let wanted: BTreeSet<TargetKey> = spellings::as_stored(store, named).await?.into_keys().map(|(_, target)| target).collect();
+    let homes = BTreeMap::from_iter(targets::partitions_of(store, &Vec::from_iter(&wanted)).await?);
+    let mut all = Vec::new();
+    for partition in open {
+        let layout = partition.settings.layout();
+        let places = layout.places();
+        let may_have =
+            |target: &&TargetKey| homes.get(*target).map_or_else(|| places.can_have(target.as_str()), |home| *home == partition.key);
+        all.extend(wanted.iter().filter(may_have).map(|target| (target.clone(), partition)));
+    }
+    Ok(all)
+}
+
+/// Waits until the entries of the members' targets are recorded, and leaves time for an admission before `deadline`.
+pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<Unread, StoreError> {
     let store = &state.store;
     let has_time = || Instant::now() + state.call_limit / 4 < deadline;
     let mut open = partitions(store).await?;
     open.retain(|one| one.closed_at.is_none());
-    let named = members.iter().map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
-    let wanted: BTreeSet<TargetKey> = spellings::as_stored(store, named).await?.into_keys().map(|(_, target)| target).collect();
-    let homes = BTreeMap::from_iter(targets::partitions_of(store, &Vec::from_iter(&wanted)).await?);
     let id = OperationId::new();
-    let mut comparisons = Vec::new();
-    for target in &wanted {
-        let searched = open.iter().filter(|one| homes.get(target).is_none_or(|home| *home == one.key));
-        comparisons.extend(searched.map(|one| Comparison::of(id.clone(), one.key.clone(), target.clone())));
-    }
-    open.retain(|one| comparisons.iter().any(|comparison| comparison.partition_key == one.key));
+    let mut awaited = searched(store, members, &open).await?;
+    let comparisons: Vec<_> = awaited.iter().map(|(target, one)| Comparison::of(id.clone(), one.key.clone(), target.clone())).collect();
     store.run(&NoteComparison::Due { comparisons: comparisons.clone(), delay_s: 0 }).await?;
     for partition in &open {
         if let Some(rounds) = &state.rounds
+            && comparisons.iter().any(|one| one.partition_key == partition.key)
             && has_time()
         {
             rounds.ask(&partition.key).await;
         }
     }
-    while comparisons::is_open(store, &id).await? {
-        if !has_time() {
-            store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
-            return Ok(false);
+    let mut left = comparisons.len();
+    loop {
+        let due = comparisons::open(store, &id).await?;
+        if due.is_empty() {
+            return Ok(Unread::default());
+        }
+        if due.len() < left {
+            left = due.len();
+            let due: BTreeSet<_> = due.into_iter().map(|(partition, target)| (partition, target.folded())).collect();
+            // If one partition has found the target, the others do not matter any more.
+            awaited = searched(store, members, &open).await?;
+            awaited.retain(|(target, one)| due.contains(&(one.key.clone(), target.folded())));
+        }
+        if awaited.is_empty() || !has_time() {
+            break;
         }
         tokio::time::sleep(PAUSE).await;
     }
-    Ok(true)
+    store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
+    let mut unread = Unread::default();
+    for (target, partition) in awaited {
+        unread.0.entry(target.folded()).or_default().push(partition.clone());
+    }
+    Ok(unread)
 }

@@ -42,14 +42,14 @@ const LIST_DUE: &str = sql!(
     ORDER BY due.operation_id LIMIT ?"
 );
 
-const FIND_OPEN: &str = "/* comparisons.find_open */ SELECT 1 FROM due_comparison WHERE operation_id = ? LIMIT 1";
+const FIND_OPEN: &str = "/* comparisons.find_open */ SELECT partition_key, target_key FROM due_comparison WHERE operation_id = ?";
 
 /// The first comparisons of a branch that were due at this time. `None`: now.
 pub async fn due(store: &Store, project: &str, branch: &str, at: Option<Moment>) -> Result<Vec<Comparison>, StoreError> {
     store.rows(LIST_DUE, (project, branch, at, DUE_MAX)).await
 }
 
-/// Whether a comparison with this id is not made yet.
-pub async fn is_open(store: &Store, id: &OperationId) -> Result<bool, StoreError> {
-    Ok(store.first::<i64>(FIND_OPEN, (id,)).await?.is_some())
+/// The comparisons with this id that are not made yet.
+pub async fn open(store: &Store, id: &OperationId) -> Result<Vec<(PartitionKey, TargetKey)>, StoreError> {
+    store.rows(FIND_OPEN, (id,)).await
 }
