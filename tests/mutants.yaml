@@ -753,6 +753,13 @@
   replacement: "false"
   killers: [places::by_hand::an_edit_shows_while_a_request_for_its_entry_is_underway]
 
+- id: R-hand-searched-places
+  what: "a revoke does not wait for a repository that cannot have its target"
+  file: functions/admit/src/unseen_entry.rs
+  text: "places.can_have(target.as_str())"
+  replacement: "true"
+  killers: [places::by_hand::a_revoke_waits_only_for_the_repositories_that_may_have_its_target]
+
 - id: R-hand-own-work
   what: "what an open batch requires is no edit by hand"
   file: crates/pipeline/src/branch/accesses/postponed.rs

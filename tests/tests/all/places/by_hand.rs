@@ -1,5 +1,9 @@
 //! Persons edit the entries in Git, and Muster's lists follow.
 
+use std::sync::Arc;
+use std::time::Duration;
+
+use adapters::rounds::Rounds;
 use api::accesses::Access;
 use local::gitlab::PipelinePlan;
 use muster_tests::probes::{At, Pause};
@@ -11,6 +15,7 @@ use shared::read::view::Page;
 use shared::transactions::sweep::purge::Purge;
 
 use super::*;
+use crate::http::{Api, OLGA};
 
 const BILLING: &str = "teams/billing.yaml";
 
@@ -204,7 +209,7 @@ async fn the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant() {
     order(&journey, "offboard", json!({ "subject_id": "ben" })).await;
     let text = file(&journey, CORE);
     journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
-    let pause = Pause::new("admit", At::Statement(0));
+    let pause = Pause::new("admit", At::Statement(1));
     let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
     let meanwhile = async {
         pause.reached().await;
@@ -277,9 +282,33 @@ async fn an_edit_shows_while_a_request_for_its_entry_is_underway() {
 }
 
 #[tokio::test]
+async fn a_revoke_waits_only_for_the_repositories_that_may_have_its_target() {
+    let places = json!([{ "path": "org.yaml", "at": ["members"], "target": "org" }]);
+    let journey = with_places(places, &[("org.yaml", "members: [ann]\n")]).await;
+    let gone = "INSERT INTO merge_partition (partition_key, project, target_branch, path_template, allowed_prefixes) \
+        VALUES ('old', 'acme/gone', 'main', 'access/{target_key}/{subject_id}.json', '[\"access/\"]')";
+    journey.world.sql(gone, ()).await;
+    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let mut api = Api::of(&journey.world).strict();
+    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    let [found, misspelt] = ["org", "ogr"].map(|target| json!({ "action": "revoke", "subject_id": "ann", "target_key": target }));
+    let reading = async {
+        muster_tests::deadline::within("the call for a round", asked.recv()).await;
+        follow_all(&journey.relay).await;
+    };
+    let (answer, ()) = tokio::join!(api.post(OLGA, "found", &found), reading);
+    assert_eq!(answer.status, 201, "{answer:?}");
+
+    api.state.call_limit = Duration::from_secs(4);
+    let answer = api.post(OLGA, "misspelt", &misspelt).await;
+    assert!(answer.status == 503 && answer.text("detail").contains("the repository acme/gone (partition old) in time"), "{answer:?}");
+    assert_eq!(journey.world.count("due_comparison").await, 0);
+}
+
+#[tokio::test]
 async fn a_failed_grant_does_not_hide_an_entry() {
     let journey = adopted("ann: reader").await;
-    journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: std::time::Duration::ZERO });
+    journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "ben: admin".into(), after: Duration::ZERO });
     assert!(ended(&journey, with_role("ben", "core", "admin")).await.starts_with("FAILED"));
     edit(&journey, "ann: reader, ben: reader").await;
     journey.sweep().await;
@@ -367,7 +396,7 @@ async fn the_work_of_a_batch_that_is_not_settled_is_no_edit() {
     let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
     let batch = journey.claimed().await;
     let settling = until("the end of the batch", async || {
-        let _ = pipeline::settlement::settle(&slow, batch, std::time::Duration::ZERO, stop_at()).await;
+        let _ = pipeline::settlement::settle(&slow, batch, Duration::ZERO, stop_at()).await;
         (journey.binding_of("ann", "core").await == "ACTIVE").then_some(())
     });
     let meanwhile = async {

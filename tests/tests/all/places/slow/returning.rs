@@ -174,6 +174,8 @@ async fn the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there(
     }
     assert_eq!(ended(&journey, muster_tests::revoke("ann", "t5")).await, "MERGED");
     assert_eq!(file(&journey, "teams/t5.yaml"), NOBODY);
+    // The entry by hand has returned in t4, and nobody has confirmed it.
+    crate::places::adopt(&journey).await;
     assert_agree(&journey).await;
 }
 
