@@ -189,11 +189,11 @@ pub(super) const TABLES: [Table; 15] = [
     },
     Table {
         name: "due_comparison",
-        columns: &[Text],
+        columns: &[Text, Json],
         first: "",
         window: window_of!("due_comparison", "operation_id"),
-        find: rows_of!("due_comparison", "author", "operation_id, partition_key, target_key", "operation_id"),
-        rewrite: "/* forget.rewrite_comparison */ UPDATE due_comparison SET author = LEFT(?, 255), version = version + 1 \
+        find: rows_of!("due_comparison", "author, edit_role", "operation_id, partition_key, target_key", "operation_id"),
+        rewrite: "/* forget.rewrite_comparison */ UPDATE due_comparison SET author = LEFT(?, 255), edit_role = ?, version = version + 1 \
             WHERE operation_id = ? AND partition_key = ? AND target_key = ?",
     },
     Table {
