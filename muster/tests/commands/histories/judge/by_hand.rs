@@ -2,6 +2,7 @@
 
 use api::accesses::Access;
 use api::requests::RequestAnswer;
+use model::state::OperationStatus;
 use serde_json::json;
 
 use super::{DONE, FAILED, Verdict, fault, lists};
@@ -56,6 +57,23 @@ pub async fn judge_marks(seen: &Seen, muster: &Installation, listed: &[Access]) 
     }
 }
 
+/// Whether a request waits for the entry, and Muster cannot take this new role for its own work.
+pub fn must_show_beside_request(seen: &Seen, entry: Place, role: &str) -> bool {
+    let waiting: Vec<_> = seen.accepted().filter(|run| run.waits()).filter_map(|run| run.values.get(&entry)).collect();
+    !waiting.is_empty()
+        && waiting.iter().all(|wanted| wanted.as_deref() != Some(role))
+        && seen.branch.files().value(entry).is_some_and(|present| present != role)
+        && seen.entries_of(entry).len() == 1
+        && !seen.due.contains(&entry.at_first_path())
+        && !seen.branch.was_rewritten(seen.rest_before(seen.now))
+}
+
+/// `adopt` cannot confirm such an edit.
+fn has_edit_beside_failure(seen: &Seen) -> bool {
+    let has_failed = |entry: Place| seen.requests_for(entry).any(|request| request.status == OperationStatus::Failed);
+    Place::all().any(|entry| !entry.file.is_app() && seen.branch.was_touched(entry, 0) && has_failed(entry))
+}
+
 /// An entry that people have written after `offboard`, for a person who is still locked out and has got no grant since.
 fn returned_entry(seen: &Seen) -> Option<Place> {
     entries_in_git(seen).filter(|entry| seen.locked_out.contains(entry.key)).find(|entry| {
@@ -83,6 +101,7 @@ pub fn judge_adoption(seen: &Seen, adopt: i32, drift: i32) -> Verdict {
     match (adopt, drift) {
         (DONE, _) if returned_entry(seen).is_some() => fault("`adopt` takes the entry of a leaver without a question", details),
         (DONE, DONE) => Ok(()),
+        (FAILED, FAILED) if has_edit_beside_failure(seen) => Ok(()),
         // An ended entry may have come back.
         (FAILED, FAILED) if entries_in_git(seen).any(|entry| seen.branch.was_touched(entry, 0)) => Ok(()),
         _ => fault("`drift` has the wrong result after `adopt`", details),

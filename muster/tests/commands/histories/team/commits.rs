@@ -6,9 +6,10 @@ use jsonwebtoken::get_current_timestamp;
 use muster_tests::deadline::until;
 
 use super::Team;
+use super::patience::Patience;
 use crate::histories::branch::Cause;
 use crate::histories::files::{BROKEN, Files, Place};
-use crate::histories::judge::{Verdict, lists};
+use crate::histories::judge::{Verdict, by_hand, lists};
 use crate::histories::steps::FILES;
 
 const DAY_S: u64 = 86_400;
@@ -64,6 +65,23 @@ impl Team {
 
     pub(super) async fn commit_values(&mut self, values: Values) {
         self.commit(with_values(self.seen.branch.files(), &values), None).await;
+    }
+
+    pub(super) async fn edit_entry(&mut self, entry: Place, role: Option<&str>) -> Verdict {
+        let must_show = role.is_some_and(|role| by_hand::must_show_beside_request(&self.seen, entry, role));
+        self.commit_values([(entry, role.map(str::to_owned))].into()).await;
+        if !must_show {
+            return Ok(());
+        }
+        let mut patience = Patience::new();
+        loop {
+            self.muster.read_branch().await;
+            let listed = lists::accesses(&self.muster).await;
+            if lists::find(&listed, entry).is_none_or(|access| lists::role_of(access) == role) {
+                return Ok(());
+            }
+            patience.wait(&self.muster, "a waiting request hides an edit", &format!("{entry} is {role:?}")).await?;
+        }
     }
 
     /// The side branch has an old start and an old date. Its merge makes it the later change.

@@ -110,7 +110,7 @@ impl Team {
             Kind::Commit => self.commit_values(self.new_values(words)).await,
             Kind::Side => self.merge_side_branch(self.new_values(words)).await,
             Kind::Revert => self.revert(self.place(words)).await,
-            Kind::Entry => self.commit_values([(self.place(words), (words[2] != "none").then(|| words[2].to_owned()))].into()).await,
+            Kind::Entry => self.edit_entry(self.place(words), Some(words[2]).filter(|role| *role != "none")).await?,
             Kind::Undo => self.undo().await,
             Kind::Copy => self.copy().await?,
             Kind::Move => self.move_file(words[0]).await,
