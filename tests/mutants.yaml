@@ -704,6 +704,13 @@
   replacement: "? IS NOT NULL"
   killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
 
+- id: S-hand-pending-head
+  what: "an edit beside a request is noted only for the newest head"
+  statement: note_comparison.pin_same_head
+  text: "compared_sha = ?"
+  replacement: "? IS NOT NULL"
+  killers: [places::by_hand::a_slow_reader_does_not_show_an_older_edit_beside_a_request]
+
 - id: S-hand-later-head
   what: "a reader replaces the noted head of an earlier one"
   statement: note_comparison.set_other_head
@@ -738,6 +745,13 @@
   text: "new.has_replaced(self)"
   replacement: "false"
   killers: [places::by_hand::doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name]
+
+- id: R-hand-replaced-file
+  what: "the end of an entry with a new target is named"
+  file: shared/src/read/access/recorded.rs
+  text: "new.may_continue(self)"
+  replacement: "false"
+  killers: [places::by_hand::doctor_and_adopt_name_the_end_in_a_moved_file_whose_path_has_another_file]
 
 - id: R-hand-kept-mark
   what: "a temporary grant does not approve the role that returns"

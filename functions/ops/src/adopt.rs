@@ -133,8 +133,9 @@ async fn finish_part(
     let adoption = &mut done.adoption;
     adoption.lost_ends.extend(removed.iter().chain(&others).filter_map(|one| Some((one.key.clone(), differing::lost_end(one)?))));
     for finding in &removed {
-        let stored = branch.findings.iter().filter_map(|one| one.recorded.as_ref());
-        let end = finding.recorded.as_ref().and_then(|old| old.end_lost_by_rename(stored));
+        let Some(old) = &finding.recorded else { continue };
+        let moved = old.end_lost_by_move(&relay.store).await?;
+        let end = old.end_lost_by_rename(branch.findings.iter().filter_map(|one| one.recorded.as_ref())).or(moved);
         adoption.lost_ends.extend(end.map(|end| (finding.key.clone(), end)));
     }
     for &finding in &others {

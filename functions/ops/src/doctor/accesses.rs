@@ -46,14 +46,20 @@ async fn without_file(relay: &Relay, until: Instant) -> Result<Vec<Recorded>, St
     Ok(lost)
 }
 
-/// The removed accesses with an end whose entries may only have a new name.
+/// The removed accesses with an end whose entries may only have a new name or a new target.
 async fn maybe_renamed(relay: &Relay) -> Result<Vec<Recorded>, StoreError> {
     let mut removed = recorded::unconfirmed(&relay.store, HandChange::Removed).await?;
     removed.retain(|old| old.row.expires_at.is_some());
     let targets: BTreeSet<_> = removed.iter().map(|old| old.row.target_key.clone()).collect();
     let others = recorded::of_targets(&relay.store, &Vec::from_iter(targets)).await?;
-    removed.retain(|old| old.end_lost_by_rename(others.iter()).is_some());
-    Ok(removed)
+    let mut lost = Vec::new();
+    for old in removed {
+        let is_renamed = old.end_lost_by_rename(others.iter()).is_some();
+        if is_renamed || old.end_lost_by_move(&relay.store).await?.is_some() {
+            lost.push(old);
+        }
+    }
+    Ok(lost)
 }
 
 pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreError> {
@@ -82,9 +88,9 @@ pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreE
         (
             "ends_without_entry",
             maybe_renamed(relay).await?,
-            "these ends will not happen, because a commit has removed the entry, and a new entry of the target may be the same person",
+            "these ends will not happen, because a commit has removed the entry, and a new entry may be the same access",
             "`muster drift` lists the new entries. If the person has a new name, `muster link OLD NEW` keeps the end. \
-             Then run `muster adopt`",
+             If the entry has moved to another target, set the end there with `muster grant`. Then run `muster adopt`",
         ),
     ];
     let failed = all.into_iter().filter(|(_, accesses, ..)| !accesses.is_empty()).map(|(name, accesses, problem, todo)| {

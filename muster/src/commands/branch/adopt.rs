@@ -102,7 +102,8 @@ fn taken_back(returned: &[AccessName], screen: &Screen) -> Vec<String> {
 
 fn show_lost_ends(found: &Adopted, screen: &Screen) {
     if !found.lost_ends.is_empty() {
-        screen.say("These ends will not happen, because the list is gone, or the role or name has changed. `muster grant` sets a new end:");
+        screen
+            .say("These ends will not happen, because the list is gone, or the entry has changed or moved. `muster grant` sets a new end:");
         let rows = found
             .lost_ends
             .iter()

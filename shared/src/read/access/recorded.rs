@@ -100,6 +100,12 @@ const WITH_PENDING_EDIT: &str = recorded!(
     "WHERE due.operation_id > '' AND due.edit_kind IS NOT NULL AND pending.edit_kind IS NOT NULL"
 );
 
+const ACTIVE_OF_PERSON: &str = recorded!(
+    "recorded.active_of_person",
+    "binding FORCE INDEX (PRIMARY)",
+    "WHERE binding.subject_id = ? AND binding.status = {AccessStatus::Active}"
+);
+
 const OVERDUE: &str = recorded!(
     "recorded.overdue",
     "binding FORCE INDEX (idx_status_expires)",
@@ -246,16 +252,31 @@ impl Recorded {
     /// The end of a removed entry that may only have a new name: since its grant, a person has added one of `others`, which has no end.
     pub fn end_lost_by_rename<'o>(&self, mut others: impl Iterator<Item = &'o Self>) -> Option<Moment> {
         let end = self.row.expires_at?;
-        let is_added_later = |new: &Self| new.row.granted_for == Some(HandChange::Added) && new.row.granted_by > self.row.granted_by;
-        others.any(|new| is_added_later(new) && new.has_replaced(self)).then_some(end)
+        others.any(|new| new.is_added_after(self) && new.has_replaced(self)).then_some(end)
+    }
+
+    /// The end of a removed entry that may only have a new target. It is so if its file has moved, and another file has the old path.
+    pub async fn end_lost_by_move(&self, store: &Store) -> Result<Option<Moment>, StoreError> {
+        let Some(end) = self.row.expires_at else { return Ok(None) };
+        let others = read(store, ACTIVE_OF_PERSON, (&self.row.subject_id,).into()).await?;
+        Ok(others.iter().any(|new| new.is_added_after(self) && new.may_continue(self)).then_some(end))
+    }
+
+    fn is_added_after(&self, old: &Self) -> bool {
+        self.row.granted_for == Some(HandChange::Added) && self.row.granted_by > old.row.granted_by
+    }
+
+    /// Whether this access may continue `old` on the same target.
+    pub fn has_replaced(&self, old: &Self) -> bool {
+        old.row.target_key == self.row.target_key && self.may_continue(old)
     }
 
     /// Whether Muster has found this access without an end, and the entry of `old` is gone, although it was in force or should have been.
-    pub fn has_replaced(&self, old: &Self) -> bool {
+    fn may_continue(&self, old: &Self) -> bool {
         let row = &self.row;
         let is_found = row.status == AccessStatus::Active && row.expires_at.is_none() && row.last_code.as_deref() == Some("adopted");
         let overlaps = old.row.last_requested_at >= row.last_requested_at || old.row.expires_at > Some(row.last_requested_at);
-        is_found && old.row.target_key == row.target_key && old.is_absent() && overlaps
+        is_found && old.is_absent() && overlaps
     }
 }
 

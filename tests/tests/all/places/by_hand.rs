@@ -248,6 +248,15 @@ async fn doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name() {
 }
 
 #[tokio::test]
+async fn doctor_and_adopt_name_the_end_in_a_moved_file_whose_path_has_another_file() {
+    let journey = promoted().await;
+    commit(&journey, &[(CORE, Some(&team(""))), (BILLING, Some(&file(&journey, CORE)))]).await;
+    assert!(problem(&journey, "ends_without_entry").await.contains("ann on core until 2098-01-01"));
+    assert_eq!(adopt_all(&journey).await["lost_ends"][0]["subject_id"], "ann");
+    assert_eq!(problem(&journey, "ends_without_entry").await, "");
+}
+
+#[tokio::test]
 async fn the_mark_stays_until_a_grant_replaces_what_a_person_wrote() {
     let journey = adopted("ben: reader, cy: reader").await;
     edit(&journey, "ann: guest, ben: admin, cy: admin").await;
@@ -424,6 +433,22 @@ async fn a_slow_reader_does_not_record_an_older_head() {
         tokio::join!(follow_all(&slow), meanwhile);
         assert_eq!(listed(&journey).await, ["ann core reader", "cy core reader by dora?"], "{statement}");
     }
+}
+
+#[tokio::test]
+async fn a_slow_reader_does_not_show_an_older_edit_beside_a_request() {
+    let journey = adopted("ann: reader").await;
+    journey.world.admitted(revoke("ann", "core")).await;
+    push(&journey, &[(CORE, &team("ann: guest"))]).await;
+    let pause = Pause::new("note_comparison", At::Named("note_comparison.pin_same_head"));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let meanwhile = async {
+        pause.reached().await;
+        edit(&journey, "ann: admin").await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), meanwhile);
+    assert_eq!(listed(&journey).await, ["ann core admin by dora?"]);
 }
 
 #[tokio::test]
