@@ -2022,6 +2022,13 @@
   replacement: "tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await.is_err()"
   killers: [values::recording::moved_files::a_file_whose_path_gets_another_file_moves_once]
 
+- id: R-move-owner
+  what: "a moved hold gets the present owner of its new path"
+  file: shared/src/transactions/values/move_files.rs
+  text: "new_owner(branch, &mark.path, new)"
+  replacement: "new_owner(&branch[..1], &mark.path, new)"
+  killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
+
 - id: R-move-copy
   what: "doctor does not name the hold of a copied file"
   file: crates/pipeline/src/branch/values/replaced.rs

@@ -57,7 +57,7 @@ use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::transactions::sweep::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::sweep::note_targets::NoteTargets;
 use shared::transactions::sweep::purge::{Purge, PurgeContents, PurgeDated};
-use shared::transactions::values::move_files::{MoveFiles, NewPath};
+use shared::transactions::values::move_files::MoveFiles;
 use shared::transactions::values::note_head::NoteHead;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit, RecordCommits};
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
@@ -234,7 +234,8 @@ impl Command {
                     branch: "main".into(),
                     read_head: None,
                     partition: partition_key("default"),
-                    files: [("a.yaml".into(), NewPath { path: "b.yaml".into(), owner: None })].into(),
+                    target: target("default"),
+                    files: [("a.yaml".into(), "b.yaml".into())].into(),
                     merged: [].into(),
                     unless_recorded: None,
                 };

@@ -149,6 +149,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
                 assert_eq!(tables[0], "merge_partition", "{command:?}: {seen:?}");
             }
             "recover" if command == Command::RecoverValue => assert_eq!(tables[0], "merge_partition", "{seen:?}"),
+            "move_files" => assert!(tables.starts_with(&["branch_position", "merge_partition"]), "{seen:?}"),
             "note_progress" => assert_eq!(tables, ["merge_batch", "outbox"], "{seen:?}"),
             "note_look" | "note_merge_attempt" | "accept_head" => assert_eq!(tables, ["merge_batch"], "{seen:?}"),
             // The other transactions take not even an intention lock on the gate or a batch.

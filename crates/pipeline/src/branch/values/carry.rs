@@ -1,10 +1,10 @@
 //! Carries holds, numbers and history to the new paths of moved files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use model::decide::moves::Move;
 use model::ids::BatchId;
-use shared::transactions::values::move_files::{MoveFiles, MoveFilesOutcome, NewPath};
+use shared::transactions::values::move_files::{MoveFiles, MoveFilesOutcome};
 
 use super::first::target_of;
 use super::outrun;
@@ -31,18 +31,13 @@ pub(super) async fn move_files(
     let Scope { relay, moved, partitions, .. } = scope;
     let Some(partition) = partitions.first() else { return Ok(false) };
     let target = target_of(&relay.store, partition).await?;
-    let key_of = |path: &str| scope.owner(path).map(|owner| owner.key.clone());
-    let mut files = BTreeMap::new();
-    for (old, new) in moves {
-        let owner = if key_of(old) == key_of(new) { None } else { key_of(new) };
-        files.insert(old.clone(), NewPath { path: new.clone(), owner: owner.map(|key| (key, target.clone())) });
-    }
     let transaction = MoveFiles {
         project: moved.project.path.clone(),
         branch: moved.project.target_branch.clone(),
         read_head: moved.from.map(str::to_owned),
         partition: partition.key.clone(),
-        files,
+        target,
+        files: moves.iter().cloned().collect(),
         merged: merged.clone(),
         unless_recorded,
     };

@@ -5,6 +5,8 @@ use model::request::Request;
 use muster_tests::probes::{At, Pause};
 use pipeline::branch::follow_all;
 use shared::transactions::admit::AdmitOutcome;
+use shared::transactions::command::Command;
+use shared::transactions::operate::set_partition::SplitPartition;
 use shared::transactions::values::release_hold::ReleaseHold;
 
 use super::*;
@@ -118,6 +120,30 @@ async fn a_slow_read_does_not_repeat_a_move_that_was_taken_back() {
         tokio::join!(follow_all(&slow), meanwhile);
         assert_eq!(held(&journey).await, format!("default {SHOP}"), "{transaction:?}");
     }
+}
+
+#[tokio::test]
+async fn a_hold_goes_to_a_partition_that_was_split_off_during_the_read() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    move_file(&journey, SHOP, STORE, "v41").await;
+    let pause = Pause::new("move_files", At::Named("record_commits.lock_read_position"));
+    let mut slow = journey.runner(|_| {});
+    slow.store = journey.world.store_probed(pause.clone());
+    let split = SplitPartition {
+        partition: muster_tests::partition_key("new"),
+        from: muster_tests::partition_key("default"),
+        folders: vec!["access/new/".to_owned()],
+        command: Command::new("split_partition", principal(OPERATOR), "a new team"),
+    };
+    let meanwhile = async {
+        pause.reached().await;
+        let _ = journey.world.run(&split).await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), meanwhile);
+    assert_eq!(held(&journey).await, format!("new {STORE}"));
+    assert!(matches!(journey.world.run(&admit(build(43, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
 }
 
 #[tokio::test]
