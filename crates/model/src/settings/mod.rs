@@ -32,7 +32,7 @@ pub struct PartitionWish {
     pub no_access: Option<Vec<String>>,
     pub secret_values: Option<Vec<String>>,
     pub plain_values: Option<Vec<String>>,
-    /// Old and new paths of files. Their secret patterns follow them.
+    /// Old and new paths of files. Their secret patterns follow them. Such a wish changes nothing else.
     pub moved_files: Vec<(String, String)>,
     pub allowed_prefixes: Option<Vec<String>>,
     /// Text of the commits. An empty text restores Muster's own.
@@ -134,7 +134,7 @@ impl PartitionWish {
         }
         let no_access = self.no_access.as_ref().or(current.map(|now| &now.no_access)).cloned().unwrap_or_default();
         problems.extend(wrong_no_access(&no_access));
-        let secrets = self.secrets_over(current.map_or(Patterns::NONE, |now| &now.secrets)).after_moves(&self.moved_files);
+        let secrets = self.secrets_over(current.map_or(Patterns::NONE, |now| &now.secrets));
         problems.extend(secrets.problems());
         let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
         problems.extend(required_checks.as_deref().and_then(wrong_checks));

@@ -121,6 +121,9 @@ impl Guarded for SetPartition {
         if let Some(done) = self.command.done_before(tx).await? {
             return refuse(done);
         }
+        if !self.wish.moved_files.is_empty() {
+            return self.extend_patterns(tx, old_branch).await;
+        }
         let mut settings = match self.wish.over(current.as_ref().map(|now| &now.settings)) {
             Ok(settings) => settings,
             Err(problems) => return refuse(CommandOutcome::Refused(PartitionRefusal::Invalid(problems))),
@@ -167,9 +170,7 @@ impl Guarded for SetPartition {
         if let Some(now) = &stored {
             keep_former_projects(tx, now, &settings).await?;
         }
-        // The reader of a branch also sets patterns, and its database user may not insert rules.
         if let Some(sibling) = siblings.first()
-            && self.wish.moved_files.is_empty()
             && !tx.exists(FIND_RULES, (&self.partition,)).await?
         {
             copy_rules(tx, &sibling.key, &self.partition).await?;
@@ -203,6 +204,23 @@ impl Guarded for SetPartition {
 }
 
 impl SetPartition {
+    /// Checks no other setting, because a refusal would stop each read of the branch.
+    async fn extend_patterns(&self, tx: &mut Tx<'_>, mut branch: Vec<Partition>) -> TxResult<SetPartitionOutcome> {
+        branch.retain(|one| !one.is_removed);
+        let found = branch.iter().find(|one| one.key == self.partition && self.wish.read_location == Some(one.settings.location()));
+        let Some(now) = found else { return refuse(CommandOutcome::Preempted) };
+        let settings = Settings { secrets: now.settings.secrets.clone().after_moves(&self.wish.moved_files), ..now.settings.clone() };
+        if settings == now.settings {
+            return refuse(CommandOutcome::Already { state: now.to_json() });
+        }
+        if !share_patterns(tx, &settings.secrets, &branch).await? {
+            return rerun(CommandOutcome::Preempted);
+        }
+        let after = written(tx, &self.partition, &settings).await?.to_json();
+        let concerns = Concerns { partition: Some(self.partition.clone()), ..Concerns::default() };
+        self.command.conclude(tx, &concerns, Change { before: now.to_json(), after }).await
+    }
+
     fn awaits_rules(&self, current: Option<&Partition>, siblings: &[Partition]) -> bool {
         self.wish.require_rules && current.is_none() && siblings.is_empty()
     }

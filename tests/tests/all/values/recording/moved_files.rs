@@ -203,6 +203,8 @@ async fn a_secret_stays_hidden_when_its_file_moves() {
     let patterns = json!({ "partition": "default", "secret_values": [format!("{SHOP}:tag")] });
     assert_eq!(order(&journey, "set_partition", patterns).await["outcome"], "done");
     landed(&journey, by_person(&[("tag", "hunter1")])).await;
+    // A stored setting that `partition set` would refuse does not stop the reader.
+    journey.world.sql("UPDATE merge_partition SET message_template = '{unknown}'", ()).await;
     move_file(&journey, SHOP, STORE, "hunter1").await;
     push(&journey, &[(STORE, &text("hunter2", "one"))]).await;
     follow_all(&journey.relay).await;
