@@ -2645,6 +2645,13 @@
   replacement: "false"
   killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
+- id: R-order-hold-series
+  what: "a batch of holds does not give way to a hold of another key"
+  file: crates/pipeline/src/relay/before_round.rs
+  text: "member.touches(hold)"
+  replacement: "true"
+  killers: [values::urgent::two_holds_do_not_stop_each_other]
+
 - id: R-order-hold-slot
   what: "a running batch gives way to a hold"
   file: crates/pipeline/src/relay/before_round.rs

@@ -102,15 +102,16 @@ impl Relay {
         Ok(true)
     }
 
-    /// Whether the next round would take a hold that no round has taken yet. A batch of holds gives way only to a hold that is newer than
-    /// the batch, so two holds do not stop each other again and again.
+    /// Whether the next round would take a hold that no round has taken yet. A batch of holds gives way only to a newer hold of one of
+    /// its places. Otherwise a series of holds would keep all of them from merging.
     async fn is_awaited_by_hold(&self, partition: &PartitionKey, members: &[&Mark]) -> Result<bool, StoreError> {
         let is_of_holds = members.iter().any(|member| member.holds);
         for hold in self.waiting_holds(partition).await?.iter().filter(|hold| hold.batch_id.is_none()) {
             let situation = situation(&self.store, partition.as_str(), Some(&hold.operation_id)).await?;
             let claimed_at = situation.batch.and_then(|(_, details)| Moment::parse(&details.created_at).ok());
             let is_newer = claimed_at.is_some_and(|claimed_at| claimed_at < hold.created_at);
-            if situation.paused.is_none() && situation.frozen.is_none() && (is_newer || !is_of_holds) {
+            let shares_place = members.iter().any(|member| member.touches(hold));
+            if situation.paused.is_none() && situation.frozen.is_none() && (is_newer && shares_place || !is_of_holds) {
                 return Ok(true);
             }
         }

@@ -44,7 +44,7 @@ async fn a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_witho
     let blamed = "merge_batch_request WHERE infra_attempts + content_attempts > 0 OR suspect_of IS NOT NULL";
     assert_eq!((journey.status_of(&member).await.as_str(), journey.world.count(blamed).await), ("WAITING", 0));
 
-    // A newer hold also goes before a batch of holds, and that batch does not stop it in return.
+    // A newer hold of the same key also goes before a batch of holds, and that batch does not stop it in return.
     journey.world.sql("UPDATE merge_partition SET max_requests = 1", ()).await;
     let newer = sent(&journey, hold(&[("tag", "v38")])).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
@@ -64,6 +64,8 @@ async fn two_holds_do_not_stop_each_other() {
     journey.claimed().await;
     prepare(&journey).await;
     assert_eq!(withdrawn_batches(&journey).await, 0);
+    sent(&journey, hold(&[("color", "blue")])).await;
+    assert_eq!(withdrawn_batches(&journey).await, 0, "a newer hold of another key waits");
 }
 
 #[tokio::test]

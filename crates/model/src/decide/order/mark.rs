@@ -123,7 +123,7 @@ impl Mark {
         self.path == other.path && self.partition_key == other.partition_key
     }
 
-    pub(super) fn touches(&self, other: &Self) -> bool {
+    pub fn touches(&self, other: &Self) -> bool {
         self.is_in_file_of(other) && self.each_place().any(|own| other.each_place().any(|place| own.touches(place)))
     }
 
