@@ -13,6 +13,7 @@ pub mod holds;
 pub mod lists;
 pub mod named;
 pub mod offers;
+pub mod older;
 pub mod ops;
 pub mod pace;
 pub mod problems;

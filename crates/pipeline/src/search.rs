@@ -8,6 +8,7 @@ use places::{FileKind, Places};
 
 use crate::contents::{Unread, each_content};
 use crate::forge::{At, Depth, FolderEntry, ForgeResult, Kind};
+use crate::survey::Unreadable;
 pub use mentions::Mention;
 pub use names::Names;
 
@@ -43,7 +44,7 @@ pub struct Search<'s> {
 pub struct Part {
     pub mentions: Vec<Mention>,
     /// The files that may give an access and were not searched, each with the reason.
-    pub unsearched: Vec<String>,
+    pub unsearched: Vec<Unreadable>,
     /// The links, and the files of data whose plain content is not in Git, each with the reason.
     pub opaque: Vec<String>,
     /// The path of its last file. `None`: no part follows.
@@ -147,7 +148,7 @@ impl<'s> Search<'s> {
         // The survey reports the files of places that it cannot read.
         let is_reported = self.layouts.places.iter().any(|places| places.needs_texts() && places.is_source(path, None));
         if !is_reported && FileKind::of(path) == FileKind::Data {
-            part.unsearched.push(format!("{path}: {why}, so Muster cannot search it"));
+            part.unsearched.push(Unreadable::because(path, format!("{why}, so Muster cannot search it")));
         }
     }
 }

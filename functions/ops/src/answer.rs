@@ -141,6 +141,10 @@ impl Shown {
         }
     }
 
+    pub fn unlisted(&self) -> usize {
+        self.more
+    }
+
     pub fn sentences(self) -> Vec<String> {
         self.sentences.into_iter().chain((self.more > 0).then(|| format!("and {} more", self.more))).collect()
     }

@@ -10,14 +10,14 @@ mod search;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use api::ops::obstacles::Obstacles;
+use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
 use api::ops::texts;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use pipeline::forge::ForgeError;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
-use pipeline::survey::BranchAccess;
+use pipeline::survey::{BranchAccess, Unreadable};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use shared::read::access::logins;
@@ -62,7 +62,7 @@ struct Report {
     /// The targets that a dry run would have stored.
     planned_targets: Owners,
     mentions: search::Mentions,
-    unreadable: Shown,
+    unreadable: UnreadableFiles,
     not_searched: Shown,
     refused: Vec<String>,
     /// The refusals that the same order may not meet later.
@@ -72,6 +72,20 @@ struct Report {
     /// This order has read a part of a branch.
     has_progressed: bool,
     seen: BTreeSet<(SubjectId, TargetKey)>,
+}
+
+#[derive(Debug, Default)]
+struct UnreadableFiles {
+    paths: BTreeSet<(PartitionKey, String)>,
+    /// A file can have several.
+    problems: Shown,
+}
+
+impl UnreadableFiles {
+    fn add(&mut self, key: &PartitionKey, found: &[Unreadable]) {
+        self.paths.extend(found.iter().map(|one| (key.clone(), one.path.clone())));
+        self.problems.extend(found.iter().map(|one| format!("partition {key}: {one}")));
+    }
 }
 
 pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
@@ -145,13 +159,15 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         let change = Change { before: Value::Null, after: state };
         relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await?
     };
+    let counted = earlier + Obstacles { unexplained: mentions.open, unreadable: unreadable.paths.len(), ..Obstacles::default() };
     let mut found = Offboarded {
         requests,
         entries,
         probable,
         mentions: mentions.listed,
+        unlisted: Some(Unlisted { unexplained: mentions.unexplained.unlisted(), unreadable: unreadable.problems.unlisted() }),
         unexplained: mentions.unexplained.sentences(),
-        unreadable: unreadable.sentences(),
+        unreadable: unreadable.problems.sentences(),
         not_searched: not_searched.sentences(),
         is_unknown,
         refused,
@@ -163,14 +179,14 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     };
     let mut similar: BTreeSet<String> =
         similar.into_iter().filter(|name| !other_persons.contains(&edits::folded(name))).take(logins::SIMILAR_MAX).collect();
-    let so_far = earlier + Obstacles::of(&found);
+    let so_far = counted + Obstacles::of_whole_lists(&found);
     if next.is_none() && may_be_misspelt {
         similar.extend(texts(recorded_similar));
         found.similar = texts(&similar);
     }
     add_stored(relay, &person, &mut found).await?;
     found.next = branch::next(next.map(|position| Position { obstacles: so_far, similar, ..position }));
-    found.judge(earlier + Obstacles::of(&found));
+    found.judge(counted + Obstacles::of_whole_lists(&found));
     Ok(OpsAnswer::of_record(outcome).and(&found))
 }
 
@@ -203,7 +219,7 @@ impl Report {
         for ((_, target), found) in &branch.found.accesses {
             self.entries.extend(entries_of(key, target, found));
         }
-        self.unreadable.extend(branch.found.unreadable.iter().map(|sentence| format!("partition {key}: {sentence}")));
+        self.unreadable.add(key, &branch.found.unreadable);
     }
 }
 

@@ -6,7 +6,7 @@ mod verdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use api::ops::obstacles::Obstacles;
+use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::{Entry, Lockout, OffboardAnswer, Offboarded, Revoke};
 use api::ops::{Outcome, orders};
 use clap::Args;
@@ -176,6 +176,7 @@ async fn order(client: &Client, wanted: &orders::Offboard, signed: &Signed, scre
         // The next pass finds these again.
         sum.typed.more.unexplained.clear();
         sum.typed.more.unreadable.clear();
+        sum.typed.more.unlisted = Some(Unlisted::default());
         sum.typed.more.refused.clear();
         sum.typed.more.transient.clear();
         earlier = Some(sum.typed);
@@ -197,12 +198,11 @@ impl InParts for orders::Offboard {
         }
         let sum = &mut answer.more;
         let earlier = earlier.more;
+        join_counted(&earlier, sum);
         join(earlier.requests, &mut sum.requests);
         join(earlier.entries, &mut sum.entries);
         join(earlier.mentions, &mut sum.mentions);
         join(earlier.probable, &mut sum.probable);
-        join_counted(&earlier.unexplained, &mut sum.unexplained);
-        join_counted(&earlier.unreadable, &mut sum.unreadable);
         join(earlier.not_searched, &mut sum.not_searched);
         join(earlier.refused, &mut sum.refused);
         join(earlier.transient, &mut sum.transient);

@@ -1,7 +1,5 @@
 //! Decides whether an offboarding is complete.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::persons::Offboarded;
@@ -22,18 +20,15 @@ pub struct Obstacles {
 }
 
 impl Obstacles {
-    pub fn of(found: &Offboarded) -> Self {
-        let (mentions, more_mentions) = split_rest(&found.unexplained);
-        let (problems, more_files) = split_rest(&found.unreadable);
-        // A file can have several problems. Each begins with the partition and the path.
-        let files: BTreeSet<Vec<&str>> = problems.iter().map(|problem| problem.split(": ").take(2).collect()).collect();
+    /// Leaves out mentions and files, because an answer may list only some of them.
+    pub fn of_whole_lists(found: &Offboarded) -> Self {
         Self {
             entries: found.entries.len(),
             requests: found.requests.len(),
             not_applied: found.not_applied.len(),
             probable: found.probable.len(),
-            unexplained: mentions.len() + more_mentions,
-            unreadable: files.len() + more_files,
+            unexplained: 0,
+            unreadable: 0,
             refused: found.refused.len(),
             similar: found.similar.len(),
         }
@@ -66,8 +61,10 @@ impl Offboarded {
     }
 }
 
-/// A long list ends with `and 7 more`. Returns the other items, and that number.
-pub fn split_rest(list: &[String]) -> (&[String], usize) {
-    let Some((last, items)) = list.split_last() else { return (list, 0) };
-    last.strip_prefix("and ").and_then(|rest| rest.strip_suffix(" more")?.parse().ok()).map_or((list, 0), |rest| (items, rest))
+/// How many items did not fit into the lists of [`Offboarded`]. Unless that is 0, the list ends with one more line, which says so.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Unlisted {
+    pub unexplained: usize,
+    pub unreadable: usize,
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Changed;
-use super::obstacles::Obstacles;
+use super::obstacles::{Obstacles, Unlisted};
 use crate::apply::UnappliedRevoke;
 
 pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
@@ -43,6 +43,9 @@ pub struct Offboarded {
     pub unexplained: Vec<String>,
     /// The files that may give an access, and that Muster cannot read or search.
     pub unreadable: Vec<String>,
+    /// Release 0.3.0 does not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unlisted: Option<Unlisted>,
     /// Encrypted files, pointers of Git LFS and symbolic links. They do not change the exit code.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_searched: Vec<String>,

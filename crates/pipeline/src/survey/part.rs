@@ -32,7 +32,7 @@ pub struct Unreadable {
 }
 
 impl Unreadable {
-    fn because(path: &str, cause: impl std::fmt::Display) -> Self {
+    pub(crate) fn because(path: &str, cause: impl std::fmt::Display) -> Self {
         Self { path: path.to_owned(), sentence: format!("{path}: {cause}") }
     }
 }

@@ -34,7 +34,7 @@ pub(super) struct Mentions {
     /// The locations of those that may give an access.
     pub unexplained: Shown,
     /// How many were found that may give an access, and how many others.
-    open: usize,
+    pub open: usize,
     harmless: usize,
 }
 
@@ -126,7 +126,7 @@ impl Pass<'_> {
         loop {
             let part = search.part(&self.cursor.path).await?;
             part.mentions.into_iter().for_each(|mention| report.mentions.add(key, mention));
-            report.unreadable.extend(part.unsearched.iter().map(|sentence| format!("partition {key}: {sentence}")));
+            report.unreadable.add(key, &part.unsearched);
             report.not_searched.extend(part.opaque.iter().map(|sentence| format!("partition {key}: {sentence}")));
             report.has_progressed = true;
             let Some(path) = part.last else { return Ok(Progress::Finished) };

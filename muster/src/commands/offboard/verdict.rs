@@ -1,6 +1,7 @@
 //! Turns the server's verdict into the exit code and the last line.
 
-use api::ops::obstacles::{Obstacles, split_rest};
+use api::older;
+use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::Offboarded;
 
 use crate::client::failure::{Failure, Kind};
@@ -9,18 +10,34 @@ use crate::commands::paged::join;
 
 /// For a server of release 0.3.0, the command counts by itself.
 pub fn obstacles(found: &Offboarded) -> Obstacles {
-    found.obstacles.unwrap_or_else(|| Obstacles::of(found))
+    found.obstacles.unwrap_or_else(|| older::offboard::obstacles(found))
 }
 
-/// As [`join`], for lists that may end with the number of further items.
-pub fn join_counted(earlier: &[String], list: &mut Vec<String>) {
-    let (earlier, earlier_rest) = split_rest(earlier);
-    let (own, own_rest) = split_rest(list);
-    *list = own.to_vec();
-    join(earlier.to_vec(), list);
-    if earlier_rest + own_rest > 0 {
-        list.push(format!("and {} more", earlier_rest + own_rest));
+/// As [`join`], for the lists that may end with the number of further items.
+pub fn join_counted(earlier: &Offboarded, sum: &mut Offboarded) {
+    let unlisted = |found: &Offboarded| found.unlisted.unwrap_or_else(|| older::offboard::unlisted(found));
+    let before = unlisted(earlier);
+    let own = unlisted(sum);
+    sum.unlisted = Some(Unlisted {
+        unexplained: join_list(earlier.unexplained.clone(), before.unexplained, &mut sum.unexplained, own.unexplained),
+        unreadable: join_list(earlier.unreadable.clone(), before.unreadable, &mut sum.unreadable, own.unreadable),
+    });
+}
+
+/// Returns the number of unlisted items.
+fn join_list(mut earlier: Vec<String>, earlier_rest: usize, list: &mut Vec<String>, own_rest: usize) -> usize {
+    if earlier_rest > 0 {
+        earlier.pop();
     }
+    if own_rest > 0 {
+        list.pop();
+    }
+    join(earlier, list);
+    let rest = earlier_rest + own_rest;
+    if rest > 0 {
+        list.push(format!("and {rest} more"));
+    }
+    rest
 }
 
 /// Fails unless all counts are 0.
@@ -48,11 +65,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn parts_are_added_by_their_numbers_and_not_by_their_words() {
+        let unlisted = Some(Unlisted { unexplained: 0, unreadable: 7 });
+        let part = |file: &str| Offboarded { unreadable: texts([file, "seven others"]), unlisted, ..Offboarded::default() };
+        let mut sum = part("b");
+        join_counted(&part("a"), &mut sum);
+        assert_eq!(sum.unreadable, ["a", "b", "and 14 more"]);
+    }
+
+    #[test]
     fn the_last_line_counts_unlisted_mentions_and_each_file_once() {
-        let mut unexplained = texts(["partition a: b.yaml:1", "and 5 more"]);
-        join_counted(&texts(["partition a: a.yaml:1", "and 5 more"]), &mut unexplained);
-        let unreadable = texts(["partition a: c.yaml: leads: no list", "partition a: c.yaml: members: no list"]);
-        let failure = verdict(obstacles(&Offboarded { unexplained, unreadable, ..Offboarded::default() }), "left").expect_err("a failure");
+        let part = |location: &str| Offboarded { unexplained: texts([location, "and 5 more"]), ..Offboarded::default() };
+        let mut sum = part("partition a: b.yaml:1");
+        join_counted(&part("partition a: a.yaml:1"), &mut sum);
+        sum.unreadable = texts(["partition a: c.yaml: leads: no list", "partition a: c.yaml: members: no list"]);
+        let failure = verdict(obstacles(&sum), "left").expect_err("a failure");
         assert_eq!(failure.message(), "left: 12 mentions are left in data or configuration, 1 file is not read");
     }
 }
