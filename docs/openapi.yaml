@@ -2555,6 +2555,7 @@ components:
                       by: { type: string }
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { const: revokes, description: Rounds still claim revokes. }
+                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges` or `fault`. Omitted if the reason is hidden, or if 0.3.0 has paused." }
                   - type: "null"
               frozen:
                 description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.

@@ -1310,7 +1310,7 @@
 - id: R-notice-pause-fault
   what: "an operator's pause has no event"
   file: shared/src/transactions/operate/pause.rs
-  text: "reports_fault(&new.by, &new.reason)"
+  text: "new.cause.is_fault()"
   replacement: "true"
   killers: [notices::each_pause_for_a_fault_has_one_event_and_no_other_pause_has_one]
 
@@ -6097,10 +6097,17 @@
 - id: R-resume-all-fault
   what: "resume --all leaves a pause that reports a fault"
   file: shared/src/transactions/operate/pause.rs
-  within: "Some(pause)) => reports_fault(&pause.by, &pause.reason),"
-  text: "reports_fault(&pause.by, &pause.reason)"
-  replacement: "reports_fault(&pause.by, &pause.reason) && false"
+  within: "Some(pause)) => pause.cause.is_fault(),"
+  text: "pause.cause.is_fault()"
+  replacement: "pause.cause.is_fault() && false"
   killers: [ops::scenarios::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
+
+- id: S-pause-cause-outdated
+  what: "a pause of an older release does not get the cause of the pause before it"
+  statement: pause.lock_gate
+  text: "IF(pause_checksum = "
+  replacement: "IF(TRUE OR pause_checksum = "
+  killers: [ops::scenarios::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
 
 - id: R-pause-keeps-fault
   what: "an operator's pause does not replace one that reports a fault"
@@ -6112,7 +6119,7 @@
 - id: R-pause-later-fault
   what: "a later fault gets its own pause"
   file: shared/src/transactions/operate/pause.rs
-  text: "!reports_fault(self.command.name(), &self.command.reason)"
+  text: "!self.cause().is_some_and(PauseCause::is_fault)"
   replacement: "true"
   killers: [ops::scenarios::auditing::each_fault_replaces_the_pause_before_it]
 

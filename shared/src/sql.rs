@@ -66,6 +66,9 @@ pub const NAMES: &[(&str, &str)] = names! {
     // A principal, an idempotency key, or a word of a search.
     ("{ASCII_TEXT}", "VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin"),
     ("{FILE_PATH}", "VARCHAR(1024) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"),
+    // Release 0.3.0 replaces a pause and leaves its cause, so a cause counts only with the right checksum. An UPDATE assigns from left to
+    // right: it sets the checksum after the two columns.
+    ("{PAUSE_CHECKSUM}", "CRC32(CONCAT(pause_reason, ' ', pause_by))"),
     // For DATE_FORMAT inside JSON: the text of `Moment::to_rfc3339`. A time in a column of its own is read as a `Moment`.
     ("{RFC_3339}", "'%Y-%m-%dT%H:%i:%s.%fZ'"),
     ("{Limits::COLUMNS}", Limits::COLUMNS),

@@ -16,6 +16,7 @@ pub mod offers;
 pub mod older;
 pub mod ops;
 pub mod pace;
+mod pauses;
 pub mod problems;
 pub mod proposals;
 pub mod queue;
@@ -28,11 +29,13 @@ mod why;
 
 use model::columns::truth;
 use model::freeze::Frozen;
-use model::ids::{BatchId, Principal};
+use model::ids::BatchId;
 use model::state::BatchStatus;
 use serde::{Deserialize, Serialize};
 
 pub use model::decide::job_output::FailedJob;
+pub use older::pauses::{AUDIT_REASON, reports_fault};
+pub use pauses::PauseCause;
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
 /// Answer of `GET /status`.
@@ -126,6 +129,9 @@ pub struct Paused {
     /// `revokes` if revokes are still claimed during the pause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except: Option<String>,
+    /// `None`: the pause or the answer is from 0.3.0 or earlier, or the caller may not read the reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<PauseCause>,
 }
 
 impl Paused {
@@ -133,7 +139,7 @@ impl Paused {
     pub const UNNAMED: &str = "an operator";
 
     pub fn reports_fault(&self) -> bool {
-        reports_fault(&self.by, &self.reason)
+        self.cause.map_or_else(|| reports_fault(&self.by, &self.reason), PauseCause::is_fault)
     }
 }
 
@@ -219,12 +225,4 @@ pub struct MergeRequestView {
 pub struct Budget {
     pub left: u32,
     pub limit: u32,
-}
-
-/// The beginning of the reason of each pause that an audit orders.
-pub const AUDIT_REASON: &str = "the audit found broken";
-
-/// Whether a settlement, a round or an audit has ordered a pause because of a fault.
-pub fn reports_fault(by: &str, reason: &str) -> bool {
-    by == Principal::muster().as_str() || reason.starts_with(AUDIT_REASON)
 }

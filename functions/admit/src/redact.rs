@@ -56,9 +56,10 @@ pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
 /// proposal that the pause stops.
 pub(crate) fn pauses(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
     let hidden = status.partitions.iter_mut().filter(|partition| !sight.reads_all_of(&partition.partition));
-    for Paused { reason, by, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
+    for Paused { reason, by, cause, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
         *reason = "an operator paused this partition; operators can read why".to_owned();
         *by = Paused::UNNAMED.to_owned();
+        *cause = None;
     }
     status
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use api::ops::checks::{AuditReport, AuditedForge, Breach};
 use api::ops::texts;
-use api::{AUDIT_REASON, reports_fault};
+use api::{AUDIT_REASON, PauseCause};
 use model::forge_words::ForgeWords;
 use model::ids::PartitionKey;
 use pipeline::branch::rewrites;
@@ -173,10 +173,9 @@ async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> R
         }
         // An operator's pause is replaced: it may let revokes pass, and `resume --all` ends it.
         let present = partition.pause.as_ref().filter(|pause| pause.holds);
-        if !present.is_some_and(|pause| reports_fault(&pause.by, &pause.reason) && pause.until.is_none() && !pause.spares_revokes) {
+        if !present.is_some_and(|pause| pause.cause.is_fault() && pause.until.is_none() && !pause.spares_revokes) {
             let command = command.causing("pause", &with_earlier(&reason, present.map(|pause| pause.reason.as_str())));
-            let transaction =
-                Pause { partition: partition.key.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command };
+            let transaction = Pause { partition: partition.key.clone(), rounds: Rounds::PausedFor(PauseCause::Fault), command };
             if let CommandOutcome::Refused(_) | CommandOutcome::Preempted = store.run(&transaction).await? {
                 continue; // Partitions are never deleted; if this one is changing now, the next audit finds it.
             }

@@ -2,6 +2,7 @@
 
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::texts;
+use api::{PauseCause, older};
 use model::freeze::Freeze;
 use model::ids::PartitionKey;
 use model::layout::{Form, Layout, NO_ACCESSES};
@@ -54,6 +55,7 @@ pub const EXCEPT_REVOKES: &str = "revokes";
 /// Why no round may claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pause {
+    pub cause: PauseCause,
     pub reason: String,
     pub by: String,
     /// `None`: until it is resumed.
@@ -75,6 +77,7 @@ macro_rules! select_partition {
              COALESCE(no_access, '[]') AS no_access, COALESCE(secret_patterns, '{}') AS secrets, \
              JSON_OBJECT({Limits::JSON_PAIRS}) AS limits, \
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
+             IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL) AS pause_cause, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
              closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
              COALESCE(former_projects, '[]') AS former_projects \
@@ -122,6 +125,7 @@ pub(crate) struct Row {
     pause_by: Option<String>,
     pause_until: Option<Moment>,
     pause_spares_revokes: bool,
+    pause_cause: Option<String>,
     pause_holds: bool,
     closed_at: Option<Moment>,
     created_at: Moment,
@@ -169,6 +173,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         row.required_checks.as_deref().map(serde_json::from_str).transpose().map_err(|why| corrupt("required checks", &why))?;
     Ok(Partition {
         pause: row.pause_reason.zip(row.pause_by).map(|(reason, by)| Pause {
+            cause: row.pause_cause.map_or_else(|| older::pauses::cause(&by, &reason), PauseCause::from),
             reason,
             by,
             until: row.pause_until.map(Moment::to_rfc3339),
@@ -250,7 +255,7 @@ impl Partition {
 
 impl Pause {
     pub fn view(&self) -> PauseView {
-        let Self { reason, by, until, holds, spares_revokes } = self.clone();
-        PauseView { reason, by, until, holds, except: spares_revokes.then(|| EXCEPT_REVOKES.to_owned()) }
+        let Self { cause, reason, by, until, holds, spares_revokes } = self.clone();
+        PauseView { reason, by, until, holds, except: spares_revokes.then(|| EXCEPT_REVOKES.to_owned()), cause: Some(cause) }
     }
 }

@@ -1,6 +1,6 @@
 //! The events that tell people to act: each comes once, and mentions the groups of its rules.
 
-use api::AUDIT_REASON;
+use api::{AUDIT_REASON, PauseCause};
 use model::ids::Principal;
 use model::rules::{FILE, Rules};
 use muster_tests::journey::{Journey, stop_at};
@@ -71,13 +71,13 @@ async fn each_pause_for_a_fault_has_one_event_and_no_other_pause_has_one() {
     let fault = || Command::new("pause", Principal::muster(), "lost");
     let by_olga = |reason: &str| Command::new("pause", principal("olga"), reason);
     for (rounds, command, count) in [
-        (paused, by_olga("a release"), 0),
+        (paused, by_olga(AUDIT_REASON), 0),
         (paused, Command { dry_run: true, ..fault() }, 0),
         (paused, fault(), 1),
         (paused, fault(), 1),
         (Rounds::Resumed, by_olga("repaired"), 1),
         (paused, fault(), 2),
-        (paused, by_olga(AUDIT_REASON), 3),
+        (Rounds::PausedFor(PauseCause::Fault), by_olga(AUDIT_REASON), 3),
     ] {
         let _ = journey.world.run(&Pause { partition: partition_key("default"), rounds, command }).await;
         let reasons = [["lost"], ["lost"], [AUDIT_REASON]];

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Changed;
+use crate::{PauseCause, reports_fault};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct PartitionList {
@@ -88,6 +89,15 @@ pub struct PauseView {
     pub holds: bool,
     /// `revokes` if revokes are still claimed.
     pub except: Option<String>,
+    /// Release 0.3.0 does not send it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<PauseCause>,
+}
+
+impl PauseView {
+    pub fn reports_fault(&self) -> bool {
+        self.cause.map_or_else(|| reports_fault(&self.by, &self.reason), PauseCause::is_fault)
+    }
 }
 
 pub type SetPartitionAnswer = Changed<PartitionView, Advice>;

@@ -2,6 +2,8 @@
 //!
 //! Each partition of the branch is paused once for them, until an operator resumes it.
 
+use api::PauseCause;
+use api::older::pauses::LOST_BATCHES_REASON;
 use model::ids::{ClaimToken, PartitionKey, Principal};
 use sha2::{Digest, Sha256};
 use shared::StoreError;
@@ -20,8 +22,6 @@ use crate::relay::{EffectError, Relay};
 
 /// Code of a batch that was claimed before the pause.
 pub(super) const LOST_BATCHES: &str = "lost_batches";
-/// How the reason of the pause begins.
-const PAUSE_REASON: &str = "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them";
 
 pub struct LostBatch {
     pub token: ClaimToken,
@@ -31,7 +31,7 @@ pub struct LostBatch {
 
 /// Whether the partition is paused because of lost batches.
 pub fn has_paused(partition: &Partition) -> bool {
-    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.reason.starts_with(PAUSE_REASON))
+    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.cause == PauseCause::LostBatches)
 }
 
 /// The lost batches of a partition that is paused for them, or those that no read has reached yet; the newest first. Writes nothing.
@@ -71,7 +71,7 @@ pub(super) async fn pause_for(relay: &Relay, moved: &Moved<'_>) -> Result<bool, 
         if !command.is_recorded(&relay.store).await? {
             // The log does not contain the messages, because they contain names of people.
             tracing::error!(event = "alarm", alarm = "lost_batches", %partition, batches = lost.len(), newest = newest.commit.id);
-            let _ = relay.store.run(&Pause { partition, rounds: Rounds::Paused { until: None, spares_revokes: false }, command }).await?;
+            let _ = relay.store.run(&Pause { partition, rounds: Rounds::PausedFor(PauseCause::LostBatches), command }).await?;
         }
     }
     Ok(true)
@@ -110,7 +110,7 @@ async fn among(store: &Store, commits: &[Commit]) -> Result<Vec<LostBatch>, Stor
 /// All processes derive the same token, so the audit has one record for the pause.
 fn pause_command(partition: &PartitionKey, newest: &LostBatch) -> Command {
     let hash = Sha256::digest(format!("{partition} {}", newest.token.hex()));
-    let mut command = Command::new("pause", Principal::muster(), format!("{PAUSE_REASON} (newest: {})", newest.commit.id));
+    let mut command = Command::new("pause", Principal::muster(), format!("{LOST_BATCHES_REASON} (newest: {})", newest.commit.id));
     let length = command.token.len();
     command.token.copy_from_slice(&hash[..length]);
     command

@@ -1,5 +1,7 @@
 //! Finds the merged batches that a force-push has removed or changed. Their partition pauses until an operator resumes it.
 
+use api::PauseCause;
+use api::older::pauses::LOST_MERGES_REASON;
 use model::ids::{BatchId, PartitionKey, Principal};
 use model::state::Action;
 use serde_json::{Value, json};
@@ -21,7 +23,6 @@ use crate::settlement::carried;
 
 /// Code of a batch that was claimed before the pause.
 pub(super) const LOST_MERGES: &str = "lost_merges";
-const PAUSE_REASON: &str = "a force-push has removed merged requests from the target branch; `muster doctor` lists them";
 /// Merges of one partition that a read looks for.
 const MERGES_MAX: usize = 1_000;
 /// A rebase can give new ids to all merges. The contents of this many are compared; for older ones the trailer is enough.
@@ -37,7 +38,7 @@ enum Fate {
 
 /// Whether the partition is paused because of a force-push.
 pub fn has_paused(partition: &Partition) -> bool {
-    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.reason.starts_with(PAUSE_REASON))
+    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.cause == PauseCause::LostMerges)
 }
 
 pub(super) async fn check(relay: &Relay, moved: &Moved<'_>, recent: &[RecentBatch], skipped: &mut Vec<String>) -> Result<(), EffectError> {
@@ -133,9 +134,8 @@ async fn report(store: &Store, partition: &Partition, batch: BatchId, head: &str
     tell_of_revokes(key, &requests);
     if !has_paused(partition) && !lost_batches::has_paused(partition) {
         let earlier = partition.pause.as_ref().filter(|pause| pause.holds).map(|pause| pause.reason.as_str());
-        let command = Command::new("pause", Principal::muster(), with_earlier(PAUSE_REASON, earlier));
-        let _ =
-            store.run(&Pause { partition: key.clone(), rounds: Rounds::Paused { until: None, spares_revokes: false }, command }).await?;
+        let command = Command::new("pause", Principal::muster(), with_earlier(LOST_MERGES_REASON, earlier));
+        let _ = store.run(&Pause { partition: key.clone(), rounds: Rounds::PausedFor(PauseCause::LostMerges), command }).await?;
     }
     let found = Command::new(FOUND, Principal::muster(), format!("the target branch lacks this batch at {head}"));
     record(store, FOUND, &found, key, batch).await

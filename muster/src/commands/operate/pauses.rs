@@ -2,7 +2,6 @@
 
 use api::ops::partitions::PauseView;
 use api::ops::{Outcome, orders, texts};
-use api::reports_fault;
 
 use super::Done;
 use super::send::order;
@@ -50,11 +49,11 @@ async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, scre
             format!(" `muster resume{}` ends the pause.", partition_option(name))
         };
         screen.say(&(result + &next));
-        if let Some(PauseView { by, reason, .. }) = present
+        if let Some(pause) = present
             && answer.outcome == Outcome::Already
-            && reports_fault(by, reason)
+            && pause.reports_fault()
         {
-            screen.say(&format!("That pause stays as it is, because Muster has found a fault: {reason}"));
+            screen.say(&format!("That pause stays as it is, because Muster has found a fault: {}", pause.reason));
         }
     });
     Ok(answered.typed.outcome)

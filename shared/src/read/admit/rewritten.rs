@@ -1,6 +1,5 @@
 //! Lists the merged batches that a rewrite of the target branch has removed or changed. The audit records are the only stored state.
 
-use api::reports_fault;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::state::{Action, OperationStatus};
 use mysql_async::prelude::FromRow;
@@ -62,7 +61,7 @@ pub async fn is_lost(store: &Store, id: BatchId) -> Result<bool, StoreError> {
     }
     let Some(batch) = crate::read::settle::batch::find(store, id).await? else { return Ok(false) };
     let pause = partition(store, &batch.partition).await?.and_then(|found| found.pause);
-    Ok(pause.is_some_and(|pause| reports_fault(&pause.by, &pause.reason)) || is_recorded(store, ACCEPTED, id).await?)
+    Ok(pause.is_some_and(|pause| pause.cause.is_fault()) || is_recorded(store, ACCEPTED, id).await?)
 }
 
 /// Says so in a merged request if its batch is lost.

@@ -5,7 +5,8 @@
 //! Refusals: `UnknownPartition`, `UntilInThePast`.
 //! Locks: gate, outbox, audit.
 
-use model::ids::PartitionKey;
+use api::PauseCause;
+use model::ids::{PartitionKey, Principal};
 use model::moment::Moment;
 use serde_json::json;
 
@@ -38,6 +39,8 @@ pub enum Rounds {
         until: Option<Moment>,
         spares_revokes: bool,
     },
+    /// No round claims anything until the rounds are resumed. The cause does not depend on who has given the command.
+    PausedFor(PauseCause),
     Resumed,
     /// As `Resumed`, but a pause that reports a fault stays.
     ResumedUnlessFault,
@@ -69,10 +72,12 @@ const READ_WRITTEN_PARTITION: &str = select_partition!("pause.read_written", "WH
 
 const IS_PAST: &str = "/* pause.is_past */ SELECT CAST(? AS DATETIME(6)) <= CURRENT_TIMESTAMP(6)";
 
-const SET_READ_PAUSE: &str = "/* pause.set_pause_of_read_partition */ \
-    UPDATE merge_partition SET pause_reason = ?, pause_by = ?, pause_until = ?, pause_spares_revokes = ?, updated_at = \
-    CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE partition_key = ? AND version = ?";
+const SET_READ_PAUSE: &str = sql!(
+    "/* pause.set_pause_of_read_partition */ \
+    UPDATE merge_partition SET pause_reason = ?, pause_by = ?, pause_until = ?, pause_spares_revokes = ?, pause_cause = ?, \
+        pause_checksum = {PAUSE_CHECKSUM}, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    WHERE partition_key = ? AND version = ?"
+);
 
 impl Guarded for Pause {
     const NAME: &'static str = "pause";
@@ -92,6 +97,7 @@ impl Guarded for Pause {
             Rounds::Paused { until, spares_revokes } | Rounds::PausedAtLeast { until, spares_revokes } => {
                 (Some(&self.command.reason), Some(self.command.name()), until, spares_revokes)
             }
+            Rounds::PausedFor(_) => (Some(&self.command.reason), Some(self.command.name()), None, false),
             Rounds::Resumed | Rounds::ResumedUnlessFault => (None, None, None, false),
         };
         if let Some(until) = until
@@ -99,7 +105,8 @@ impl Guarded for Pause {
         {
             return refuse(CommandOutcome::Refused(PauseRefusal::UntilInThePast { until }));
         }
-        let columns = (reason, by, until.map(Moment::to_sql), spares_revokes, &self.partition, now.version);
+        let columns =
+            (reason, by, until.map(Moment::to_sql), spares_revokes, self.cause().map(PauseCause::name), &self.partition, now.version);
         tx.write_exactly(1, SET_READ_PAUSE, columns).await?; // The row has been locked since it was read.
         let Some(written) =
             tx.first::<partitions::Row>(READ_WRITTEN_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?
@@ -107,7 +114,7 @@ impl Guarded for Pause {
             return Err(StoreError::corrupt(format!("the partition {} just written could not be read", self.partition)));
         };
         if let Some(new) = &written.pause
-            && reports_fault(&new.by, &new.reason)
+            && new.cause.is_fault()
         {
             // A restored database repeats its versions, so the key also has the command's token.
             let key = format!("partition.paused:{}:{}:{}", self.partition, hex::encode(self.command.token), written.version);
@@ -125,24 +132,39 @@ impl Pause {
         match (self.rounds, &now.pause) {
             (Rounds::Resumed, pause) => pause.is_none(),
             (Rounds::ResumedUnlessFault, None) => true,
-            (Rounds::ResumedUnlessFault, Some(pause)) => reports_fault(&pause.by, &pause.reason),
+            (Rounds::ResumedUnlessFault, Some(pause)) => pause.cause.is_fault(),
             (Rounds::PausedAtLeast { until, spares_revokes }, _) => is_covered(now, until, spares_revokes),
-            (Rounds::Paused { .. }, None) => false,
-            (Rounds::Paused { .. }, Some(pause)) if self.yields_to(pause) => true,
-            (Rounds::Paused { until, spares_revokes }, Some(pause)) => {
-                pause.holds
-                    && pause.spares_revokes == spares_revokes
-                    && pause.reason == self.command.reason
-                    && pause.by == self.command.name()
-                    && pause.until == until.map(Moment::to_rfc3339)
+            (Rounds::Paused { .. } | Rounds::PausedFor(_), None) => false,
+            (Rounds::Paused { .. } | Rounds::PausedFor(_), Some(pause)) if self.yields_to(pause) => true,
+            (Rounds::Paused { until, spares_revokes }, Some(pause)) => self.repeats(pause, until, spares_revokes),
+            (Rounds::PausedFor(_), Some(pause)) => self.repeats(pause, None, false),
+        }
+    }
+
+    fn repeats(&self, pause: &partitions::Pause, until: Option<Moment>, spares_revokes: bool) -> bool {
+        pause.holds
+            && Some(pause.cause) == self.cause()
+            && pause.spares_revokes == spares_revokes
+            && pause.reason == self.command.reason
+            && pause.by == self.command.name()
+            && pause.until == until.map(Moment::to_rfc3339)
+    }
+
+    fn cause(&self) -> Option<PauseCause> {
+        match self.rounds {
+            Rounds::PausedFor(cause) => Some(cause),
+            Rounds::Paused { .. } | Rounds::PausedAtLeast { .. } => {
+                let is_by_muster = self.command.name() == Principal::muster().as_str();
+                Some(if is_by_muster { PauseCause::Fault } else { PauseCause::Operator })
             }
+            Rounds::Resumed | Rounds::ResumedUnlessFault => None,
         }
     }
 
     /// The pause for a fault already stops everything. If an operator's pause replaced it, `resume --all` would end it.
     fn yields_to(&self, present: &partitions::Pause) -> bool {
         let stops_everything = present.until.is_none() && !present.spares_revokes;
-        stops_everything && reports_fault(&present.by, &present.reason) && !reports_fault(self.command.name(), &self.command.reason)
+        stops_everything && present.cause.is_fault() && !self.cause().is_some_and(PauseCause::is_fault)
     }
 }
 

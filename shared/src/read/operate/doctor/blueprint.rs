@@ -49,6 +49,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V49__removed_and_renamed_repositories.sql"),
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
     include_str!("../../../../../migrations/V51__edits_beside_a_request.sql"),
+    include_str!("../../../../../migrations/V52__the_cause_of_a_pause.sql"),
 ];
 
 /// Number of the newest migration.

@@ -7,6 +7,7 @@ use mysql_async::{Params, Row, Value};
 use super::rows::Rewrites;
 use crate::error::StoreError;
 use crate::packet::{Statement, guarded};
+use crate::sql::sql;
 use crate::tx::Tx;
 
 /// The kind of text in a column.
@@ -149,8 +150,12 @@ pub(super) const TABLES: [Table; 15] = [
         first: "",
         window: window_of!("merge_partition", "partition_key"),
         find: rows_of!("merge_partition", "pause_by, pause_reason", "partition_key, version", "partition_key"),
-        rewrite: "/* forget.rewrite_partition */ \
-            UPDATE merge_partition SET pause_by = ?, pause_reason = ?, version = version + 1 WHERE partition_key = ? AND version = ?",
+        rewrite: sql!(
+            "/* forget.rewrite_partition */ \
+            UPDATE merge_partition SET pause_cause = IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL), \
+                pause_by = ?, pause_reason = ?, pause_checksum = {PAUSE_CHECKSUM}, version = version + 1 \
+            WHERE partition_key = ? AND version = ?"
+        ),
     },
     Table {
         name: "binding_history",

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeSet;
 
+use api::PauseCause;
 use model::ids::{OperationId, PartitionKey};
 use serde_json::Value;
 
@@ -44,13 +45,17 @@ pub enum RemovalRefusal {
 
 const PAUSE_REASON: &str = "its removal has begun; `muster partition remove` finishes it";
 
-const CLOSE_LOCKED_PARTITION: &str = "/* remove_partition.close_locked_partition */ \
+const CLOSE_LOCKED_PARTITION: &str = sql!(
+    "/* remove_partition.close_locked_partition */ \
     UPDATE merge_partition SET closed_at = CURRENT_TIMESTAMP(6), pause_reason = ?, pause_by = ?, pause_until = NULL, \
+        pause_cause = ?, pause_checksum = {PAUSE_CHECKSUM}, \
         pause_spares_revokes = 0, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
-    WHERE partition_key = ?";
+    WHERE partition_key = ?"
+);
 
 const REMOVE_CLOSED_PARTITION: &str = "/* remove_partition.remove_closed_partition */ \
     UPDATE merge_partition SET removed_at = GREATEST(closed_at, CURRENT_TIMESTAMP(6)), pause_reason = NULL, pause_by = NULL, \
+        pause_cause = NULL, pause_checksum = NULL, \
         pause_until = NULL, pause_spares_revokes = 0, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE partition_key = ? AND closed_at IS NOT NULL";
 
@@ -124,10 +129,12 @@ impl Guarded for RemovePartition {
         let Some(own) = branch.iter().find(|one| one.key == *key) else {
             return refuse(CommandOutcome::Refused(RemovalRefusal::UnknownPartition));
         };
-        let has_begun = own.settings.closed && own.pause.as_ref().is_some_and(|pause| pause.reason == PAUSE_REASON);
+        let has_begun = own.settings.closed && own.pause.as_ref().is_some_and(|pause| pause.cause == PauseCause::Removal);
         match self.step {
             RemovalStep::Begin if has_begun => return refuse(CommandOutcome::Already { state: Value::Null }),
-            RemovalStep::Begin => tx.write_exactly(1, CLOSE_LOCKED_PARTITION, (PAUSE_REASON, self.command.name(), key)).await?,
+            RemovalStep::Begin => {
+                tx.write_exactly(1, CLOSE_LOCKED_PARTITION, (PAUSE_REASON, self.command.name(), PauseCause::Removal.name(), key)).await?;
+            }
             RemovalStep::Finish if own.is_removed => return refuse(CommandOutcome::Already { state: Value::Null }),
             RemovalStep::Finish => {
                 if tx.write(REMOVE_CLOSED_PARTITION, (key,)).await? == 0 {

@@ -26,6 +26,7 @@ pub struct SplitPartition {
 
 const COPY_PAUSE: &str = "/* split_partition.copy_pause */ UPDATE merge_partition own, merge_partition parent \
     SET own.pause_reason = parent.pause_reason, own.pause_by = parent.pause_by, own.pause_until = parent.pause_until, \
+        own.pause_cause = parent.pause_cause, own.pause_checksum = parent.pause_checksum, \
         own.pause_spares_revokes = parent.pause_spares_revokes, own.version = own.version + 1 \
     WHERE own.partition_key = ? AND parent.partition_key = ?";
 
