@@ -4992,7 +4992,7 @@
 
 - id: R-edit-sops
   what: "a change does not break the signature of SOPS"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/sops.rs
   text: "setting(\"mac\").is_some() && !is_unsigned"
   replacement: "setting(\"mac\").is_some() && !is_unsigned && false"
   killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
@@ -5007,42 +5007,42 @@
 
 - id: R-edit-dotted-key
   what: "a key with dots is not created again as nested keys"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/keys.rs
   text: "left.len() > 1"
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-deeper-key
   what: "a tag is not added beside image.tag"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/keys.rs
   text: "self.is_edited(&parent, key)"
   replacement: "true"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-count
   what: "a count stays a number"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/values.rs
   text: "self.loses_number(key, old, new)"
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-whole-image
   what: "a tag does not replace a whole image"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/values.rs
   text: "self.part.is_none()"
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-image-digest
   what: "an image gets no new tag beside an old digest"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/values.rs
   text: "key == \"image\""
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-version-digest
   what: "a version does not change beside an old digest"
-  file: crates/edits/src/mistakes.rs
+  file: crates/edits/src/mistakes/values.rs
   text: "key == \"version\""
   replacement: "false"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]

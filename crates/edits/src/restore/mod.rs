@@ -11,8 +11,9 @@ mod version;
 use serde_json::Value;
 
 use crate::change::expect;
+use crate::digests::is_digest_of;
 use crate::locate::values_of;
-use crate::mistakes::{encrypted, is_digest_of};
+use crate::sops::encrypted;
 use crate::tree::{Kind, Tree};
 use crate::{Action, Cause, Edit, Format, Order, Refusal, Step, describe, documents, parts, selector, syntax};
 use version::{Copied, Version};

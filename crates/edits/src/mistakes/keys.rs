@@ -1,0 +1,102 @@
+//! Finds edits that name another key than the one that was meant.
+
+use serde_json::Value;
+
+use super::EditSite;
+use crate::locate::values_of;
+use crate::tree::{Id, Kind, Tree};
+use crate::{Action, Format, Step, describe, distance};
+
+/// Shorter keys, such as `x` and `y`, all differ by one letter.
+const SLIP_CHARS_MIN: usize = 3;
+
+impl EditSite<'_> {
+    /// A command line cannot tell the file `apps/env=prod/v.yaml` from a key `apps/env` with the value `prod/v.yaml`. `path` is the edited
+    /// file, and `left` are the missing steps.
+    pub(super) fn path_as_key(&self, path: &str, left: &[Step]) -> Option<String> {
+        let Action::Set(Value::String(value)) = &self.edit.action else { return None };
+        let is_new_at_root = !left.is_empty() && left.len() == self.at.len();
+        // A command line splits KEY at each dot, so a key that still has a dot was quoted on purpose.
+        let is_unquoted = left.iter().all(|step| matches!(step, Step::Key(key) if !key.contains('.')));
+        if !is_new_at_root || !is_unquoted || self.edit.was.is_some() || !is_like_a_file(value, path) {
+            return None;
+        }
+        let key = describe::place(left);
+        let has_unusual_slash = key.contains('/') && !self.keys(self.root).any(|other| other.contains('/'));
+        if !has_unusual_slash && !path.starts_with(&format!("{key}=")) {
+            return None;
+        }
+        Some(format!(
+            "there is no such key, and {key}={value} looks like the path of a file; name that file as \"path\", \
+             or send \"was\": null if the key is right"
+        ))
+    }
+
+    /// `last` is the last node on the way that exists, and `left` are the steps behind it.
+    pub(super) fn missing_key(&self, last: Id, left: &[Step]) -> Option<String> {
+        let Step::Key(key) = left.first()? else { return None };
+        let found = &self.at[..self.at.len() - left.len()];
+        if matches!(&self.tree.nodes[last].kind, Kind::Text(text) if !text.is_empty()) && matches!(self.edit.action, Action::Set(_)) {
+            let text = describe::place(found);
+            return Some(format!("{text} is a text; a part of it is {text}.|tag, {text}.|ref or {text}.|yaml.KEY"));
+        }
+        let dotted = describe::place(left);
+        if left.len() > 1 && self.keys(last).any(|other| other == dotted) {
+            return Some(format!("the file has one key with dots there; write it with its double quotes: '{dotted:?}'"));
+        }
+        let is_near = |other: &&str| {
+            let is_alike = key.len().abs_diff(other.len()) <= 2 && key.len().max(other.len()) >= SLIP_CHARS_MIN;
+            is_alike && distance(&key.to_lowercase(), &other.to_lowercase()) <= 1 || key.split('|').next() == Some(*other)
+        };
+        let is_meant = self.edit.create || self.edit.was == Some(None);
+        if is_meant {
+            return None;
+        }
+        let Some(near) = self.keys(last).filter(is_near).find(|other| !self.is_edited(found, other)) else {
+            return self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase()));
+        };
+        if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
+            return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
+        }
+        Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or send \"create\" if it is right"))
+    }
+
+    /// A new `tag` beside `image.tag` would deploy nothing.
+    fn deeper_key(&self, key: &str) -> Option<String> {
+        // The removal of any other missing key succeeds, so that a job can run again.
+        let is_of_image = self.at.len() == 1 && matches!(key, "tag" | "digest");
+        if !(matches!(self.edit.action, Action::Set(_)) || is_of_image) {
+            return None;
+        }
+        let parent = [&self.at[..self.at.len() - 1], &way_to(self.tree, self.parent?, key)?].concat();
+        if self.is_edited(&parent, key) {
+            return None;
+        }
+        let deeper = describe::place(&[parent, vec![Step::Key(key.to_owned())]].concat());
+        Some(format!("there is no key {key:?}, but there is {deeper}; name that key, or send \"create\" if yours is right"))
+    }
+}
+
+/// The fewest steps from a node to a map with this key.
+fn way_to(tree: &Tree, id: Id, key: &str) -> Option<Vec<Step>> {
+    if !values_of(tree, id, key).is_empty() {
+        return Some(Vec::new());
+    }
+    // Another pair than the name could be a secret.
+    let selector = |item: Id| {
+        let name = values_of(tree, item, "name").pop().and_then(|name| tree.text(name));
+        let (key, value) = name.map_or(("KEY", "VALUE"), |name| ("name", name));
+        Step::Item([(key.to_owned(), value.into())].into_iter().collect())
+    };
+    let pairs = tree.live_pairs(id).filter_map(|pair| Some((Step::Key(tree.text(pair.key)?.to_owned()), pair.value)));
+    let children = pairs.chain(tree.live_items(id).map(|item| (selector(item), item)));
+    children.filter_map(|(step, child)| Some([vec![step], way_to(tree, child, key)?].concat())).min_by_key(Vec::len)
+}
+
+/// Whether a text ends with the name of a file that can be edited, or with the name of the file at `path`. `#` may start a document.
+fn is_like_a_file(text: &str, path: &str) -> bool {
+    let name = |path: &str| path.rsplit('/').next().unwrap_or(path).to_lowercase();
+    let file = name(text.rsplit_once('#').map_or(text, |(file, _)| file));
+    let has_variables = text.contains(['/', '.']) && file.split('.').any(|part| matches!(part, "env" | "dockerfile" | "containerfile"));
+    !text.contains("://") && (Format::of(&file).is_some() || has_variables || file == name(path))
+}
