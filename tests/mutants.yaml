@@ -2274,6 +2274,13 @@
   replacement: "true"
   killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
 
+- id: R-secret-unfit-value
+  what: "a refusal quotes a secret that does not fit its place"
+  file: crates/model/src/decide/values/secrets.rs
+  text: "bare(&unfit.value).contains(&bare(secret))"
+  replacement: "bare(&unfit.value).contains(&bare(secret)) && false"
+  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
+
 - id: R-secret-list-entry
   what: "the place of a list entry has no secret"
   file: crates/model/src/request/stored.rs

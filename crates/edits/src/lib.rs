@@ -14,6 +14,7 @@
 //! - The keys of an added object have the order of its neighbours. Without neighbours, the key of `by` comes first.
 //! - A sorted list stays sorted, and a new entry is laid out like its neighbours.
 
+mod advice;
 mod assignments;
 mod brackets;
 mod change;
@@ -54,11 +55,13 @@ mod splice;
 mod syntax;
 mod toml;
 mod tree;
+mod unfit;
 mod values;
 mod variables;
 mod verify;
 mod yaml;
 
+pub use advice::Advice;
 pub use collide::collide;
 pub use describe::{describe, place, value as in_words};
 pub use digests::belong_together;
@@ -73,6 +76,7 @@ pub use plan::{Applied, MemberResult, apply, holds, inverse};
 pub use read::{documents, documents_as_written, entries_at, is_alias, value_at, values_at};
 pub use refusal::{Cause, Refusal};
 pub use restore::{Return, restore};
+pub use unfit::UnfitValue;
 
 /// A longer file is refused: it takes too much time and memory to read.
 pub const MAX_FILE_BYTES: usize = 4 * 1024 * 1024;

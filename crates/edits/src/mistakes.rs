@@ -31,9 +31,9 @@ fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cau
         let (last, left) = follow(tree, number, at).ok()?;
         let old = left.is_empty().then_some(last);
         let place = EditSite { tree, edit, all, at, part, root: tree.documents[number], parent, old };
-        place.path_as_key(path, left).or_else(|| place.missing_key(last, left)).or_else(|| place.wrong_result())
+        place.path_as_key(path, left).or_else(|| place.missing_key(last, left).map(Cause::Mistake)).or_else(|| place.wrong_result())
     };
-    numbers.into_iter().find_map(in_document).map(Cause::Mistake)
+    numbers.into_iter().find_map(in_document)
 }
 
 /// Whether the edit names no document, and another one could be meant. Another kind with the same name is the same service.

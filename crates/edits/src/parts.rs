@@ -7,6 +7,7 @@ use serde_json::{Map, Value};
 use crate::change::expect;
 use crate::locate::{follow, name};
 use crate::tree::{Kind, Tree};
+use crate::unfit::Unfit;
 use crate::{Action, Cause, Edit, Step, describe};
 
 pub(crate) const TAG: &str = "|tag";
@@ -52,10 +53,9 @@ pub(crate) fn of_whole_text(tree: &mut Tree, document: usize, edit: &Edit) -> Re
     let Kind::Text(text) = &tree.nodes[id].kind else {
         return Err(Cause::WrongType { expected: "a text", found: name(&tree.nodes[id].kind) });
     };
-    let refuse = |reason| Cause::NotWritable { reason };
-    let range = range(text, part).ok_or_else(|| refuse(format!("{text:?} has no {}; set the whole text", &part[1..])))?;
+    let range = range(text, part).ok_or_else(|| Unfit::LacksPart { part: part[1..].to_owned() }.of(text.as_str()))?;
     let new = value.as_str().filter(|new| is_valid(new, part));
-    let new = new.ok_or_else(|| refuse(format!("{value} is not a text that can be a {}", &part[1..])))?;
+    let new = new.ok_or_else(|| Unfit::InvalidPart { part: part[1..].to_owned() }.of(value.clone()))?;
     if text[range.clone()] != *new {
         expect(edit, Some(&Value::from(&text[range.clone()])))?;
     }

@@ -2,6 +2,8 @@
 
 use thiserror::Error;
 
+use crate::{Advice, UnfitValue};
+
 /// An edit that cannot be applied: the file, the place and the cause.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("{file}: {}{cause}", if place.is_empty() { String::new() } else { format!("{place}: ") })]
@@ -16,13 +18,13 @@ pub struct Refusal {
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum Cause {
-    #[error("the file does not exist; send \"create\" to make it")]
+    #[error("the file does not exist; {} to make it", Advice::Create)]
     NoFile,
     #[error("the file has {bytes} bytes, and at most {} can be edited", crate::MAX_FILE_BYTES)]
     TooLarge { bytes: usize },
     #[error("the file has about {entries} entries, and at most {} can be edited", crate::MAX_ENTRIES)]
     TooMany { entries: usize },
-    #[error("the file name does not show the format; send \"format\": yaml, json, toml, hcl, lines, env, dockerfile or text")]
+    #[error("the file name does not show the format; {}: yaml, json, toml, hcl, lines, env, dockerfile or text", Advice::NameFormat)]
     UnknownFormat,
     #[error("an earlier edit reads this file as {other}; all edits of a file must have the same \"format\"")]
     TwoFormats { other: crate::Format },
@@ -30,12 +32,13 @@ pub enum Cause {
     Unreadable { format: crate::Format, reason: String },
     #[error("\"|yaml\" needs a text with one YAML document: {reason}")]
     NoDocument { reason: String },
-    #[error("{what} does not exist; send \"create\" to make it")]
+    #[error("{what} does not exist; {} to make it", Advice::Create)]
     Missing { what: String },
     #[error("the edit needs {expected} there, but the file has {found}")]
     WrongType { expected: &'static str, found: &'static str },
     #[error(
-        "a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and send \"anchors\": \"all\""
+        "a YAML anchor (\"&\", \"*\") repeats this part in another place, which would also change; edit the file by hand, or name the place with the anchor and {}: \"all\"",
+        Advice::AllowAnchors
     )]
     Shared,
     #[error("{what} may come from another place through a merge key (\"<<\"); edit the file by hand")]
@@ -48,19 +51,24 @@ pub enum Cause {
     Absent { what: String },
     #[error("\"at\" selects the item by {key:?}, which the edit changes; select it by another key, or remove the item and add it")]
     Selector { key: String },
-    #[error("the place has {found}; \"set\" replaces it only if \"was\" contains its whole content")]
+    #[error("the place has {found}; \"set\" replaces it {} its whole content", Advice::ConfirmBlock)]
     WholeBlock { found: &'static str },
     #[error("the value is {found}, not {expected} as \"was\" says")]
     Changed { found: String, expected: String },
+    #[error("the value is {found}, not {expected} as when the rollback was planned; roll back again")]
+    ChangedSincePlan { found: String, expected: String },
     #[error("the list already has {found}, which differs from {expected}; change its keys with \"set\", or remove it first")]
     OtherValues { found: String, expected: String },
-    #[error("the file has {count} documents; send \"document\" with the number of one, counted from 0{names}")]
+    #[error("the file has {count} documents; {} with the number of one, counted from 0{names}", Advice::NameDocument)]
     WhichDocument { count: usize, names: String },
-    #[error("{found} documents of the file are {named:?}; send \"document\" with the number of one, counted from 0{names}")]
+    #[error("{found} documents of the file are {named:?}; {} with the number of one, counted from 0{names}", Advice::NameDocument)]
     NotOneDocument { named: String, found: usize, names: String },
-    /// The edit could be applied, but its result would be wrong.
+    /// The edit could be applied, but its result would be wrong. The text quotes no value.
     #[error("{0}")]
     Mistake(String),
+    #[error("{0}")]
+    Unfit(Box<UnfitValue>),
+    /// The reason quotes no value.
     #[error("this cannot be written there: {reason}")]
     NotWritable { reason: String },
     #[error("this cannot return to its earlier text: {reason}")]

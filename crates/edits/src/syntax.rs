@@ -7,7 +7,7 @@ use crate::rewrite::{Writer, rewrite};
 use crate::source::{Comments, Source};
 use crate::tree::Tree;
 use crate::verify::say_the_same;
-use crate::{Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, single, toml, variables, yaml};
+use crate::{Advice, Cause, Format, MAX_ENTRIES, MAX_FILE_BYTES, hcl, json, lines, single, toml, variables, yaml};
 
 /// Some editors write this mark at the start of a file. It is not part of the text, and edits keep it.
 pub(crate) const BYTE_ORDER_MARK: char = '\u{feff}';
@@ -128,7 +128,8 @@ fn template(text: &str) -> Option<String> {
     let line = text.lines().position(is_action)? + 1;
     Some(format!(
         "; line {line} is part of a template, and Muster does not edit templates; move the value into a plain file that the template \
-         reads, or change the file yourself, and submit it whole"
+         reads, or change the file yourself, and {}",
+        Advice::SubmitWhole
     ))
 }
 

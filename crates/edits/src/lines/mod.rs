@@ -5,7 +5,8 @@ use serde_json::Value;
 use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
 use crate::tree::{Id, Kind, NodeSpan, Shape, Tree};
-use crate::{Cause, Format, describe};
+use crate::unfit::Unfit;
+use crate::{Cause, Format};
 
 pub(crate) struct Lines;
 
@@ -77,6 +78,6 @@ impl Writer for Lines {
 pub(crate) fn check(value: &Value) -> Result<(), Cause> {
     match value {
         Value::String(text) if !text.is_empty() && entry(text) == text && !text.contains(char::is_control) => Ok(()),
-        _ => Err(Cause::NotWritable { reason: format!("{} is no entry that can stand on a line of its own", describe::value(value)) }),
+        _ => Err(Unfit::InvalidLine.of(value.clone())),
     }
 }

@@ -5,7 +5,8 @@ use serde_json::Value;
 use super::EditSite;
 use crate::locate::values_of;
 use crate::tree::{Id, Kind, Tree};
-use crate::{Action, Format, Step, describe, distance};
+use crate::unfit::Unfit;
+use crate::{Action, Advice, Cause, Format, Step, describe, distance};
 
 /// Shorter keys, such as `x` and `y`, all differ by one letter.
 const SLIP_CHARS_MIN: usize = 3;
@@ -13,7 +14,7 @@ const SLIP_CHARS_MIN: usize = 3;
 impl EditSite<'_> {
     /// A command line cannot tell the file `apps/env=prod/v.yaml` from a key `apps/env` with the value `prod/v.yaml`. `path` is the edited
     /// file, and `left` are the missing steps.
-    pub(super) fn path_as_key(&self, path: &str, left: &[Step]) -> Option<String> {
+    pub(super) fn path_as_key(&self, path: &str, left: &[Step]) -> Option<Cause> {
         let Action::Set(Value::String(value)) = &self.edit.action else { return None };
         let is_new_at_root = !left.is_empty() && left.len() == self.at.len();
         // A command line splits KEY at each dot, so a key that still has a dot was quoted on purpose.
@@ -26,10 +27,7 @@ impl EditSite<'_> {
         if !has_unusual_slash && !path.starts_with(&format!("{key}=")) {
             return None;
         }
-        Some(format!(
-            "there is no such key, and {key}={value} looks like the path of a file; name that file as \"path\", \
-             or send \"was\": null if the key is right"
-        ))
+        Some(Unfit::LikePath { key }.of(value.as_str()))
     }
 
     /// `last` is the last node on the way that exists, and `left` are the steps behind it.
@@ -58,7 +56,7 @@ impl EditSite<'_> {
         if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
         }
-        Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or send \"create\" if it is right"))
+        Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or {} if it is right", Advice::Create))
     }
 
     /// A new `tag` beside `image.tag` would deploy nothing.
@@ -73,7 +71,7 @@ impl EditSite<'_> {
             return None;
         }
         let deeper = describe::place(&[parent, vec![Step::Key(key.to_owned())]].concat());
-        Some(format!("there is no key {key:?}, but there is {deeper}; name that key, or send \"create\" if yours is right"))
+        Some(format!("there is no key {key:?}, but there is {deeper}; name that key, or {} if yours is right", Advice::Create))
     }
 }
 

@@ -7,8 +7,9 @@ use crate::locate::values_of;
 use crate::read::items_of;
 use crate::sops::encrypted;
 use crate::tree::Kind;
+use crate::unfit::Unfit;
 use crate::values::same;
-use crate::{Action, Step, describe, embedded, parts};
+use crate::{Action, Advice, Cause, Step, describe, embedded, parts};
 
 const BOOLEANS: [&str; 6] = ["true", "false", "yes", "no", "on", "off"];
 
@@ -57,7 +58,7 @@ impl EditSite<'_> {
         !knows_type && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !is_release }
     }
 
-    pub(super) fn wrong_result(&self) -> Option<String> {
+    pub(super) fn wrong_result(&self) -> Option<Cause> {
         let tree = self.tree;
         let key = self.key();
         let old = self.old.and_then(|old| tree.text(old)).unwrap_or_default();
@@ -65,11 +66,12 @@ impl EditSite<'_> {
             (Action::Set(new), Some(old)) if same(tree, old, new) => return None,
             (Action::Unset, None) => return None,
             (Action::Set(new), _) => new,
-            _ => return encrypted(tree, self.root, self.at, old).or_else(|| self.half_of_option()),
+            _ => return encrypted(tree, self.root, self.at, old).or_else(|| self.half_of_option()).map(Cause::Mistake),
         };
         encrypted(tree, self.root, self.at, old)
             .or_else(|| self.old_digest(&key, old, new))
             .or_else(|| self.tag_as_number(&key, new))
+            .map(Cause::Mistake)
             .or_else(|| self.wrong_text(&key, old, new.as_str()?))
     }
 
@@ -88,34 +90,33 @@ impl EditSite<'_> {
             matches!((word.strip_prefix(stem), value.len()), (Some("digest"), 2..) | (Some("sha"), 64..))
         };
         let digest = self.keys(parent).filter(is_digest).find(|other| !self.is_edited(&self.at[..self.at.len() - 1], other))?;
-        Some(format!("{digest:?} beside the tag would still select the old image; set it too, or remove it with \"unset\""))
+        Some(format!("{digest:?} beside the tag would still select the old image; set it too, or remove it {}", Advice::Unset))
     }
 
     /// Helm reads the number `1.10` as `1.1`.
     fn tag_as_number(&self, key: &str, new: &Value) -> Option<String> {
         let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && (key.ends_with("tag") || key.ends_with("version"));
         let is_number = new.is_number() || crate::written(new).is_some();
-        let why = "the value is a text, and the new one is a number; write KEY=TEXT, or confirm the number with \"was\"";
-        (is_tag && is_number && self.edit.was.is_none()).then(|| why.to_owned())
+        let why = || format!("the value is a text, and the new one is a number; write KEY=TEXT, or confirm {}", Advice::ConfirmNumber);
+        (is_tag && is_number && self.edit.was.is_none()).then(why)
     }
 
-    fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<String> {
+    fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<Cause> {
         let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
         let is_boolean = |text: &str| BOOLEANS.contains(&text.to_lowercase().as_str());
         let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
         let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
-            Some(format!("the value is a boolean, and {new:?} is a text; write KEY:=true or KEY:=false"))
+            Some(Unfit::ReplacesBoolean.of(new))
         } else if is_plain && self.loses_number(key, old, new) {
-            let number = if crate::number(new).is_some() { new } else { "NUMBER" };
-            Some(format!("the value is a number, and {new:?} is a text; write KEY:={number}"))
+            Some(Unfit::ReplacesNumber.of(new))
         } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
-            Some(format!("a part of {new:?} is empty; check the variable that gives it"))
+            Some(Unfit::HasEmptyPart.of(new))
         } else if self.edit.was.is_none() && is_only_tag && key.ends_with("image") && has_tag(old) && !old.starts_with(new) {
-            Some(format!("{new:?} would replace the whole image; its tag is {}.|tag", describe::place(self.at)))
+            Some(Unfit::ReplacesImage { place: describe::place(self.at) }.of(new))
         } else if self.edit.was.is_none() && old.contains('\n') && !new.contains([':', '\n']) && holds_map(old) {
-            Some(format!("the text is a YAML document; a key in it is {}.|yaml.KEY", describe::place(self.at)))
+            Some(Cause::Mistake(format!("the text is a YAML document; a key in it is {}.|yaml.KEY", describe::place(self.at))))
         } else {
             None
         }

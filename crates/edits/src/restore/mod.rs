@@ -139,6 +139,7 @@ impl<'p> Rollback<'p> {
         let edited = match applied(self.path, &self.present.text, self.present.edits_toward(&self.earlier, &self.edits)?) {
             Ok(text) => Some(text),
             Err(Cause::NotWritable { .. }) => None,
+            Err(Cause::Unfit(unfit)) if !unfit.is_writable() => None,
             Err(cause) => return Err(cause),
         };
         let by_edits = || {

@@ -4,7 +4,7 @@ use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
 use crate::source::{Comments, Source};
 use crate::tree::{Id, Kind, NodeSpan, Pair, Shape, Tree};
-use crate::{Cause, Format, lines};
+use crate::{Advice, Cause, Format, lines};
 
 /// Most names in one `ARG`. For each name the reader searches the rest of its line, which would take minutes for a line of megabytes.
 const NAMES_MAX: usize = 200;
@@ -22,7 +22,7 @@ pub(crate) fn read(text: &str, is_dockerfile: bool) -> Result<Tree, String> {
     let behind = |at: usize, skipped: &dyn Fn(char) -> bool| text.len() - text[at..].trim_start_matches(skipped).len();
     let mut mark = source.skip(0);
     while mark < text.len() {
-        let wrong = || format!("line {} is not of the form NAME=VALUE", text[..mark].matches('\n').count() + 1);
+        let wrong = || format!("line {} is {}", text[..mark].matches('\n').count() + 1, Advice::OtherFormat);
         let word = text[mark..source.line_stop(mark)].split_once([' ', '\t']).map_or("", |(word, _)| word);
         let has_keyword = word.eq_ignore_ascii_case(if is_dockerfile { "arg" } else { "export" });
         let mut at = if has_keyword { mark + word.len() } else { mark };

@@ -1,6 +1,6 @@
 //! Renders a rollback: its keys get the text that they had in earlier commits.
 
-use edits::{Edit, Return};
+use edits::{Cause, Edit, Return};
 
 use super::{BaseFiles, Edited, RenderedFile, at};
 use crate::decide::values::Kept;
@@ -31,9 +31,11 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns
         };
         let edits: Vec<Edit> = together.iter().map(|(_, one)| one.edit().clone()).collect();
         let asked: Vec<Return> = together.iter().map(|(_, one)| one.clone()).collect();
-        text = edits::restore(path, text.as_deref(), earlier, &asked).map_err(|refusal| {
-            let said = without_secret(refusal, text.as_deref().unwrap_or_default(), &edits, patterns).to_string();
-            said.replace(" as \"was\" says", " as when the rollback was planned; roll back again")
+        text = edits::restore(path, text.as_deref(), earlier, &asked).map_err(|mut refusal| {
+            if let Cause::Changed { found, expected } = refusal.cause {
+                refusal.cause = Cause::ChangedSincePlan { found, expected };
+            }
+            without_secret(refusal, text.as_deref().unwrap_or_default(), &edits, patterns).to_string()
         })?;
     }
     Ok(text)

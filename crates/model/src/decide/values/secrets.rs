@@ -76,23 +76,18 @@ pub fn without_secret(mut refusal: Refusal, text: &str, edits: &[Edit], patterns
         return refusal;
     }
     match &mut refusal.cause {
-        Cause::Changed { found, expected } | Cause::OtherValues { found, expected } => {
+        Cause::Changed { found, expected } | Cause::ChangedSincePlan { found, expected } | Cause::OtherValues { found, expected } => {
             *found = format!("another one {NOT_SHOWN}");
             *expected = format!("the given one {NOT_SHOWN}");
         }
-        Cause::Mistake(reason) | Cause::NotWritable { reason } => {
-            for secret in &secrets {
-                let bare = secret.as_str().map_or_else(|| edits::in_words(secret), str::to_owned);
-                *reason = reason.replace(&format!("{bare:?}"), NOT_SHOWN).replace(&secret.to_string(), NOT_SHOWN);
-                *reason = reason.replace(&format!("={bare}"), &format!("={NOT_SHOWN}"));
-                if let Some(rest) = reason.strip_prefix(&format!("{} is ", edits::in_words(secret))) {
-                    *reason = format!("{NOT_SHOWN} is {rest}");
-                }
-            }
-        }
+        Cause::Unfit(unfit) if secrets.iter().any(|secret| bare(&unfit.value).contains(&bare(secret))) => unfit.hidden_as = Some(NOT_SHOWN),
         _ => {}
     }
     refusal
+}
+
+fn bare(value: &Value) -> String {
+    value.as_str().map_or_else(|| edits::in_words(value), str::to_owned)
 }
 
 /// The present, expected and new values at the refused place that have a secret.
@@ -131,7 +126,7 @@ pub fn output_without_declared(output: &str, change: &Change, patterns: &Pattern
         if let Action::Set(value) | Action::Add { value, .. } = &edit.action
             && shown_edit(edit, patterns.in_file(path, Origin::OutsideSecret)).action != edit.action
         {
-            let text = value.as_str().map_or_else(|| edits::in_words(value), str::to_owned);
+            let text = bare(value);
             for line in text.lines().map(str::trim).filter(|line| line.len() >= QUOTED_BYTES_MIN) {
                 output = output.replace(line, NOT_SHOWN);
             }
@@ -141,4 +136,49 @@ pub fn output_without_declared(output: &str, change: &Change, patterns: &Pattern
         output = output.lines().map(|line| without_declared(line, path, patterns)).collect::<Vec<_>>().join("\n");
     }
     output
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::secrets::stored::rejection;
+
+    fn refused(text: &str, edit: Value) -> (Refusal, Vec<Edit>) {
+        let own: Vec<Edit> = vec![serde_json::from_value(edit).expect("an edit")];
+        let mistake = edits::mistakes("a.yaml", text, &[&own]).remove(0);
+        let refusal = mistake.or_else(|| edits::apply("a.yaml", Some(text), std::slice::from_ref(&own)).outcomes.remove(0).err());
+        (refusal.expect("a refusal"), own)
+    }
+
+    #[test]
+    fn a_refusal_quotes_a_value_unless_it_is_secret() {
+        for (text, at, new, expected) in [
+            ("port: 80", json!(["port"]), "81", "the value is a number, and \"81\" is a text; write KEY:=81"),
+            ("password: 73914682", json!(["password"]), "58203917", "and (not shown) is a text; write KEY:=(not shown)"),
+            ("password: hunter2x", json!(["password"]), "hun/ter3:", "a part of (not shown) is empty; check the variable that gives it"),
+            ("password: hunter2x", json!(["password", "|tag"]), "v2", "written there: (not shown) has no tag; set the whole text"),
+            ("image: shop", json!(["image", "|tag"]), "v2", "written there: \"shop\" has no tag; set the whole text"),
+        ] {
+            let (refusal, own) = refused(text, json!({ "at": at, "set": new }));
+            let said = without_secret(refusal, text, &own, &Patterns::default()).to_string();
+            assert!(said.ends_with(expected), "{said}");
+        }
+    }
+
+    /// A pattern can be newer than a refusal. If a sentence gets other words, its reader must learn them too.
+    #[test]
+    fn a_secret_is_found_in_the_stored_sentences_of_this_release() {
+        let (found, expected) = ("hunter2x".to_owned(), "hunter3x".to_owned());
+        for cause in [
+            Cause::Changed { found: found.clone(), expected: expected.clone() },
+            Cause::OtherValues { found, expected },
+            refused("password: hunter2x", json!({ "at": ["password", "|tag"], "set": "v2" })).0.cause,
+        ] {
+            let stored = Refusal { file: "a.yaml".into(), place: "password".into(), cause }.to_string();
+            let shown = rejection(&stored, &Patterns::default());
+            assert!(stored.contains("hunter") && !shown.contains("hunter"), "{shown}");
+        }
+    }
 }
