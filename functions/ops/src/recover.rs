@@ -62,7 +62,7 @@ async fn verdict(
     known: &failed::Carriers,
     wish: OperationStatus,
 ) -> Result<Result<RecoverTo, String>, StoreError> {
-    let late = |_| Err(ForgeError::Unreachable { detail: format!("no answer within {} s", FORGE_LIMIT.as_secs()) }.into());
+    let late = |_| Err(ForgeError::unreachable(format!("no answer within {} s", FORGE_LIMIT.as_secs())).into());
     let found = tokio::time::timeout(FORGE_LIMIT, find_on_target(relay, operation, known)).await.unwrap_or_else(late);
     Ok(match (found, wish) {
         (Ok(Containment::Yes { commit }), OperationStatus::Merged) => Ok(RecoverTo::Merged { commit }),

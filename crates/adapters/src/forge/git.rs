@@ -250,7 +250,7 @@ pub(super) fn file_content(body: Option<Vec<u8>>, blob_id: &str) -> ForgeResult<
     let Some(content) = body else { return Ok(FileContent::TooLarge) };
     // The login page of a proxy comes with status 200, too.
     if blob_id_of(&content) != blob_id {
-        return Err(ForgeError::Unreachable { detail: "the answer to \"read a file\" is not the file's content".to_owned() });
+        return Err(ForgeError::unreachable("the answer to \"read a file\" is not the file's content".to_owned()));
     }
     Ok(String::from_utf8(content).map_or(FileContent::NotText, FileContent::Text))
 }

@@ -1,6 +1,6 @@
 //! Finds out why a forge has not made a branch. Its own answer need not name another branch that is in the way.
 
-use super::{CommitAnswer, Forge, ForgeError, ForgeResult, ProjectRef};
+use super::{CommitAnswer, Forge, ForgeError, ForgeResult, ProjectRef, Symptom};
 
 pub(super) async fn with_real_cause(
     forge: &dyn Forge,
@@ -9,7 +9,7 @@ pub(super) async fn with_real_cause(
     answer: ForgeResult<CommitAnswer>,
 ) -> ForgeResult<CommitAnswer> {
     let may_be_the_name = match &answer {
-        Err(ForgeError::Unreachable { detail }) => detail.starts_with("500"),
+        Err(ForgeError::Unreachable { symptom, .. }) => *symptom == Symptom::Status(500),
         Err(ForgeError::Busy { .. } | ForgeError::Refused { .. } | ForgeError::Unexpected { .. } | ForgeError::Unauthorized { .. }) => true,
         _ => false,
     };

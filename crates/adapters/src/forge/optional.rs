@@ -18,7 +18,7 @@ pub(super) fn optional<T>(plan: &MergeRequestPlan, name: &str, answer: ForgeResu
         Err(error @ (ForgeError::RateLimited { .. } | ForgeError::Busy { .. })) => Err(error),
         Err(error @ ForgeError::Unreachable { .. }) if plan.repeats_faults => Err(error),
         // The text of this error promises another attempt.
-        Err(ForgeError::Unreachable { detail }) => {
+        Err(ForgeError::Unreachable { detail, .. }) => {
             leave_out(name, &detail);
             Ok(None)
         }

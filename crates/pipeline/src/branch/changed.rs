@@ -40,7 +40,7 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
         }
         match Box::pin(follow_part(scope, spans, part)).await {
             // A read that has made progress does not count as failed.
-            Err(EffectError::Forge(ForgeError::Unreachable { detail })) if number > 0 => {
+            Err(EffectError::Forge(ForgeError::Unreachable { detail, .. })) if number > 0 => {
                 let left = files.len() - number * PART_FILES;
                 return Err(ForgeError::Busy { detail: format!("{left} changed files are left for the next read: {detail}") }.into());
             }

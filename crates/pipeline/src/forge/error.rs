@@ -5,15 +5,15 @@
 pub enum ForgeError {
     /// The effect of the call is unknown; ask again.
     #[error("the forge could not be reached ({detail}); it is unknown whether the call had an effect, so Muster tries again")]
-    Unreachable { detail: String },
+    Unreachable { symptom: Symptom, detail: String },
     #[error("the forge limits the rate of calls; Muster tries again in {retry_after_s} s")]
     RateLimited { retry_after_s: u64 },
     /// Resource lock, mergeability still checked, source branch not yet visible…
     #[error("the forge is busy with this object ({detail}); Muster tries again later")]
     Busy { detail: String },
-    /// `needs`: the rights that a token needs on this forge.
+    /// `needs`: the rights that a token needs on this forge. An error of GraphQL has no `status`.
     #[error("the forge refuses Muster's token ({detail}); {needs}")]
-    Unauthorized { detail: String, needs: &'static str },
+    Unauthorized { status: Option<u16>, detail: String, needs: &'static str },
     #[error("the forge does not know {what}; check the partition's project and target branch")]
     NotFound { what: String },
     /// The refusal is about us, our account, a quota or a rule for all commits: other content would not help.
@@ -26,7 +26,21 @@ pub enum ForgeError {
     Unexpected { call: &'static str, status: u16, detail: String },
 }
 
+/// How a call to an unreachable forge has ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Symptom {
+    /// The forge or a proxy has answered with this HTTP status.
+    Status(u16),
+    /// The HTTP client's time limit for one call has passed.
+    Timeout,
+    Other,
+}
+
 impl ForgeError {
+    pub fn unreachable(detail: String) -> Self {
+        Self::Unreachable { symptom: Symptom::Other, detail }
+    }
+
     /// Whether the forge may have done, or may still do, what the call asked for.
     pub fn may_have_had_effect(&self) -> bool {
         matches!(self, Self::Unreachable { .. } | Self::Unexpected { .. })

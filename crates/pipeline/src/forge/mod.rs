@@ -13,7 +13,7 @@ pub mod trailer;
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-pub use error::ForgeError;
+pub use error::{ForgeError, Symptom};
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FileDifference, FolderEntry, PathQuery};
 pub use merging::{

@@ -23,7 +23,7 @@ impl Timely {
     }
 
     async fn in_time<T>(&self, call: BoxFuture<'_, ForgeResult<T>>) -> ForgeResult<T> {
-        let late = || ForgeError::Unreachable { detail: "there was no answer before the function's time limit".into() };
+        let late = || ForgeError::unreachable("there was no answer before the function's time limit".into());
         if Instant::now() >= self.until {
             return Err(late());
         }

@@ -134,10 +134,10 @@ impl ChosenForge {
     fn failure(&self, error: ForgeError) -> Failure {
         let url = &self.url;
         match error {
-            ForgeError::Unreachable { detail } if certificate::is_refused(&detail) => {
+            ForgeError::Unreachable { detail, .. } if certificate::is_refused(&detail) => {
                 Failure::new(Kind::Unavailable, untrusted(url, &detail))
             }
-            ForgeError::Unreachable { detail } => Failure::new(Kind::Unavailable, format!("{url} does not answer ({detail})")),
+            ForgeError::Unreachable { detail, .. } => Failure::new(Kind::Unavailable, format!("{url} does not answer ({detail})")),
             ForgeError::NotFound { what } => wrong(format!("{url} does not know {what}; check the token, --project and --branch")),
             ForgeError::Unauthorized { .. } => wrong(error).then("To replace a stored token, set FORGE_TOKEN."),
             ForgeError::RateLimited { .. } | ForgeError::Busy { .. } | ForgeError::Unexpected { status: 500.., .. } => {

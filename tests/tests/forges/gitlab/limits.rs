@@ -72,7 +72,7 @@ async fn a_call_ends_at_its_time_limit() {
     .unwrap();
     world.standin.inject(Fault::new("GET", BRANCHES, FaultEffect::Delay { ms: 60_000 }));
     let error = hasty.target_head(&world.project).await.unwrap_err();
-    assert!(matches!(&error, ForgeError::Unreachable { detail } if detail.contains("0.2 s")), "{error}");
+    assert!(matches!(&error, ForgeError::Unreachable { detail, .. } if detail.contains("0.2 s")), "{error}");
 }
 
 #[tokio::test]

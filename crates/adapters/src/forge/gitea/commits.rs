@@ -14,7 +14,7 @@ use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
 use crate::forge::trailer::carries;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult, Symptom};
 
 impl Repository<'_> {
     pub async fn ensure_commit(&self, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
@@ -117,9 +117,9 @@ fn not_made(answer: ForgeResult<Reply>, plan: &CommitPlan) -> ForgeResult<Commit
         Err(ForgeError::Unauthorized { detail, .. }) if names_a_file(&detail) => Ok(CommitAnswer::Refused { reason: detail }),
         Err(error) if is_timeout(&error) => Ok(CommitAnswer::TooSlow),
         // Gitea gives the reason of a refused push only to an administrator.
-        Err(ForgeError::Unreachable { detail }) if detail.starts_with("500") => {
+        Err(ForgeError::Unreachable { symptom: symptom @ Symptom::Status(500), detail }) => {
             let detail = format!("{detail}; this is also the answer if a rule protects the branch {}", plan.branch);
-            Err(ForgeError::Unreachable { detail })
+            Err(ForgeError::Unreachable { symptom, detail })
         }
         Err(error) => Err(error),
     }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::repository::{Repository, parsed};
 use crate::forge::git::{Commit, Git, ListedCommit, OWN_COMMITS_MAX, newest_commits};
 use crate::forge::http::encoding::encoded;
-use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery};
+use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery, Symptom};
 
 /// Without these parameters Gitea computes the diff of each commit, and checks its signature.
 const BRIEF: &str = "stat=false&verification=false";
@@ -87,9 +87,7 @@ impl Repository<'_> {
         // 404: the commit is unknown, or Muster has lost its access. 500: the branch may be missing. A read of the branch shows which.
         match self.commits(&format!("sha={id}&not={}&limit=1&files=false&{BRIEF}", self.target_ref())).await {
             Err(ForgeError::NotFound { .. }) => self.target().await.map(|_| false),
-            Err(ForgeError::Unreachable { detail }) if detail.starts_with("500") => {
-                self.target().await.and(Err(ForgeError::Unreachable { detail }))
-            }
+            Err(error @ ForgeError::Unreachable { symptom: Symptom::Status(500), .. }) => self.target().await.and(Err(error)),
             listed => Ok(listed?.0.is_empty()),
         }
     }

@@ -76,7 +76,7 @@ impl Graph {
         if let Some(GraphError { kind, message, .. }) = self.errors.into_iter().next() {
             return Err(match kind.as_str() {
                 "NOT_FOUND" => ForgeError::NotFound { what: format!("an object, or Muster may not see it ({message})") },
-                "FORBIDDEN" | "INSUFFICIENT_SCOPES" => ForgeError::Unauthorized { detail: message, needs: API.token_needs },
+                "FORBIDDEN" | "INSUFFICIENT_SCOPES" => ForgeError::Unauthorized { status: None, detail: message, needs: API.token_needs },
                 "UNPROCESSABLE" => ForgeError::Refused { detail: message },
                 _ => ForgeError::Unexpected { call, status: 200, detail: message },
             });
@@ -124,7 +124,7 @@ impl GitHub {
             let kind = if query.starts_with("mutation") { CallKind::Write } else { CallKind::Read };
             let reply = self.reply(call, kind, received)?;
             if is_broken {
-                return Err(ForgeError::Unreachable { detail: reply.text() });
+                return Err(ForgeError::unreachable(reply.text()));
             }
             graph.map(|graph| Graph { call, ..graph }).ok_or_else(|| reply.unexpected())
         };
@@ -163,7 +163,7 @@ impl GitHub {
     }
 
     fn refuses_app_token<T>(&self, answer: &ForgeResult<T>) -> bool {
-        self.is_app() && matches!(answer, Err(ForgeError::Unauthorized { detail, .. }) if detail.starts_with("401"))
+        self.is_app() && matches!(answer, Err(ForgeError::Unauthorized { status: Some(401), .. }))
     }
 
     pub(super) async fn send<T>(
@@ -189,8 +189,8 @@ impl GitHub {
         self.limits.note(Instant::now(), headers, kind);
         let accepted = headers.get("x-accepted-github-permissions").and_then(|value| value.to_str().ok()).map(str::to_owned);
         match (received.judged(call, API.token_needs), accepted) {
-            (Err(ForgeError::Unauthorized { detail, needs }), Some(accepted)) => {
-                Err(ForgeError::Unauthorized { detail: format!("{detail}; the call needs {accepted}"), needs })
+            (Err(ForgeError::Unauthorized { status, detail, needs }), Some(accepted)) => {
+                Err(ForgeError::Unauthorized { status, detail: format!("{detail}; the call needs {accepted}"), needs })
             }
             (reply, _) => reply,
         }

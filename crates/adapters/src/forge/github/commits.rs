@@ -14,7 +14,7 @@ use crate::forge::git::{Object, adopt};
 use crate::forge::http::client::is_timeout;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, ForgeResult, Symptom};
 
 /// Time for all trees of one commit. The function that makes the commit must have time left to record the result.
 const TREES_LIMIT: Duration = Duration::from_secs(25);
@@ -39,7 +39,7 @@ impl Repository<'_> {
                 Ok(reply) if reply.is_success() => reply.parse::<Object>()?.sha,
                 Ok(reply) => return self.not_made(&reply),
                 // GitHub's own time limit also comes as 502.
-                Err(ForgeError::Unreachable { detail }) if detail.starts_with("502") => return Ok(CommitAnswer::TooSlow),
+                Err(ForgeError::Unreachable { symptom: Symptom::Status(502), .. }) => return Ok(CommitAnswer::TooSlow),
                 Err(error) if is_timeout(&error) => return Ok(CommitAnswer::TooSlow),
                 Err(error) => return Err(error),
             };

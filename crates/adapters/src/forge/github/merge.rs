@@ -56,7 +56,7 @@ fn refusal(reason: String) -> ForgeResult<MergeAnswer> {
     let says = |parts: &[&str]| says(&reason, parts);
     if says(&["already in progress"]) {
         // That merge may still succeed, so the batch must not fail.
-        Err(ForgeError::Unreachable { detail: reason })
+        Err(ForgeError::unreachable(reason))
     } else if says(&["conflict"]) {
         Ok(MergeAnswer::Conflict)
     } else if says(&["was modified", "not mergeable", "status check", "expected head", "merge queue", "try again"]) {

@@ -114,7 +114,7 @@ fn nodes_in(reply: &Reply) -> ForgeResult<Option<Vec<Node>>> {
     if let Some(problems) = answer["errors"].as_array().filter(|problems| !problems.is_empty()) {
         let detail = problems.iter().filter_map(|problem| problem["message"].as_str()).collect::<Vec<_>>().join("; ");
         return Err(if is_passing(&detail) {
-            ForgeError::Unreachable { detail }
+            ForgeError::unreachable(detail)
         } else {
             ForgeError::Unexpected { call: CALL, status: reply.status, detail }
         });
@@ -122,8 +122,7 @@ fn nodes_in(reply: &Reply) -> ForgeResult<Option<Vec<Node>>> {
     let Some(project) = answer.pointer_mut("/data/project").filter(|project| !project.is_null()) else { return Ok(None) };
     let nodes = project.pointer_mut("/repository/blobs/nodes").and_then(|nodes| Vec::<Option<Node>>::deserialize(nodes.take()).ok());
     // Null without an error is no answer: it does not say that the files are absent.
-    let nodes =
-        nodes.ok_or_else(|| ForgeError::Unreachable { detail: "the GraphQL answer does not contain the requested blobs".into() })?;
+    let nodes = nodes.ok_or_else(|| ForgeError::unreachable("the GraphQL answer does not contain the requested blobs".into()))?;
     Ok(Some(nodes.into_iter().flatten().collect()))
 }
 

@@ -51,9 +51,9 @@ impl Circuit {
         let left_s = hold.left_s(now);
         Err(match hold.why {
             Why::Limited => ForgeError::RateLimited { retry_after_s: left_s },
-            Why::Down => ForgeError::Unreachable {
-                detail: format!("Muster did not call it, because {FAILURES_MAX} calls in a row failed; the next try is in {left_s} s"),
-            },
+            Why::Down => ForgeError::unreachable(format!(
+                "Muster did not call it, because {FAILURES_MAX} calls in a row failed; the next try is in {left_s} s"
+            )),
         })
     }
 
@@ -68,7 +68,7 @@ impl Circuit {
                 state.open = Some(Hold { until, why: Why::Limited, detail });
                 tracing::warn!(event = "forge_circuit", state = "limited", for_s = retry_after_s);
             }
-            Some(ForgeError::Unreachable { detail }) => {
+            Some(ForgeError::Unreachable { detail, .. }) => {
                 state.failures = state.failures.saturating_add(1);
                 if state.failures >= FAILURES_MAX {
                     let detail = format!("{} calls in a row failed, the last with: {detail}", state.failures);
@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     fn unreachable() -> ForgeError {
-        ForgeError::Unreachable { detail: "refused".into() }
+        ForgeError::unreachable("refused".into())
     }
 
     #[test]
@@ -158,7 +158,7 @@ mod tests {
             assert_eq!(circuit.admit(start), Ok(()));
         }
         circuit.note(start, Some(&unreachable()));
-        assert!(matches!(circuit.admit(start), Err(ForgeError::Unreachable { detail }) if detail.contains("did not call")));
+        assert!(matches!(circuit.admit(start), Err(ForgeError::Unreachable { detail, .. }) if detail.contains("did not call")));
         let over = start + PAUSE;
         assert_eq!(circuit.admit(over), Ok(()));
         circuit.note(over, Some(&unreachable()));
@@ -206,7 +206,7 @@ mod tests {
         let now = Instant::now();
         for _ in 0..2 * FAILURES_MAX {
             circuit.note(now, Some(&unreachable()));
-            circuit.note(now, Some(&ForgeError::Unauthorized { detail: "401".into(), needs: "" }));
+            circuit.note(now, Some(&ForgeError::Unauthorized { status: Some(401), detail: "401".into(), needs: "" }));
         }
         assert_eq!(circuit.admit(now), Ok(()));
     }

@@ -21,7 +21,7 @@ use super::reply::{Reply, is_html, words};
 use super::{Api, ForgeOptions};
 use crate::certificate::with_remedy;
 use crate::forge::kept::Kept;
-use crate::forge::{ForgeError, ForgeResult};
+use crate::forge::{ForgeError, ForgeResult, Symptom};
 
 /// Largest body we take into memory.
 const BODY_LIMIT: usize = 8 * 1024 * 1024;
@@ -204,17 +204,17 @@ fn judge(call: &'static str, needs: &'static str, status: u16, headers: &HeaderM
     };
     match status {
         429 => Err(ForgeError::RateLimited { retry_after_s: retry_after_s(headers) }),
-        408 | 500.. => Err(ForgeError::Unreachable { detail: said() }),
+        408 | 500.. => Err(ForgeError::Unreachable { symptom: Symptom::Status(status), detail: said() }),
         301 | 307 | 308 => {
             let to = headers.get(LOCATION).and_then(|value| value.to_str().ok()).unwrap_or("an unnamed place");
             Err(ForgeError::NotFound { what: format!("the project under this name: it has moved to {to}") })
         }
         // A proxy refuses a large body with its own page. That says something about the body, not about reaching the forge.
         413 => Ok(Reply { call, status, body, next_page: None, clock: clock(headers) }),
-        _ if is_html(&body) => Err(ForgeError::Unreachable { detail: said() }),
-        401 => Err(ForgeError::Unauthorized { detail: said(), needs }),
-        403 if words(&body).contains("read-only") => Err(ForgeError::Unreachable { detail: said() }),
-        403 => Err(ForgeError::Unauthorized { detail: said(), needs }),
+        _ if is_html(&body) => Err(ForgeError::Unreachable { symptom: Symptom::Status(status), detail: said() }),
+        401 => Err(ForgeError::Unauthorized { status: Some(status), detail: said(), needs }),
+        403 if words(&body).contains("read-only") => Err(ForgeError::Unreachable { symptom: Symptom::Status(status), detail: said() }),
+        403 => Err(ForgeError::Unauthorized { status: Some(status), detail: said(), needs }),
         _ => Ok(Reply { call, status, body, next_page: next_page(headers), clock: clock(headers) }),
     }
 }
@@ -228,16 +228,16 @@ fn next_page(headers: &HeaderMap) -> Option<String> {
     target.split_once('?').map(|(_, query)| query.to_owned())
 }
 
-const NO_ANSWER: &str = "no answer within";
-
 /// Whether the time limit of Muster or of a proxy ended the call.
 pub(crate) fn is_timeout(error: &ForgeError) -> bool {
-    matches!(error, ForgeError::Unreachable { detail } if [NO_ANSWER, "408", "504", "524"].iter().any(|start| detail.starts_with(start)))
+    matches!(error, ForgeError::Unreachable { symptom: Symptom::Timeout | Symptom::Status(408 | 504 | 524), .. })
 }
 
 fn lost(limit: Duration, error: reqwest::Error) -> ForgeError {
-    let detail = if error.is_timeout() { format!("{NO_ANSWER} {} s", limit.as_secs_f32()) } else { with_remedy(chain(error)) };
-    ForgeError::Unreachable { detail }
+    if error.is_timeout() {
+        return ForgeError::Unreachable { symptom: Symptom::Timeout, detail: format!("no answer within {} s", limit.as_secs_f32()) };
+    }
+    ForgeError::unreachable(with_remedy(chain(error)))
 }
 
 /// The error with its sources, without the URL.

@@ -22,7 +22,7 @@ impl Client {
 
     /// Empty if the log cannot be read in half of a call's time. The circuit does not count that, because Muster works without logs.
     pub async fn log_at(&self, path: &str, headers: HeaderMap) -> String {
-        let late = |_| Err(ForgeError::Unreachable { detail: "the log is too long, or comes too slowly".into() });
+        let late = |_| Err(ForgeError::unreachable("the log is too long, or comes too slowly".into()));
         tokio::time::timeout(self.call_timeout / 2, self.end_of(path, headers)).await.unwrap_or_else(late).unwrap_or_else(|error| {
             tracing::warn!(event = "job_output_unread", %error);
             String::new()

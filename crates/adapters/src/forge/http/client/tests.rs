@@ -12,11 +12,13 @@ fn judged(status: u16, body: &str) -> Result<Reply, ForgeError> {
 fn status_and_body_determine_the_common_errors() {
     use ForgeError::{RateLimited, Unauthorized, Unreachable};
     assert!(matches!(judged(408, r#"{"error":"Request timed out"}"#), Err(Unreachable { .. })));
-    assert!(matches!(judged(500, ""), Err(Unreachable { .. })));
+    assert!(matches!(judged(500, ""), Err(Unreachable { symptom: Symptom::Status(500), .. })));
+    assert!(is_timeout(&judged(504, "").unwrap_err()));
+    assert!(!is_timeout(&ForgeError::unreachable("504 files are missing".into())));
     assert!(matches!(judged(502, "<html>"), Err(Unreachable { .. })));
     assert!(matches!(judged(200, "<html>sign in</html>"), Err(Unreachable { .. })));
     assert!(matches!(judged(404, "<html>"), Err(Unreachable { .. })));
-    assert!(matches!(judged(401, r#"{"message":"401 Unauthorized"}"#), Err(Unauthorized { .. })));
+    assert!(matches!(judged(401, r#"{"message":"401 Unauthorized"}"#), Err(Unauthorized { status: Some(401), .. })));
     assert!(matches!(judged(403, r#"{"error":"insufficient_scope"}"#), Err(Unauthorized { .. })));
     let read_only = r#"{"message":"You cannot perform write operations on a read-only instance"}"#;
     assert!(matches!(judged(403, read_only), Err(Unreachable { .. })));
