@@ -1,4 +1,8 @@
 //! Parsers of the sentences that older releases have stored or sent. Each module names the releases that need it.
+//!
+//! Two such readers are below this crate: `model::secrets::stored` and `model::codes::repeats_sentence`.
 
+pub mod advice;
 pub mod offboard;
 pub mod pauses;
+pub mod refusals;

@@ -77,7 +77,7 @@ impl Client {
             }
             // An older API has older functions, which do not know `api_id`. A newer stack in their place refuses the order.
             (Ok(None), api_id) => match self.invoke(&for_api(api_id.unwrap_or(&self.profile.url)), event.clone()).await {
-                Err(failure) if failure.kind() == Kind::Usage && failure.message().contains("api_id") => {
+                Err(failure) if failure.kind() == Kind::Usage && api::older::refusals::lacks_api_id(failure.message()) => {
                     self.invoke(functions, event).await
                 }
                 answer => answer,

@@ -1,7 +1,9 @@
 //! The server's messages name members of the API. The command names the option of a mistake's field, and adds hints.
 //! It replaces nothing within a sentence, because that can contain the user's own names.
 
+use api::older::advice::{Advice, advice_in};
 use api::problems::{Mistake, MistakeCode};
+use edits::Advice as OfEdit;
 use serde::Deserialize;
 
 use crate::client::failure::Failure;
@@ -34,25 +36,27 @@ const USUAL: &Names = &[
 /// The fields whose option has the same name.
 const OPTIONS: &str = "reason project path_template issuer max_requests before_batch since newest after at status expires_before";
 
-/// Advice for a caller of the API, and the same for the command. Stored messages have only their text.
-const HINTS: &[(&str, &str)] = &[
-    ("name that file as \"path\"", "for a file, write ./ before it"),
-    ("send \"was\": null", "for a key, add --was KEY:=null"),
-    ("send \"create\"", "add --create"),
-    ("send \"format\"", "add --format"),
-    ("send \"document\"", "add --document"),
-    ("send \"anchors\"", "add --anchors"),
-    ("send \"change\"", "add --change"),
-    ("only if \"was\" contains", "add --was KEY:=JSON"),
-    ("the number with \"was\"", "add --was OLD"),
-    ("with \"unset\"", "remove it with KEY-"),
-    ("submit it whole", "use `muster submit`"),
-    ("not of the form NAME=VALUE", "for a file with another format, add --format"),
-    ("attributes.role is missing", "add --role"),
-    ("this Idempotency-Key", "change this --key"),
-    ("of the allowed_prefixes", "see --allow"),
-    ("give null for no limit", "give none"),
-];
+/// The advice for a caller of the API, in the words of the command.
+fn hint(advice: Advice) -> &'static str {
+    match advice {
+        Advice::Edit(OfEdit::NamePath) => "for a file, write ./ before it",
+        Advice::Edit(OfEdit::ConfirmNewKey) => "for a key, add --was KEY:=null",
+        Advice::Edit(OfEdit::Create) => "add --create",
+        Advice::Edit(OfEdit::NameFormat) => "add --format",
+        Advice::Edit(OfEdit::NameDocument) => "add --document",
+        Advice::Edit(OfEdit::AllowAnchors) => "add --anchors",
+        Advice::SendChange => "add --change",
+        Advice::Edit(OfEdit::ConfirmBlock) => "add --was KEY:=JSON",
+        Advice::Edit(OfEdit::ConfirmNumber) => "add --was OLD",
+        Advice::Edit(OfEdit::Unset) => "remove it with KEY-",
+        Advice::Edit(OfEdit::SubmitWhole) => "use `muster submit`",
+        Advice::Edit(OfEdit::OtherFormat) => "for a file with another format, add --format",
+        Advice::NameRole => "add --role",
+        Advice::NewKey => "change this --key",
+        Advice::AllowPath => "see --allow",
+        Advice::NoLimit => "give none",
+    }
+}
 
 /// A state in the server's spelling. Another word stays as it was typed, because the server's error quotes it.
 pub fn state(typed: String, states: &[impl ToString]) -> String {
@@ -60,7 +64,7 @@ pub fn state(typed: String, states: &[impl ToString]) -> String {
 }
 
 pub fn with_hints(message: &str) -> String {
-    let hints: Vec<&str> = HINTS.iter().filter(|(advice, _)| message.contains(advice)).map(|(_, hint)| *hint).collect();
+    let hints: Vec<&str> = advice_in(message).into_iter().map(hint).collect();
     if hints.is_empty() { message.to_owned() } else { format!("{message} (on the command line: {})", hints.join("; ")) }
 }
 

@@ -53,12 +53,11 @@ async fn is_declared(client: &Client, request: &NewRequest, role: &str) -> bool 
 /// Adds a similar target to a refusal. To the rules, a mistyped target is one that only the operators' rule for all targets covers.
 pub async fn refused(client: &Client, failure: Failure, typed: &str) -> Failure {
     let is_unknown = failure.name() == "unknown-target";
-    let mut reasons = failure.message().split("; ");
-    let first = reasons.next().unwrap_or_default().to_owned();
-    let has_no_rule = first.contains("no rule allows") && reasons.all(|reason| reason.ends_with(" is for operators"));
-    if !is_unknown && !has_no_rule {
+    let without_rule = api::older::refusals::without_rule(failure.message());
+    if !is_unknown && without_rule.is_none() {
         return failure;
     }
+    let first = without_rule.unwrap_or_default().to_owned();
     let offers = lists::offers(client, &[], OFFERS_MAX).await.unwrap_or_default();
     let mut known: Vec<String> = offers.iter().map(|offer| offer.target_key.to_string()).collect();
     known.extend(requested_targets(client, None).await);

@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 
 use super::{InFile, NOT_SHOWN, Origin, Patterns, is_secret};
 
-/// The words before, between and after the values that a rejection quotes.
+/// The words before, between and after the values that a rejection quotes. Releases up to 0.3.0 have stored them, so they stay.
 const REJECTIONS: [(&str, &str, &str); 3] = [
     (": the value is ", ", not ", " as \"was\" says"),
     (": the list already has ", ", which differs from ", "; change its keys"),

@@ -2,6 +2,8 @@
 
 /// Name of the trailer in our commit, merge and squash messages.
 pub const TRAILER: &str = "Muster-Batch";
+/// Begins each line above the trailer that names a request.
+pub const REQUEST_LINE: &str = "Request ";
 
 /// Whether one whole line says `Muster-Batch: <token>`, with exactly this token.
 pub fn carries(message: &str, token_hex: &str) -> bool {

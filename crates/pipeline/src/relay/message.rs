@@ -105,7 +105,7 @@ fn with_short_hashes(line: &str) -> String {
 pub(super) fn requests(requested: &[Requested]) -> String {
     let mut lines: BTreeMap<String, String> = BTreeMap::new();
     for one in requested {
-        *lines.entry(heading(one)).or_default() += &format!("Request {}\n", one.operation_id);
+        *lines.entry(heading(one)).or_default() += &format!("{}{}\n", crate::forge::trailer::REQUEST_LINE, one.operation_id);
     }
     lines.iter().map(|(heading, lines)| format!("{}\n{lines}\n", wrapped(&format!("{heading}:")))).collect()
 }

@@ -46,7 +46,8 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
 
 /// The message in one line, without the ids of its requests.
 fn work_of(batch: &LostBatch) -> String {
-    let is_id = |line: &str| line.starts_with("Request ") || line.starts_with(pipeline::forge::trailer::TRAILER);
+    let is_id =
+        |line: &str| line.starts_with(pipeline::forge::trailer::REQUEST_LINE) || line.starts_with(pipeline::forge::trailer::TRAILER);
     let lines = batch.commit.message.lines().map(|line| line.trim().trim_start_matches("- ").trim_end_matches(':'));
     lines.filter(|line| !line.is_empty() && !is_id(line)).take(LINES_MAX).collect::<Vec<_>>().join("; ")
 }

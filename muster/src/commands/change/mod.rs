@@ -161,7 +161,7 @@ impl Options {
             )),
             // The rules name the target, which the user has not typed.
             "not-allowed" if is_no_target(target) => {
-                let message = failure.message().replacen(&format!("allows this change of {target} by"), "allows this change by", 1);
+                let message = api::older::refusals::without_target(failure.message(), target);
                 failure.reworded(message)
             }
             _ => options::named(&failure, options::OF_REQUEST),

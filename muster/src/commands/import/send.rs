@@ -107,7 +107,7 @@ async fn call(client: &Client, requests: Vec<Value>, dry_run: bool) -> Result<Ve
     let body = json!(NewRequests { requests, dry_run });
     let answer = client.read::<ItemResults<RowAnswer>>(Call { method: Method::POST, body: Some(&body), ..Call::get(BATCH_PATH) }).await;
     let answer = answer.map_err(|failure| {
-        if failure.message().contains("unknown field `dry_run`") {
+        if api::older::refusals::lacks_dry_run(failure.message()) {
             failure.then("This server is too old for a dry run. Update it.")
         } else {
             failure

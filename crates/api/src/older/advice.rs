@@ -1,0 +1,39 @@
+//! Finds the advice in a message. Releases 0.1.0, 0.2.0 and 0.3.0 store and send it only as words, and so does this release.
+
+use edits::Advice as OfEdit;
+
+/// What a message advises a caller of the API to do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Advice {
+    Edit(OfEdit),
+    SendChange,
+    NameRole,
+    NewKey,
+    AllowPath,
+    NoLimit,
+}
+
+/// The words of the releases up to 0.3.0. They stay when a message gets other words.
+const RELEASED: &[(Advice, &str)] = &[
+    (Advice::Edit(OfEdit::NamePath), "name that file as \"path\""),
+    (Advice::Edit(OfEdit::ConfirmNewKey), "send \"was\": null"),
+    (Advice::Edit(OfEdit::Create), "send \"create\""),
+    (Advice::Edit(OfEdit::NameFormat), "send \"format\""),
+    (Advice::Edit(OfEdit::NameDocument), "send \"document\""),
+    (Advice::Edit(OfEdit::AllowAnchors), "send \"anchors\""),
+    (Advice::SendChange, "send \"change\""),
+    (Advice::Edit(OfEdit::ConfirmBlock), "only if \"was\" contains"),
+    (Advice::Edit(OfEdit::ConfirmNumber), "the number with \"was\""),
+    (Advice::Edit(OfEdit::Unset), "with \"unset\""),
+    (Advice::Edit(OfEdit::SubmitWhole), "submit it whole"),
+    (Advice::Edit(OfEdit::OtherFormat), "not of the form NAME=VALUE"),
+    (Advice::NameRole, "attributes.role is missing"),
+    (Advice::NewKey, "this Idempotency-Key"),
+    (Advice::AllowPath, "of the allowed_prefixes"),
+    (Advice::NoLimit, "give null for no limit"),
+];
+
+pub fn advice_in(message: &str) -> Vec<Advice> {
+    let has_present_words = |advice: Advice| matches!(advice, Advice::Edit(advice) if message.contains(&advice.to_string()));
+    RELEASED.iter().filter(|(advice, words)| message.contains(words) || has_present_words(*advice)).map(|(advice, _)| *advice).collect()
+}
