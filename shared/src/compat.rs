@@ -1,6 +1,6 @@
-//! What releases before the last one have stored, printed or taken as settings. Each item names its release.
+//! What releases before 0.3.0 have stored, printed or taken as settings. Each item names its release.
 //!
-//! **Only the last release, 0.2.0, may run beside this one.** So this release writes nothing for an older one, but reads all that they wrote.
+//! **No release before 0.2.0 may run beside this one.** So this release writes nothing for them, but reads all that they wrote.
 //! A name can also have a second spelling (`spelling.twin`), because 858aef2 distinguished letter case.
 
 use model::rules::Rules;
@@ -10,7 +10,7 @@ use serde::Serialize;
 use crate::hot_row::{Merging, Mode};
 
 /// Release 0.2.0 fails on stored rules with a key that it does not know. So `rule_set.content` gets the rules without such keys.
-pub(crate) fn rules_of_last_release(rules: &Rules) -> Rules {
+pub(crate) fn rules_for_0_2_0(rules: &Rules) -> Rules {
     let mut known = rules.clone();
     for rule in &mut known.rules {
         rule.mention.clear();

@@ -83,7 +83,7 @@ export async function read(path, query = {}) {
 }
 
 /**
- * As `read`, with a query that the last release refuses. `muster page` may call such a server.
+ * As `read`, with a query that release 0.1.0 refuses. `muster page` may call such a server.
  * @template {keyof Reads} Path
  * @param {Path} path
  * @param {Record<string, string | null | undefined>} query

@@ -10,7 +10,7 @@ import { link } from "muster/elements.js";
 /** @type {RepositoryPart[]} */
 let parts = [];
 
-/** The last release lacks this route, and `muster page` may call such a server. */
+/** Release 0.2.0 lacks this route, and `muster page` may call such a server. */
 export async function readRepositories() {
   parts = await readSeldom("repositories", {}).then(({ partitions }) => partitions.filter((one) => !one.is_removed), () => parts);
 }

@@ -91,7 +91,7 @@ async fn the_data_stay_with_their_version_of_mysql() {
     let record = machine.folder().join("mysql/muster-server");
     let version = fs::read_to_string(&record).expect("the record").lines().next().expect("a version").to_owned();
 
-    // The last release has kept no record.
+    // Release 0.1.0 has kept no record.
     fs::remove_file(&record).expect("the record");
     machine.install_broken_mysql("99.0.1");
     assert_eq!(machine.serve().await.end().await, Some(0), "the later version on PATH does not get the data");
@@ -101,7 +101,7 @@ async fn the_data_stay_with_their_version_of_mysql() {
     let copy = machine.folder().join(format!("mysql-{version}"));
     assert!(failed.code == Some(1) && failed.err.contains(&format!("replace {} by {}", data.display(), copy.display())), "{failed:?}");
     fs::remove_dir_all(&data).and_then(|()| fs::rename(&copy, &data)).expect("the way back");
-    // The last release has recorded a server of the same version that may not use the folder.
+    // Release 0.2.0 has recorded a server of the same version that may not use the folder.
     machine.install_broken_mysql(&version);
     let working = fs::read_to_string(&record).expect("the record");
     fs::write(&record, format!("{version}\n{}/bin/mysqld\n", machine.home.path().display())).expect("the record");

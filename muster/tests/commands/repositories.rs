@@ -102,7 +102,7 @@ async fn options_remotes_and_files_choose_the_repository() {
     let mut two = Two::start().await;
     let root = two.checkout.path();
     let set = "set apps/shop.yaml tag=v2";
-    // The last release refuses this form, but would create the target `default-in:second` in its first repository.
+    // Release 0.2.0 refuses this form, but would create the target `default-in:second` in its first repository.
     two.inside(&format!("{set} --dry-run --json"), 0, r#""partition": "second""#).await;
     two.chooses(&format!("{set} --target default"), FIRST).await;
     two.chooses(&format!("{set} -R localhost:3000/ACME/team/gitops.git"), FIRST).await;

@@ -121,7 +121,7 @@ impl Options {
         };
         let later = format!("the later change {} has not landed yet", screen.id(&refusal.facts().operation_id.unwrap_or_default()));
         match self.sending.post(client, &NewRequest { wait_in_turn: true, ..body.clone() }).await {
-            // The last release does not know this member.
+            // Release 0.1.0 (a482c83) does not know this member.
             Err(failure) if failure.name() == "invalid-request" => {
                 Err(refusal.reworded(format!("{later}, so nothing was changed; run this job again if that one fails")))
             }
@@ -169,7 +169,7 @@ impl Options {
     }
 }
 
-/// The last release refuses `partition`. It would take the target for a new one, and change its first repository.
+/// Release 0.2.0 refuses `partition`. It would take the target for a new one, and change its first repository.
 fn addressed(body: NewRequest, to: &Destination) -> NewRequest {
     match partition_in(&to.target) {
         Some(key) => NewRequest { target_key: NO_TARGET.to_owned(), partition: Some(key.to_string()), ..body },

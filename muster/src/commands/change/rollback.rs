@@ -218,7 +218,7 @@ async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedR
 async fn read_plan(client: &Client, query: Parameters, key: Option<&String>) -> Result<deploys::Rollback, Failure> {
     let with_key = query.iter().cloned().chain(key.map(|key| ("idempotency_key", key.clone()))).collect();
     let answer = match client.read(Call { query: with_key, ..Call::get("/values/rollback") }).await {
-        // The last release does not know this parameter.
+        // Release 0.2.0 does not know this parameter.
         Err(failure) if key.is_some() && failure.name() == "invalid-request" => {
             client.read(Call { query, ..Call::get("/values/rollback") }).await
         }

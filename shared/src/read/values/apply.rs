@@ -132,7 +132,7 @@ impl ShownRow {
             url: self.check_url.clone(),
             commit: self.result_sha.clone(),
             since: self.since.to_rfc3339(),
-            // The last release leaves the names when it stores a result.
+            // Release 0.2.0 leaves the names when it stores a result.
             found_checks: if self.result_sha.is_none() { self.found_checks.clone() } else { None },
             had_failed: self.had_failed,
         }

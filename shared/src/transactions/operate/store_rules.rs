@@ -9,7 +9,7 @@ use model::ids::{PartitionKey, Principal};
 use model::rules::Rules;
 use serde_json::{Value, json};
 
-use crate::compat::rules_of_last_release;
+use crate::compat::rules_for_0_2_0;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -130,7 +130,7 @@ impl StoreRules {
             return tx.write_exactly(1, DELETE_READ_RULES, (partition, read_version)).await;
         };
         let Snapshot { commit_sha, blob_id, rules } = new;
-        let content = serde_json::to_string(&rules_of_last_release(rules))?;
+        let content = serde_json::to_string(&rules_for_0_2_0(rules))?;
         let full = serde_json::to_string(rules)?;
         match read_version {
             Some(version) => {

@@ -12,7 +12,7 @@ use crate::http::Api;
 #[tokio::test]
 async fn the_pages_of_a_large_target_skip_what_the_last_release_has_kept() {
     let world = World::new().await.with_target("db", "default", None).await;
-    // Each second access is in force. The last release stores a decision without `confirmed_at`.
+    // Each second access is in force. Release 0.2.0 stores a decision without `confirmed_at`.
     world.add_history(500).await;
     for table in ["binding", "operation", "review"] {
         world.sql(&format!("UPDATE {table} SET target_key = 'db'"), ()).await;

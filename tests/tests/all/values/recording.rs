@@ -241,7 +241,7 @@ async fn the_pages_of_a_history_fit_together_and_each_key_has_two_current_rows()
         landed(&journey, by_person(&["a", "b", "c", "d", "e"].map(|key| (key, value)))).await;
     }
     assert_eq!(journey.world.count("value_change WHERE is_outdated = 0").await, 10);
-    // The last release has not recorded the commit that set this value.
+    // Release 0.2.0 has not recorded the commit that set this value.
     journey.world.sql(r#"UPDATE value_change SET old_value = '["x"]' WHERE key_name = 'b' AND new_value = '["v3"]'"#, ()).await;
     let whole = get(&journey.world, "/values/history", &format!("path={SHOP}")).await;
     assert_eq!(history(&journey).await[..4], ["a v2 v3", "b x v3", "b v2 x", "c v2 v3"]);

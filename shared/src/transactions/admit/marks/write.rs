@@ -28,7 +28,7 @@ const EXPECT_LAST_MARKS: &str = sql!(
 );
 
 /// It needs no guard of its own, because the transaction closes the request at the version read. It also stores the terms, because a mark
-/// of the last release has none.
+/// of release 0.1.0 (a482c83) has none.
 const KEEP_REPLACED_MARKS: &str = sql!(
     "/* admit.keep_replaced_marks */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', path {FILE_PATH} PATH '$.path', \
