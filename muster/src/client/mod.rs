@@ -218,6 +218,6 @@ pub fn cause(why: &reqwest::Error) -> String {
     if why.is_timeout() { "no answer in time".to_owned() } else { adapters::certificate::with_remedy(first_cause(why)) }
 }
 
-fn first_cause(why: &(dyn std::error::Error + 'static)) -> String {
+pub fn first_cause(why: &(dyn std::error::Error + 'static)) -> String {
     why.source().map_or_else(|| why.to_string(), first_cause)
 }

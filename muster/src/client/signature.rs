@@ -78,7 +78,9 @@ impl Signer {
         Ok(())
     }
 
-    async fn credentials(&self) -> Result<Credentials, Failure> {
+    /// # Errors
+    /// If there are none.
+    pub async fn credentials(&self) -> Result<Credentials, Failure> {
         let mut fetched = self.fetched.lock().await;
         let lasts = |one: &&Credentials| one.expiry().is_none_or(|end| end > OffsetDateTime::now_utc() + RENEW_WITHIN);
         if let Some(credentials) = fetched.as_ref().filter(lasts) {

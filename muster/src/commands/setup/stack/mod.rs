@@ -4,6 +4,7 @@
 
 mod aws;
 mod callers;
+mod connection;
 mod deployed;
 mod install;
 mod network;
