@@ -15,6 +15,11 @@ pub fn is_invisible(c: char) -> bool {
     !c.is_ascii() && (matches!(c, '\u{2028}' | '\u{2029}') || CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(c))
 }
 
+/// The invisible characters that no path may have. Existing files can have the others, as in an emoji, and a revoke must reach them.
+pub(crate) fn is_refused_in_path(c: char) -> bool {
+    is_invisible(c) && matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{206f}' | '\u{feff}')
+}
+
 /// Refuses an edit that would write an invisible character. An edit may expect or remove one, so that people can repair a file.
 pub fn check_edit(edit: &Edit) -> Result<(), String> {
     let (Action::Set(value) | Action::Add { value, .. }) = &edit.action else { return Ok(()) };

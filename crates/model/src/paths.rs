@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::ids::{SubjectId, TargetKey};
+use crate::invisible::is_refused_in_path;
 use crate::portable::folded;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
@@ -88,7 +89,7 @@ pub fn check_path(path: &str) -> Result<(), String> {
     if path.starts_with('/') {
         return refuse("is absolute; give it relative to the root of the repository");
     }
-    if path.chars().any(|c| c.is_control() || is_invisible(c)) {
+    if path.chars().any(|c| c.is_control() || is_refused_in_path(c)) {
         return refuse("contains a control or invisible character");
     }
     if path.contains('\\') {
@@ -106,11 +107,6 @@ pub fn check_path(path: &str) -> Result<(), String> {
         }
     }
     Ok(())
-}
-
-/// Whether a character is invisible. Such characters can make two different paths look the same.
-fn is_invisible(c: char) -> bool {
-    matches!(c, '\u{00ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
 /// Whether the path is below one of the prefixes. A prefix names a folder and ends with `/`, or names one file, or is empty and allows
@@ -271,7 +267,17 @@ mod tests {
         ] {
             assert!(check_path(bad).is_err(), "{bad:?}");
         }
-        for good in ["access/a.json", "a", "travis.yml", "woodpecker", "jenkinsfiles", "a-b/c_d/e.yaml", "größe/x.json", "a/..b/c"] {
+        for good in [
+            "access/a.json",
+            "a",
+            "travis.yml",
+            "woodpecker",
+            "jenkinsfiles",
+            "a-b/c_d/e.yaml",
+            "größe/x.json",
+            "a/..b/c",
+            "\u{2764}\u{fe0f}.yaml",
+        ] {
             assert_eq!(check_path(good), Ok(()), "{good:?}");
         }
     }
