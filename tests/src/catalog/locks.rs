@@ -7,11 +7,15 @@ use super::{Command, State};
 use crate::probes::Footprint;
 
 impl Command {
-    /// As [`Self::prepare`], but the tables that the command locks have no deleted rows. An earlier test may have used the same key, and an
-    /// insert would lock that row until the server has purged it. A trial run finds these tables, because building all again is slow.
-    pub async fn prepare_purged(self) -> State {
+    /// The tables that the command locks in a trial run.
+    pub async fn locked_tables(self) -> BTreeSet<String> {
         let trial = self.footprint(&self.prepare().await).await;
-        let tables: BTreeSet<String> = trial.seen().into_iter().map(|lock| lock.table).collect();
+        trial.seen().into_iter().map(|lock| lock.table).collect()
+    }
+
+    /// As [`Self::prepare`], but these tables have no deleted rows. An earlier test may have used the same key, and an insert would lock
+    /// that row until the server has purged it. Building all tables again would be slow.
+    pub async fn prepare_purged(self, tables: &BTreeSet<String>) -> State {
         let state = self.prepare().await;
         for table in tables {
             state.world.sql(&format!("ALTER TABLE {table} FORCE"), ()).await;

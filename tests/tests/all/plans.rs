@@ -153,8 +153,8 @@ enum Statistics {
 }
 
 /// Record locks by table at the point with the most locks.
-async fn locks(command: Command, history: u32, statistics: Statistics) -> BTreeMap<String, u64> {
-    let state = command.prepare_purged().await;
+async fn locks(command: Command, tables: &BTreeSet<String>, history: u32, statistics: Statistics) -> BTreeMap<String, u64> {
+    let state = command.prepare_purged(tables).await;
     state.world.add_history(history).await;
     if statistics == Statistics::Analyzed {
         state.world.analyze().await;
@@ -165,10 +165,13 @@ async fn locks(command: Command, history: u32, statistics: Statistics) -> BTreeM
 async fn locks_no_more_behind(history: u32, commands: &[Command]) {
     let mut compared = 0;
     for &command in commands {
-        let bare = locks(command, 0, Statistics::Old).await;
+        let tables = command.locked_tables().await;
+        let bare = locks(command, &tables, 0, Statistics::Old).await;
         // The server writes one history with only one core.
-        let (old, analyzed) =
-            tokio::join!(Box::pin(locks(command, history, Statistics::Old)), Box::pin(locks(command, history, Statistics::Analyzed)));
+        let (old, analyzed) = tokio::join!(
+            Box::pin(locks(command, &tables, history, Statistics::Old)),
+            Box::pin(locks(command, &tables, history, Statistics::Analyzed))
+        );
         assert_eq!(old, bare, "{command:?} behind {history} requests, with old statistics");
         assert_eq!(analyzed, bare, "{command:?} behind {history} requests, with new statistics");
         compared += bare.values().sum::<u64>();

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use local::gitea::{TARGET_BRANCH, User};
+use muster_tests::journey::stop_at;
 use muster_tests::request;
 use serde_json::{Value, json};
 
 use crate::day::meter::Meter;
-use crate::site::{Site, adapter, stop_at, until};
+use crate::site::{Site, adapter, until};
 
 const CALLS_OF_A_BATCH: usize = 27;
 

@@ -5,14 +5,11 @@ use std::sync::Arc;
 use model::ids::{BatchId, OperationId};
 use model::state::OperationStatus;
 use muster_tests::forge::TestForge;
-use muster_tests::journey::Published;
-use muster_tests::journey::order;
+use muster_tests::journey::{Published, order, stop_at};
 use muster_tests::{World, grant};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::read::settle::batch::{self, Batch};
-
-use crate::site::stop_at;
 
 /// The partition `default` lands on the target branch of the tested repository.
 pub struct Handlers {

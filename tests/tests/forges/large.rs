@@ -4,12 +4,12 @@ use std::time::Instant;
 
 use adapters::forge::{Depth, ProjectRef};
 use local::gitea::{Ci, TARGET_BRANCH, User};
-use muster_tests::journey::order;
+use muster_tests::journey::{order, stop_at};
 use serde_json::json;
 
 use crate::gateway::{self, Call};
 use crate::serve::{muster, serve};
-use crate::site::{Site, stop_at};
+use crate::site::Site;
 
 /// Five files have fourteen accesses, so 2,500 files have 7,000.
 const MEMBERS: [usize; 5] = [1, 2, 3, 3, 5];

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use adapters::forge::gitea::Gitea as Adapter;
 use local::gitea::{Ci, Gitea, Repository, TARGET_BRANCH, User};
 use muster_tests::forge::{TestForge, options};
+use muster_tests::journey::stop_at;
 use serde_json::{Value, json};
 use shared::read::settle::batch::Batch;
 use tokio::sync::Mutex;
@@ -24,15 +25,11 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 /// Repeats `look` until it returns true.
 pub async fn until(what: &str, mut look: impl AsyncFnMut() -> bool) {
-    let end = stop_at();
+    let end = Instant::now() + LIMIT;
     while !look().await {
         assert!(Instant::now() < end, "{what} did not happen within {} s", LIMIT.as_secs());
         tokio::time::sleep(LOOK_EVERY).await;
     }
-}
-
-pub fn stop_at() -> Instant {
-    Instant::now() + LIMIT
 }
 
 /// Muster's client. It calls `url`: Gitea, or a gateway in front of it.

@@ -59,7 +59,8 @@ async fn footprint(command: Command) -> Vec<Lock> {
 }
 
 async fn looked_at(command: Command) -> Arc<Footprint> {
-    let footprint = command.footprint(&command.prepare_purged().await).await;
+    let tables = command.locked_tables().await;
+    let footprint = command.footprint(&command.prepare_purged(&tables).await).await;
     assert!(!footprint.seen().is_empty(), "{command:?} locks nothing");
     footprint
 }
@@ -198,11 +199,9 @@ async fn a_claim_and_a_settlement_lock_only_rows_of_their_requests() {
 async fn existing_rows_are_locked_through_primary_and_without_gap_locks() {
     for &command in Command::ALL {
         for lock in footprint(command).await {
-            // The insert checks the slot's key for a duplicate, and the key remembers the entry of a batch that has just settled.
-            let is_slot = command == Command::Claim && lock.index.as_deref() == Some("uk_active_slot");
-            // The same check finds the entries of the account that an operator has just replaced.
+            // The insert checks for a duplicate, and finds the entries of the account that an operator has just replaced.
             let is_account = command == Command::Bind && lock.index.as_deref().is_some_and(|index| index.starts_with("uk_account_"));
-            if lock.index.is_none() || is_slot || is_account {
+            if lock.index.is_none() || is_account {
                 continue;
             }
             assert_eq!(lock.index.as_deref(), Some("PRIMARY"), "{command:?}: {lock:?}");

@@ -7,6 +7,7 @@ use model::ids::OperationId;
 use model::state::BatchStatus;
 use muster_tests::deadline::until;
 use muster_tests::forge::TestForge;
+use muster_tests::journey::stop_at;
 use muster_tests::probes::{At, Meddle};
 use muster_tests::set;
 use pipeline::settlement::newer_values::REVIEW_S;
@@ -15,7 +16,6 @@ use serde_json::json;
 use shared::read::settle::batch::Batch;
 
 use crate::handlers::Handlers;
-use crate::site::stop_at;
 
 pub const SHOP: &str = "access/apps/shop.yaml";
 const CART: &str = "access/apps/cart.yaml";

@@ -6,6 +6,7 @@ use model::ids::OperationId;
 use model::state::BatchStatus;
 use muster_tests::deadline::until;
 use muster_tests::goals::at_most;
+use muster_tests::journey::stop_at;
 use pipeline::settlement::resting::settle_if_changed;
 use serde_json::json;
 use shared::read::operate::waits::situation;
@@ -13,7 +14,6 @@ use shared::read::settle::batch::Batch;
 use shared::transactions::settle::note_look::{Found, NoteLook, NoteLookOutcome};
 
 use super::reviewers::{SHOP, Team, iid};
-use crate::site::stop_at;
 
 async fn told_to_requester(team: &Team, request: &OperationId) -> String {
     tell_requester(&situation(&team.muster.relay.store, "default", Some(request)).await.expect("an answer"), false, None).reason
