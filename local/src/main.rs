@@ -34,6 +34,7 @@ usage: cargo run -q -p local -- COMMAND
   migrate                            bring the database of DATABASE_URL to the schema of this version; with require_ssl=true
                                      its certificate is verified, by the authorities of DATABASE_CA (a PEM file) too
   functions                          build the functions as the local cloud takes them, print their folder
+  actionlint                         fetch the linter of the workflows, print its path
   glab                               fetch GitLab's own command line, print its path";
 
 #[tokio::main]
@@ -73,6 +74,10 @@ async fn run() -> Result<ExitCode> {
         ["gitlab", options @ ..] => standin_command::run(options).await,
         ["functions"] => {
             println!("{}", local::functions::build().await?.display());
+            Ok(ExitCode::SUCCESS)
+        }
+        ["actionlint"] => {
+            println!("{}", local::tools::actionlint()?.display());
             Ok(ExitCode::SUCCESS)
         }
         ["glab"] => {

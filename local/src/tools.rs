@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
+use servers::conda;
 
 use crate::{environment, places};
 
@@ -73,6 +74,15 @@ pub fn ensure(names: &[&str]) -> Result<PathBuf> {
 #[must_use]
 pub fn program(programs: &Path, name: &str) -> PathBuf {
     if is_on_path(name) { PathBuf::from(name) } else { programs.join(name) }
+}
+
+/// The machine's `actionlint`, or that of conda-forge. Its makers publish no wheel.
+///
+/// # Errors
+/// If it cannot be fetched.
+pub fn actionlint() -> Result<PathBuf> {
+    let package = conda::Package { name: "actionlint", spec: "actionlint=1.7.12", program: "actionlint" };
+    environment::program(package.program).map_or_else(|| conda::install(&package), Ok)
 }
 
 fn is_on_path(program: &str) -> bool {

@@ -9,4 +9,4 @@ pub mod mysql;
 pub mod sample;
 pub mod samples;
 
-pub use own_mysql::{apt, environment, places, supervised};
+pub use own_mysql::{apt, conda, environment, places, supervised};
