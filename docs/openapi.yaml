@@ -1529,8 +1529,8 @@ components:
                       required: [code, field, says]
                       properties:
                         code: { type: string, enum: [missing, unknown, not_stored, invalid] }
-                        field: { type: [string, "null"], description: "The member, header or query parameter with which the sentence begins." }
-                        says: { type: string, description: The rest of the sentence. }
+                        field: { type: [string, "null"], description: "The member, header or query parameter that is wrong, if it is a single one." }
+                        says: { type: string, description: "The words after the field's name. If the sentence does not begin with that name, a colon and the whole sentence." }
     NoPrincipal:
       description: The caller is not signed in. If API Gateway itself refuses a caller, its answer is not a problem.
       headers:

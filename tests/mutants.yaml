@@ -1477,10 +1477,17 @@
 
 - id: R-mistake-unclear
   what: "an unclear name of an attribute gives no field"
-  file: crates/api/src/problems.rs
+  file: crates/api/src/older/mistakes.rs
   text: "ends.len() == 1"
   replacement: "true"
-  killers: [http_requests::the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake]
+  killers: [http_requests::the_field_of_an_older_servers_error_is_read_from_its_sentence]
+
+- id: R-mistake-field
+  what: "a wrong field of an order is named"
+  file: functions/ops/src/fields.rs
+  text: "InputError::invalid(name, sentence)"
+  replacement: "InputError::invalid(&name[..0], sentence)"
+  killers: [ops::each_mistake_of_an_order_has_its_code_and_field]
 
 - id: R-pace-people
   what: "jobs behind a review read seldom"

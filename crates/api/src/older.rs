@@ -3,6 +3,7 @@
 //! Two such readers are below this crate: `model::secrets::stored` and `model::codes::repeats_sentence`.
 
 pub mod advice;
+mod mistakes;
 pub mod offboard;
 pub mod pauses;
 pub mod refusals;

@@ -1,7 +1,10 @@
 //! The body of a refusal, in the format of RFC 9457.
 
+use model::input_error::InputError;
+pub use model::input_error::MistakeCode;
 use model::state::{AccessStatus, ProposalStatus};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::named::Named;
 
@@ -13,6 +16,8 @@ pub struct ProblemAnswer {
     pub uri: String,
     pub detail: Option<String>,
     pub errors: Vec<String>,
+    /// See [`input_errors`].
+    pub mistakes: Value,
     /// API Gateway's own errors have only this member.
     pub message: Option<String>,
     #[serde(flatten)]
@@ -34,60 +39,17 @@ pub struct Mistake<'m> {
     pub says: &'m str,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum MistakeCode {
-    Missing,
-    Unknown,
-    NotStored,
-    Invalid,
-}
-
-/// The fields whose names have neither `_` nor a dot.
-const SHORT_FIELDS: &str = "Idempotency-Key action actor after attributes capacity change hold issuer limit newest overwrite partition \
-                            priority project reason sequence since temporary";
-const LISTS: [&str; 3] = ["change.edits", "change.files", "change.written_in"];
-
-/// What can follow the name of an attribute that the caller has chosen. Such a name can contain spaces.
-const AFTER_ATTRIBUTE: [&str; 5] = [" has no place in ", " appears twice;", " has the member ", " has more than ", " contains the number "];
-
-/// The length of the name with which the text begins. `None`: the caller's own words make that unclear.
-fn name_length(text: &str) -> Option<usize> {
-    let ends: Vec<usize> = AFTER_ATTRIBUTE.into_iter().flat_map(|words| text.match_indices(words)).map(|(at, _)| at).collect();
-    if ends.is_empty() || !text.starts_with("attributes.") {
-        return text.find([' ', ':']);
-    }
-    (ends.len() == 1).then_some(ends[0])
-}
-
-impl<'m> Mistake<'m> {
-    /// A sentence about a field begins with its name. So this also reads the errors of an older server.
-    pub fn of(sentence: &'m str) -> Self {
-        // The caller has chosen this name, so only the end of the sentence is certain. After a quoted value, a quote would follow.
-        if let Some((start, members)) = sentence.rsplit_once("; the members are ")
-            && let Some((name, "a request" | "change")) = start.rsplit_once(" is not a member of ")
-            && !members.contains(['"', ';'])
-        {
-            return Self { code: MistakeCode::Unknown, field: Some(name), says: &sentence[name.len()..] };
+/// Joins the sentences of an answer with its member `mistakes`, which an older server does not send.
+pub fn input_errors(sentences: &[String], mistakes: &Value) -> Vec<InputError> {
+    let mut sent = Vec::<InputError>::deserialize(mistakes).unwrap_or_default().into_iter();
+    let joined = |sentence: &String| match sent.next() {
+        Some(error) => InputError { sentence: sentence.clone(), ..error },
+        None => {
+            let Mistake { code, field, says } = Mistake::of(sentence);
+            InputError { code, field: field.map(str::to_owned), says: says.to_owned(), sentence: sentence.clone() }
         }
-        if let Some(name) = sentence.strip_prefix("the action has no field ") {
-            return Self { code: MistakeCode::Unknown, field: Some(name.trim_matches('"')), says: " is no field of the action" };
-        }
-        let outside_body = sentence.strip_prefix("the query parameter ").or_else(|| sentence.strip_prefix("the header "));
-        let text = outside_body.unwrap_or(sentence);
-        let (name, says) = text.split_at(name_length(text).unwrap_or(text.len()));
-        let is_member = name.contains('_') && !name.contains(['/', '.']) || SHORT_FIELDS.split(' ').any(|known| known == name);
-        // The path of a file is followed by a colon.
-        let is_field = outside_body.is_some()
-            || LISTS.contains(&name.split('[').next().unwrap_or(name))
-            || says.starts_with(' ') && (is_member || name.starts_with("attributes."));
-        if !is_field || name.contains('"') {
-            return Self { code: MistakeCode::Invalid, field: None, says: sentence };
-        }
-        let codes = [(" is missing", MistakeCode::Missing), (" has no place", MistakeCode::NotStored)];
-        let code = codes.into_iter().find(|(start, _)| says.starts_with(start)).map_or(MistakeCode::Invalid, |(_, code)| code);
-        Self { code, field: Some(name), says }
-    }
+    };
+    sentences.iter().map(joined).collect()
 }
 
 /// The state that has caused a refusal. The type of the problem decides which members it has. `Some(None)` is written as `null`.

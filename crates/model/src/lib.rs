@@ -8,6 +8,7 @@ pub mod decide;
 pub mod forge_words;
 pub mod freeze;
 pub mod ids;
+pub mod input_error;
 pub mod invisible;
 pub mod layout;
 pub mod moment;

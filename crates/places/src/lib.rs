@@ -23,6 +23,7 @@ mod sources;
 mod survey;
 mod template;
 mod text;
+mod unfit;
 mod walk;
 mod write;
 
@@ -32,6 +33,7 @@ pub use demands::Demands;
 pub use file_kind::{FileKind, without_comments};
 pub use mentions::Rest;
 use place::{Place, Purpose, Shape};
+pub use unfit::{AttributeFault, Unfit};
 
 /// One person and one target.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

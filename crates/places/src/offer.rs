@@ -5,7 +5,8 @@ use serde_json::Value;
 use crate::form::Form;
 use crate::place::{Place, Template};
 use crate::text::{Capture, Marks, ROLE, SUBJECT, is_same, scalar};
-use crate::{Access, Attributes, Places};
+use crate::unfit::AttributeFault::{Invalid, Missing, NotStored};
+use crate::{Access, Attributes, Places, Unfit};
 
 /// A way to write a grant.
 pub(crate) struct Offer<'p> {
@@ -28,17 +29,21 @@ pub(crate) fn is_member(role: &str) -> bool {
 }
 
 pub(crate) fn missing(name: &str, marks: &Marks) -> String {
+    without_value(name, marks).sentence
+}
+
+fn without_value(name: &str, marks: &Marks) -> Unfit {
     if marks.contains_key(name) {
-        format!("attributes.{name} is not a text, a number or a boolean")
+        Unfit::of(name, Invalid, format!("attributes.{name} is not a text, a number or a boolean"))
     } else {
-        format!("attributes.{name} is missing; the partition of this target stores it with the person")
+        Unfit::of(name, Missing, format!("attributes.{name} is missing; the partition of this target stores it with the person"))
     }
 }
 
 impl Places {
     /// Checks a grant without the files: a place can have its target, its role is known, no attribute is missing, and each attribute has a
     /// place. The attributes of a `record` are needed only for a new record, so [`write`](Self::write) checks them.
-    pub fn check_grant(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
+    pub fn check_grant(&self, access: &Access, attributes: &Attributes) -> Result<(), Unfit> {
         if !self.needs_texts() {
             return Ok(());
         }
@@ -69,7 +74,7 @@ impl Places {
     }
 
     /// Like [`check_grant`](Self::check_grant), for a person who has the access. The entry keeps the attributes that the grant does not name.
-    pub fn check_change(&self, access: &Access, attributes: &Attributes) -> Result<(), String> {
+    pub fn check_change(&self, access: &Access, attributes: &Attributes) -> Result<(), Unfit> {
         let wanted = self.entry_attributes(access, attributes)?;
         let unnamed = self.places().flat_map(Place::captures).filter(|capture| !capture.is_id && !attributes.contains_key(&capture.name));
         let kept = unnamed.map(|capture| (capture.name.clone(), capture.choices.first().cloned().unwrap_or_default().into())).collect();
@@ -78,22 +83,22 @@ impl Places {
     }
 
     /// The offers for a role that Muster has chosen. A place that takes every role does not get it.
-    pub(crate) fn offers_as(&self, access: &Access, role: &str, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
+    pub(crate) fn offers_as(&self, access: &Access, role: &str, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, Unfit> {
         let mut wanted = wanted.clone();
         wanted.insert(ROLE.to_owned(), role.into());
         let mut offers = self.offers(access, &wanted, kept)?;
         offers.retain(|offer| offer.place.roles().contains(&role) && !offer.place.requires_own_target());
-        if offers.is_empty() { Err(missing(ROLE, &Marks::new())) } else { Ok(offers) }
+        if offers.is_empty() { Err(without_value(ROLE, &Marks::new())) } else { Ok(offers) }
     }
 
     /// The attributes of a grant that belong to its entry. `Err`: one of them has no place.
-    pub(crate) fn entry_attributes(&self, access: &Access, attributes: &Attributes) -> Result<Attributes, String> {
+    pub(crate) fn entry_attributes(&self, access: &Access, attributes: &Attributes) -> Result<Attributes, Unfit> {
         let scopes = self.scopes_of(access);
         if scopes.is_empty() {
-            return Err(format!("no place of this partition can have the target {:?}", access.target));
+            return Err(Unfit::general(format!("no place of this partition can have the target {:?}", access.target)));
         }
         if !self.allows_name(access) {
-            return Err(format!("{:?} is no person: the places have this name in \"not_persons\"", access.subject));
+            return Err(Unfit::general(format!("{:?} is no person: the places have this name in \"not_persons\"", access.subject)));
         }
         let mut wanted = Attributes::new();
         for (name, value) in attributes.iter().filter(|(_, value)| !value.is_null()) {
@@ -103,16 +108,24 @@ impl Places {
             } else if let Some(Template { value: entry, .. }) = &self.all[0].template {
                 // A caller may send back the whole entry, as `GET /accesses` shows it.
                 if entry.get(name) != Some(value) {
-                    return Err(format!(
-                        "attributes.{name} has no place in the entries of this partition; leave it out, or ask an operator to add \
+                    return Err(Unfit::of(
+                        name,
+                        NotStored,
+                        format!(
+                            "attributes.{name} has no place in the entries of this partition; leave it out, or ask an operator to add \
                          {{attributes.{name}}} to the partition's entry_template"
+                        ),
                     ));
                 }
             } else if !self.places().any(in_record) {
-                return Err(format!(
-                    "attributes.{name} has no place in the entries of the target {:?}; leave it out, or ask an operator to add {{{name}}} \
+                return Err(Unfit::of(
+                    name,
+                    NotStored,
+                    format!(
+                        "attributes.{name} has no place in the entries of the target {:?}; leave it out, or ask an operator to add {{{name}}} \
                      to the partition's places",
-                    access.target
+                        access.target
+                    ),
                 ));
             }
         }
@@ -120,7 +133,7 @@ impl Places {
     }
 
     /// The ways to write an entry with the `wanted` attributes, in the order of the places. `kept` has values for other attributes.
-    pub(crate) fn offers(&self, access: &Access, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, String> {
+    pub(crate) fn offers(&self, access: &Access, wanted: &Attributes, kept: &Attributes) -> Result<Vec<Offer<'_>>, Unfit> {
         let mut offers = Vec::new();
         let mut lacks = None;
         let mut has_role = false;
@@ -133,7 +146,11 @@ impl Places {
                     kept.iter().chain(wanted).filter(|(name, _)| has(name)).map(|(n, v)| (n.clone(), v.clone())).collect();
                 marks.extend(ids.clone());
                 if let Some(name) = wanted.keys().find(|name| *name != ROLE && !has(name)) {
-                    lacks.get_or_insert(format!("attributes.{name} has no place in an entry with this role; leave it out"));
+                    lacks.get_or_insert(Unfit::of(
+                        name,
+                        NotStored,
+                        format!("attributes.{name} has no place in an entry with this role; leave it out"),
+                    ));
                 } else if let Some(problem) = place.lacks(form, &marks) {
                     lacks.get_or_insert(problem);
                 } else {
@@ -145,9 +162,17 @@ impl Places {
         match (role, lacks) {
             _ if !offers.is_empty() => Ok(offers),
             (_, Some(problem)) if has_role => Err(problem),
-            (Some(role), _) => Err(format!("the role {role} is unknown for the target {:?}; the known roles are: {known}", access.target)),
-            (None, _) if known.is_empty() => Err(missing(ROLE, &Marks::new())),
-            (None, _) => Err(format!("attributes.role is missing; the known roles of the target {:?} are: {known}", access.target)),
+            (Some(role), _) => Err(Unfit::of(
+                ROLE,
+                Invalid,
+                format!("the role {role} is unknown for the target {:?}; the known roles are: {known}", access.target),
+            )),
+            (None, _) if known.is_empty() => Err(without_value(ROLE, &Marks::new())),
+            (None, _) => Err(Unfit::of(
+                ROLE,
+                Missing,
+                format!("attributes.role is missing; the known roles of the target {:?} are: {known}", access.target),
+            )),
         }
     }
 
@@ -198,14 +223,18 @@ impl Place {
     }
 
     /// Why an entry of this form cannot be written with these values. The files may still show an attribute above the target's list.
-    fn lacks(&self, form: &Form, marks: &Marks) -> Option<String> {
+    fn lacks(&self, form: &Form, marks: &Marks) -> Option<Unfit> {
         let steps = self.at[self.needed_steps()..].iter().map(|way| way.fill(marks).map(drop));
         let path = Some(&self.path).filter(|path| path.has(SUBJECT) && self.template.is_none()).map(|path| path.fill(marks).map(drop));
         let unfilled = steps.chain(path).chain([form.fill(marks).map(drop)]).find_map(Result::err);
         let refused = |capture: &Capture| {
             let value = marks.get(&capture.name).filter(|value| !capture.allows(&scalar(value).unwrap_or_default()))?;
-            Some(format!("attributes.{} is {value}, but must be one of: {}", capture.name, capture.choices.join(", ")))
+            Some(Unfit::of(
+                &capture.name,
+                Invalid,
+                format!("attributes.{} is {value}, but must be one of: {}", capture.name, capture.choices.join(", ")),
+            ))
         };
-        unfilled.map(|name| missing(&name, marks)).or_else(|| self.location().chain(form.captures()).find_map(refused))
+        unfilled.map(|name| without_value(&name, marks)).or_else(|| self.location().chain(form.captures()).find_map(refused))
     }
 }

@@ -48,8 +48,8 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     if let Some(at) = filter.at
         && read::is_to_come(&state.store, at).await.map_err(problems::store)?
     {
-        let why = "the query parameter at: the time is in the future; expires_before lists the accesses that end before a time";
-        return Err(problems::invalid(vec![why.to_owned()]));
+        let says = ": the time is in the future; expires_before lists the accesses that end before a time";
+        return Err(problems::invalid(vec![problems::of_parameter("at", says)]));
     }
     if is_table {
         return table(state, &sight, &filter, after, limit).await;

@@ -7,6 +7,7 @@ use adapters::Request;
 use adapters::problem::Problem;
 use flate2::read::{MultiGzDecoder, ZlibDecoder};
 use http::header::CONTENT_ENCODING;
+use model::input_error::InputError;
 
 use crate::problems;
 
@@ -29,16 +30,17 @@ pub(crate) fn unpacked(request: &Request, bytes_max: usize) -> Result<Cow<'_, [u
         "deflate" if !packed.starts_with(b"{") => ZlibDecoder::new(packed).take(limit).read_to_end(&mut body),
         "" | "identity" | "gzip" | "x-gzip" | "deflate" => return Ok(Cow::Borrowed(packed)),
         other => {
-            return Err(problems::invalid(vec![format!(
-                "the body has the Content-Encoding {other:.40}; send it without compression, or compressed with gzip"
+            return Err(problems::invalid(vec![InputError::invalid(
+                "Content-Encoding",
+                format!("the body has the Content-Encoding {other:.40}; send it without compression, or compressed with gzip"),
             )]));
         }
     };
     match read {
         Ok(_) if body.len() > bytes_max => Err(problems::too_large(body.len(), bytes_max)),
         Ok(_) => Ok(Cow::Owned(body)),
-        Err(why) => {
-            Err(problems::invalid(vec![format!("the compressed body cannot be read: {why}; send it again, or without compression")]))
-        }
+        Err(why) => Err(problems::invalid(vec![InputError::general(format!(
+            "the compressed body cannot be read: {why}; send it again, or without compression"
+        ))])),
     }
 }

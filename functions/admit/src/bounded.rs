@@ -1,6 +1,7 @@
 //! Keeps the answer to a batch below the size limit of an invocation.
 
-use api::problems::Mistake;
+use model::input_error::InputError;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// Lambda allows an answer of 6 MB, which contains the body as a JSON string with escaped quotes.
@@ -22,12 +23,16 @@ pub(crate) fn bounded(mut results: Vec<Value>) -> Vec<Value> {
 
 fn shorten(problem: &mut Value) {
     let Some(errors) = problem.get("errors").and_then(Value::as_array) else { return };
-    let first: String = errors.first().and_then(Value::as_str).unwrap_or_default().chars().take(ERROR_CHARS).collect();
+    let sentence = errors.first().and_then(Value::as_str).unwrap_or_default().to_owned();
+    let first: String = sentence.chars().take(ERROR_CHARS).collect();
     let detail = format!(
         "nothing was done; errors contains only the first of {} reasons; to get all reasons, send fewer items in one call",
         errors.len()
     );
-    problem["mistakes"] = json!([Mistake::of(&first)]);
+    if let Ok(error) = InputError::deserialize(&problem["mistakes"][0]) {
+        let short = InputError { sentence, ..error }.shortened_to(first.clone());
+        problem["mistakes"] = json!([short]);
+    }
     problem["errors"] = json!([first]);
     problem["detail"] = json!(detail);
 }

@@ -3,6 +3,7 @@
 use adapters::Request;
 use api::proposals::NewDecision;
 use model::ids::OperationId;
+use model::input_error::InputError;
 use model::request::{BODY_BYTES_MAX, check_reason, text_of};
 use model::rules::Kind;
 use model::state::{OwnerVerdict, ProposalStatus};
@@ -65,23 +66,26 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
 }
 
 /// The verdict, the hash and the comment.
-fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<String>> {
-    let text = text_of(body).map_err(|why| vec![why])?;
+fn parse(body: &[u8]) -> Result<(OwnerVerdict, String, String), Vec<InputError>> {
+    let text = text_of(body).map_err(|why| vec![InputError::general(why)])?;
     // serde would also read a list as the members in their order.
     if !text.trim_start().starts_with('{') {
-        return Err(vec![format!("the body is not a JSON object; {FORM}")]);
+        return Err(vec![InputError::general(format!("the body is not a JSON object; {FORM}"))]);
     }
-    let sent: NewDecision = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
+    let sent: NewDecision =
+        serde_json::from_str(&text).map_err(|why| vec![InputError::general(format!("the body is not a decision: {why}; {FORM}"))])?;
     let verdict = OwnerVerdict::from_name(&sent.verdict.trim().to_lowercase());
     let hash = sent.hash.trim().to_lowercase();
     let comment = sent.comment.unwrap_or_default().trim().to_owned();
     let is_hash = hash.len() == HASH_DIGITS && hash.bytes().all(|digit| digit.is_ascii_hexdigit());
     let errors = [
-        verdict.is_none().then(|| format!("verdict is {:?}; send approve or deny", sent.verdict)),
-        (!is_hash).then(|| format!("hash does not have {HASH_DIGITS} hexadecimal digits; copy it from the proposal")),
-        check_reason("comment", &comment).err(),
+        verdict.is_none().then(|| InputError::invalid("verdict", format!("verdict is {:?}; send approve or deny", sent.verdict))),
+        (!is_hash).then(|| {
+            InputError::invalid("hash", format!("hash does not have {HASH_DIGITS} hexadecimal digits; copy it from the proposal"))
+        }),
+        check_reason("comment", &comment).err().map(|why| InputError::invalid("comment", why)),
     ];
-    let errors: Vec<String> = errors.into_iter().flatten().collect();
+    let errors: Vec<InputError> = errors.into_iter().flatten().collect();
     match verdict {
         Some(verdict) if errors.is_empty() => Ok((verdict, hash, comment)),
         _ => Err(errors),

@@ -5,6 +5,7 @@ use api::admissions::{Admitted, AdmittedRequest, OpenedProposal};
 use api::problems::{Facts, HeldAccess};
 use http::StatusCode;
 use model::ids::{OperationId, ProposalId};
+use model::input_error::InputError;
 use model::state::{AccessStatus, Action, ProposalStatus};
 use shared::transactions::admit::{Admission, AdmitOutcome, Proposed};
 
@@ -116,8 +117,9 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
             "no file of the repository has this target; nothing was done; check its spelling, or wait a minute if the target is new",
         )),
         AdmitOutcome::PartitionNotConfigured => Err(problems::partition_not_configured()),
-        AdmitOutcome::ExpiresInThePast => Err(problems::invalid(vec!["expires_at has passed already".into()])),
-        AdmitOutcome::PathRefused { problems } => Err(problems::invalid(problems)),
+        AdmitOutcome::ExpiresInThePast => Err(problems::invalid(vec![InputError::invalid("expires_at", "expires_at has passed already")])),
+        AdmitOutcome::PathRefused { problems } => Err(problems::invalid(problems.into_iter().map(InputError::general).collect())),
+AdmitOutcome::FieldRefused { code, field, sentence } => Err(problems::invalid(vec![InputError::new(code, &field, sentence)])),
     }
 }
 
@@ -204,6 +206,12 @@ mod tests {
             (AdmitOutcome::TargetClosed, 409, "target-closed", None),
             (AdmitOutcome::UnknownTarget, 422, "unknown-target", None),
             (AdmitOutcome::PartitionNotConfigured, 503, "partition-not-configured", Some(60)),
+            (
+                AdmitOutcome::FieldRefused { code: api::problems::MistakeCode::Invalid, field: "f".into(), sentence: "p".into() },
+                400,
+                "invalid-request",
+                None,
+            ),
             (AdmitOutcome::ExpiresInThePast, 400, "invalid-request", None),
             (AdmitOutcome::PathRefused { problems: vec!["p".into()] }, 400, "invalid-request", None),
         ] {

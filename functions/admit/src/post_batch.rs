@@ -5,6 +5,7 @@ use std::time::Instant;
 use adapters::Request;
 use adapters::problem::Problem;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
+use model::input_error::InputError;
 use model::layout::folded;
 use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
 use model::state::Action;
@@ -36,7 +37,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let api_request = post_request::api_request_of(request);
     let until = Instant::now() + state.call_limit;
     let body = unpacked(request, BATCH_BYTES_MAX)?;
-    let text = text_of(&body).map_err(|why| problems::invalid(vec![why]))?;
+    let text = text_of(&body).map_err(|why| problems::invalid(vec![InputError::general(why)]))?;
     let NewRequests { requests: items, dry_run } = read(&text)?;
     let mut results: Vec<Value> = Vec::with_capacity(items.len());
     let mut rest = &items[..];
@@ -168,12 +169,14 @@ fn key_in(item: &RawValue) -> Option<String> {
 
 fn read(text: &str) -> Result<NewRequests<&RawValue>, Problem> {
     let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a batch of requests: {why}"), str::to_owned);
-    let batch: NewRequests<&RawValue> = serde_json::from_str(text).map_err(|why| problems::invalid(vec![unread(why)]))?;
+    let batch: NewRequests<&RawValue> =
+        serde_json::from_str(text).map_err(|why| problems::invalid(vec![InputError::general(unread(why))]))?;
     match batch.requests.len() {
         1..=BATCH_ITEMS_MAX => Ok(batch),
-        0 => Err(problems::invalid(vec!["requests is empty; name at least one".into()])),
-        many => Err(problems::invalid(vec![format!(
-            "requests has {many} items, and the limit is {BATCH_ITEMS_MAX}; split it into several calls"
+        0 => Err(problems::invalid(vec![InputError::invalid("requests", "requests is empty; name at least one")])),
+        many => Err(problems::invalid(vec![InputError::invalid(
+            "requests",
+            format!("requests has {many} items, and the limit is {BATCH_ITEMS_MAX}; split it into several calls"),
         )])),
     }
 }

@@ -7,6 +7,7 @@ use adapters::problem::Problem;
 use http::header::HeaderName;
 use http::{HeaderMap, HeaderValue};
 use model::ids::RequestKey;
+use model::input_error::InputError;
 use model::request::{self, BODY_BYTES_MAX};
 use model::state::Action;
 use shared::StoreError;
@@ -36,7 +37,7 @@ fn notice(request: &request::Request) -> Option<&'static str> {
 pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let body = unpacked(request, BODY_BYTES_MAX)?;
     let api_request = api_request_of(request);
-    let (key, request) = match (key_of(request.headers()), request::Request::parse(&body)) {
+    let (key, request) = match (key_of(request.headers()), request::Request::parse_body(&body)) {
         (Ok(key), Ok(request)) => (key, request),
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
@@ -98,18 +99,22 @@ pub(crate) fn api_request_of(request: &Request) -> Option<String> {
     crate::gateway::of(request)?.request_id.clone()
 }
 
-fn key_of(headers: &HeaderMap) -> Result<RequestKey, String> {
+fn key_of(headers: &HeaderMap) -> Result<RequestKey, InputError> {
+    const FIELD: &str = "Idempotency-Key";
+    const HEADER: &str = "the header Idempotency-Key";
     const WHAT: &str = "choose a new one for each request, and send the same one when you repeat a request";
     let mut values = headers.get_all(IDEMPOTENCY_KEY).iter();
     let value = values.next();
     let further = values.next();
     let is_list = |value: &HeaderValue| value.to_str().is_ok_and(is_list_of_quoted);
     if further.is_some() || value.is_some_and(is_list) {
-        return Err("the header Idempotency-Key appears more than once".into());
+        return Err(InputError::invalid(FIELD, "the header Idempotency-Key appears more than once").called(HEADER));
     }
-    let value = value.ok_or_else(|| format!("the header Idempotency-Key is missing; {WHAT}"))?;
-    let text = value.to_str().map_err(|_| "the header Idempotency-Key contains characters outside printable ASCII".to_owned())?;
-    RequestKey::parse(without_quotes(text.trim())).map_err(|why| why.to_string())
+    let value = value.ok_or_else(|| InputError::missing(FIELD, format!("the header Idempotency-Key is missing; {WHAT}")).called(HEADER))?;
+    let text = value
+        .to_str()
+        .map_err(|_| InputError::invalid(FIELD, "the header Idempotency-Key contains characters outside printable ASCII").called(HEADER))?;
+    RequestKey::parse(without_quotes(text.trim())).map_err(InputError::from)
 }
 
 /// Detects two headers, which API Gateway joins to one. Two keys without quotes cannot be detected, because a key may contain a comma.
@@ -129,7 +134,7 @@ mod tests {
 
     use super::*;
 
-    fn key(values: &[&str]) -> Result<RequestKey, String> {
+    fn key(values: &[&str]) -> Result<RequestKey, InputError> {
         let mut headers = HeaderMap::new();
         for value in values {
             headers.append(IDEMPOTENCY_KEY, HeaderValue::from_bytes(value.as_bytes()).unwrap());

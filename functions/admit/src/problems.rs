@@ -4,8 +4,9 @@ use std::borrow::Borrow;
 use std::fmt::Display;
 
 use adapters::problem::{Problem, ProblemType};
-use api::problems::{Facts, Mistake};
+use api::problems::Facts;
 use http::Method;
+use model::input_error::InputError;
 use model::request::BATCH_BYTES_MAX;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -59,9 +60,14 @@ pub(crate) fn with_facts(problem: Problem, facts: Facts) -> Problem {
     members.into_iter().fold(problem, |problem, (name, value)| problem.with(&name, value))
 }
 
+/// A wrong value of a query parameter. `says` follows its name.
+pub(crate) fn of_parameter(name: &str, says: &str) -> InputError {
+    InputError { says: says.to_owned(), ..InputError::invalid(name, format!("the query parameter {name}{says}")) }
+}
+
 /// More ids match the parameter `id` than one call reads.
 pub(crate) fn too_many_ids() -> Problem {
-    invalid(vec!["the query parameter id matches too many ids, and needs more characters".to_owned()])
+    invalid(vec![of_parameter("id", " matches too many ids, and needs more characters")])
 }
 
 pub(crate) fn rules_unconfirmed() -> Problem {
@@ -74,27 +80,27 @@ pub(crate) fn rules_unconfirmed() -> Problem {
 const ERRORS_MAX: usize = 20;
 const ERROR_CHARS: usize = 500;
 
-/// The request is not valid. `errors`: one sentence for each problem.
-pub(crate) fn invalid(errors: Vec<String>) -> Problem {
+/// The request is not valid.
+pub(crate) fn invalid(errors: Vec<InputError>) -> Problem {
     let more = errors.len().saturating_sub(ERRORS_MAX);
-    let mut errors: Vec<String> = errors.into_iter().take(ERRORS_MAX).map(clipped).collect();
+    let mut errors: Vec<InputError> = errors.into_iter().take(ERRORS_MAX).map(clipped).collect();
     if more > 0 {
-        errors.push(format!("and there are {more} more reasons"));
+        errors.push(InputError::general(format!("and there are {more} more reasons")));
     }
-    let detail = format!("nothing was done, because {}; correct it and send it again", errors.join("; "));
-    let mistakes: Vec<Value> = errors.iter().map(|error| json!(Mistake::of(error))).collect();
-    INVALID_REQUEST.because(detail).with("errors", errors).with("mistakes", mistakes)
+    let sentences = InputError::sentences(&errors);
+    let detail = format!("nothing was done, because {}; correct it and send it again", sentences.join("; "));
+    INVALID_REQUEST.because(detail).with("errors", sentences).with("mistakes", json!(errors))
 }
 
 /// Removes the middle of a long error, which contains the quoted value. The end stays, because it says what is wrong with the value.
-fn clipped(error: String) -> String {
-    let count = error.chars().count();
+fn clipped(error: InputError) -> InputError {
+    let count = error.sentence.chars().count();
     if count <= ERROR_CHARS {
         return error;
     }
-    let head: String = error.chars().take(ERROR_CHARS / 2).collect();
-    let tail: String = error.chars().skip(count - ERROR_CHARS / 2).collect();
-    format!("{head} … {tail}")
+    let head: String = error.sentence.chars().take(ERROR_CHARS / 2).collect();
+    let tail: String = error.sentence.chars().skip(count - ERROR_CHARS / 2).collect();
+    error.shortened_to(format!("{head} … {tail}"))
 }
 
 pub(crate) fn no_principal(why: &str) -> Problem {
@@ -189,13 +195,14 @@ mod tests {
     #[test]
     fn a_response_has_at_most_twenty_reasons_and_shortens_them() {
         let long = format!("file {:?} is named twice", "x".repeat(200_000));
-        let answer = super::invalid(vec![long; 50]).to_json();
+        let answer = super::invalid(vec![super::InputError::invalid("change", long); 50]).to_json();
         let errors = answer["errors"].as_array().expect("a list");
         assert_eq!((errors.len(), errors[20].as_str()), (21, Some("and there are 30 more reasons")));
         assert!(errors[0].as_str().is_some_and(|error| error.starts_with("file \"xxx") && error.ends_with("xxx\" is named twice")));
         assert!(answer.to_string().len() < 38_000);
-        assert_eq!(super::invalid(vec!["short".into()]).to_json()["errors"], serde_json::json!(["short"]));
-        let parts = &super::invalid(vec!["subject_id is missing".into()]).to_json()["mistakes"];
+        assert_eq!(answer["mistakes"][0]["field"], "change");
+        assert_eq!(super::invalid(vec![super::InputError::general("short")]).to_json()["errors"], serde_json::json!(["short"]));
+        let parts = &super::invalid(vec![super::InputError::missing("subject_id", "subject_id is missing")]).to_json()["mistakes"];
         assert_eq!(*parts, serde_json::json!([{ "code": "missing", "field": "subject_id", "says": " is missing" }]));
     }
 

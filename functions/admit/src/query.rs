@@ -5,6 +5,7 @@ use std::fmt::Display;
 use adapters::Request;
 use adapters::problem::Problem;
 use model::ids::IdPart;
+use model::input_error::InputError;
 
 use crate::problems;
 
@@ -15,7 +16,7 @@ const LIMIT_MAX: u32 = 100;
 /// Reads parameters one by one and collects their problems.
 pub(crate) struct Query {
     pairs: Vec<(String, String)>,
-    errors: Vec<String>,
+    errors: Vec<InputError>,
 }
 
 impl Query {
@@ -32,9 +33,12 @@ impl Query {
         let mut errors = Vec::new();
         for (at, (name, _)) in pairs.iter().enumerate() {
             if !known.contains(&name.as_str()) {
-                errors.push(format!("the query parameter {name:?} is not one of {}", known.join(", ")));
+                errors.push(InputError::unknown(
+                    &format!("{name:.80}"),
+                    format!("the query parameter {name:?} is not one of {}", known.join(", ")),
+                ));
             } else if pairs[..at].iter().any(|(earlier, _)| earlier == name) {
-                errors.push(format!("the query parameter {name} appears more than once"));
+                errors.push(problems::of_parameter(name, " appears more than once"));
             }
         }
         Self { pairs, errors }
@@ -43,7 +47,7 @@ impl Query {
     /// An optional parameter. Absent and empty mean the same.
     pub fn optional<T>(&mut self, name: &str, parse: impl FnOnce(&str) -> Result<T, String>) -> Option<T> {
         let (_, value) = self.pairs.iter().find(|(one, value)| one == name && !value.is_empty())?;
-        parse(value).map_err(|why| self.errors.push(format!("the query parameter {name}: {why}"))).ok()
+        parse(value).map_err(|why| self.errors.push(problems::of_parameter(name, &format!(": {why}")))).ok()
     }
 
     /// A parameter that has two names.
@@ -51,7 +55,8 @@ impl Query {
         let is_given = |wanted: &str| self.pairs.iter().any(|(one, value)| one == wanted && !value.is_empty());
         match (is_given(name), is_given(alias)) {
             (true, true) => {
-                self.errors.push(format!("the query parameters {name} and {alias} are the same; send one of them"));
+                self.errors
+                    .push(InputError::invalid(alias, format!("the query parameters {name} and {alias} are the same; send one of them")));
                 None
             }
             (false, true) => self.optional(alias, parse),
@@ -76,7 +81,7 @@ impl Query {
     pub fn id_part(&mut self) -> Option<IdPart> {
         let part = self.optional("id", |text| IdPart::parse(text).map_err(|why| why.to_string()))?;
         if self.pairs.iter().any(|(name, value)| name != "id" && name != "limit" && !value.is_empty()) {
-            self.errors.push("the query parameter id can be combined only with limit".to_owned());
+            self.errors.push(problems::of_parameter("id", " can be combined only with limit"));
         }
         Some(part)
     }

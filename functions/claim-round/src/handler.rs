@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 
 use api::ops::rounds::Round;
 use model::ids::PartitionKey;
+use model::input_error::InputError;
 use model::state::Trigger;
 use pipeline::relay::Relay;
 use pipeline::side_by_side::{FutureExt, side_by_side};
@@ -26,12 +27,21 @@ pub use order::Order;
 /// Most time for a backlog of events; the next round or sweep continues.
 const EVENTS_LIMIT: Duration = Duration::from_secs(10);
 
-#[derive(Debug, Serialize, PartialEq)]
+#[derive(Debug, Default, Serialize, PartialEq)]
 pub struct RoundsReport {
     pub rounds: Vec<Round>,
     /// Problems of the payload. If there are any, no round was run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// The same problems, with their codes and fields.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub mistakes: Vec<InputError>,
+}
+
+impl RoundsReport {
+    fn malformed(error: InputError) -> Self {
+        Self { rounds: Vec::new(), problems: vec![error.sentence.clone()], mistakes: vec![error] }
+    }
 }
 
 fn unavailable(partition: &PartitionKey, error: &StoreError) -> Round {
@@ -43,7 +53,7 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
     Box::pin(async move {
         Ok(match order::read(event) {
             Ok(order) => run_rounds(relay, order, stop_at).await,
-            Err(problem) => RoundsReport { rounds: Vec::new(), problems: vec![problem] },
+            Err(problem) => RoundsReport::malformed(problem),
         })
     })
 }
@@ -67,7 +77,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
     let partitions = match &order.manual.partition {
         // Another invocation has begun the round that was asked for.
         Some(partition) if order.was_asked && !asked.is_for(partition) && !has_new_work => {
-            return RoundsReport { rounds: Vec::new(), problems: Vec::new() };
+            return RoundsReport::default();
         }
         Some(partition) if order.trigger == Trigger::FollowUp => {
             // If this read fails, the siblings wait for the schedule.
@@ -80,7 +90,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
         None => match open_partitions(&relay.store).await {
             Ok(partitions) => partitions,
             Err(error) => {
-                return RoundsReport { rounds: vec![unavailable(&PartitionKey::default_partition(), &error)], problems: Vec::new() };
+                return RoundsReport { rounds: vec![unavailable(&PartitionKey::default_partition(), &error)], ..RoundsReport::default() };
             }
         },
     };
@@ -109,7 +119,7 @@ async fn run_all(relay: &Relay, order: &Order, stop_at: Instant) -> RoundsReport
     {
         tracing::warn!(event = "relay_unavailable", %error);
     }
-    RoundsReport { rounds, problems: Vec::new() }
+    RoundsReport { rounds, ..RoundsReport::default() }
 }
 
 async fn note_head(relay: &Relay, partition: &PartitionKey) {
@@ -158,6 +168,6 @@ pub async fn invoked(
 ) -> Result<RoundsReport, lambda_runtime::Error> {
     match adapters::function::check_stack(&mut event, api_id) {
         Ok(()) => handle(relay, event, stop_at).await,
-        Err(problem) => Ok(RoundsReport { rounds: Vec::new(), problems: vec![problem] }),
+        Err(problem) => Ok(RoundsReport::malformed(InputError::invalid("api_id", problem))),
     }
 }

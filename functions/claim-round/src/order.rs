@@ -2,6 +2,7 @@
 
 use api::ops::orders::Round as Manual;
 use model::ids::PartitionKey;
+use model::input_error::InputError;
 use model::state::Trigger;
 use serde_json::Value;
 
@@ -25,22 +26,22 @@ impl Order {
 
 /// A schedule sends an event with `detail-type`, and so does our relay for a follow-up round. Everything else is the
 /// payload of a person or a program.
-pub(super) fn read(event: Value) -> Result<Order, String> {
+pub(super) fn read(event: Value) -> Result<Order, InputError> {
     if event.get("detail-type").is_some() {
         let detail = match event.get("detail") {
             Some(detail) if event["source"] == "muster" => detail,
             _ => return Ok(Order::scheduled()),
         };
         let partition = serde_json::from_value(detail["partition"].clone())
-            .map_err(|why| format!("the follow-up names no partition: {why}; no round was run"))?;
+            .map_err(|why| InputError::general(format!("the follow-up names no partition: {why}; no round was run")))?;
         return Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) });
     }
     let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event) };
     let manual = manual.map_err(|why| {
-        format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run")
+        InputError::general(format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run"))
     })?;
     if manual.max_requests == Some(0) {
-        return Err("max_requests is 0; leave it out, or give at least 1; no round was run".into());
+        return Err(InputError::invalid("max_requests", "max_requests is 0; leave it out, or give at least 1; no round was run"));
     }
     Ok(Order { trigger: Trigger::Manual, manual, was_asked: false })
 }

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 
 use api::ops::{Changed, NoMore, Outcome, Refusal};
+use model::input_error::InputError;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
@@ -63,10 +64,11 @@ impl OpsAnswer {
         Self::of(Outcome::Refused, Change { before: state.clone(), after: state }, None).and(refusal)
     }
 
-    /// The event was not understood. `problems` lists all mistakes in it.
-    pub fn malformed(problems: Vec<String>) -> Self {
+    /// The event was not understood. `errors` lists all mistakes in it.
+    pub fn malformed(errors: Vec<InputError>) -> Self {
+        let problems = InputError::sentences(&errors);
         let reason = format!("the event was not carried out; correct these problems: {}", problems.join("; "));
-        Self::of_refusal(&Refusal { reason, problems: Some(problems), ..Refusal::default() }, Value::Null)
+        Self::of_refusal(&Refusal { reason, problems: Some(problems), ..Refusal::default() }, Value::Null).with("mistakes", json!(errors))
     }
 
     /// The answer of an action that only reads.

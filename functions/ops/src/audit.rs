@@ -60,7 +60,7 @@ pub async fn audit(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let cursor = fields.parsed("after", |text| Cursor::parse(text).ok_or("after must be the `next` of an earlier audit's answer"));
     let newest = fields.flag("newest").unwrap_or(false);
     if newest && has_cursor {
-        fields.wrong("newest and after cannot be used together; give one of them");
+        fields.wrong("newest", "newest and after cannot be used together; give one of them");
     }
     let command = fields.checked(command)?;
     if !command.dry_run {

@@ -97,7 +97,7 @@ impl Wanted {
             (Some(partition), None) => Some(Self::Partition(partition)),
             (None, Some(target)) => Some(Self::Target(target)),
             _ => {
-                fields.wrong("give either partition or target_key");
+                fields.wrong("target_key", "give either partition or target_key");
                 None
             }
         }
@@ -192,7 +192,7 @@ impl Scope {
 /// Reads `after`, which an earlier answer gave as `next`.
 pub fn after<T: serde::de::DeserializeOwned + Default>(fields: &mut Fields) -> T {
     let read = fields.text("after").map(|text| serde_json::from_str(&text));
-    read.and_then(|read| read.map_err(|_| fields.wrong("after is not the value that an earlier answer gave as next")).ok())
+    read.and_then(|read| read.map_err(|_| fields.wrong("after", "after is not the value that an earlier answer gave as next")).ok())
         .unwrap_or_default()
 }
 

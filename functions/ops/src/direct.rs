@@ -5,6 +5,7 @@ use std::time::Instant;
 use adapters::config::{Invoked, OpsConfig};
 use adapters::function::check_stack;
 use adapters::runner::ops_runner;
+use model::input_error::InputError;
 use pipeline::relay::Relay;
 use serde_json::Value;
 
@@ -30,7 +31,7 @@ impl Direct {
     /// As [`crate::handle`].
     pub async fn handle(&self, mut event: Value, stop_at: Instant) -> Result<Value, lambda_runtime::Error> {
         if let Err(problem) = check_stack(&mut event, self.api_id.as_deref()) {
-            return Ok(OpsAnswer::malformed(vec![problem]).into_value(None));
+            return Ok(OpsAnswer::malformed(vec![InputError::invalid("api_id", problem)]).into_value(None));
         }
         if event.is_object() {
             event["actor_unverified"] = true.into();

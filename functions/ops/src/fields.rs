@@ -1,6 +1,7 @@
 //! Reads the fields of an event one by one, and reports all mistakes at once.
 
 use model::ids::{BatchId, InvalidId, OperationId, Principal, SubjectId};
+use model::input_error::InputError;
 use serde_json::{Map, Value};
 use shared::transactions::command::{Command, REASON_MAX};
 use shared::transactions::operate::commanded::Subject;
@@ -11,7 +12,7 @@ use crate::answer::{Answered, Halt, OpsAnswer};
 #[derive(Debug)]
 pub struct Fields {
     left: Map<String, Value>,
-    problems: Vec<String>,
+    problems: Vec<InputError>,
 }
 
 impl Fields {
@@ -19,11 +20,15 @@ impl Fields {
         Self { left: event, problems: Vec::new() }
     }
 
-    pub fn wrong(&mut self, problem: impl Into<String>) {
-        self.problems.push(problem.into());
+    pub fn wrong(&mut self, name: &str, sentence: impl Into<String>) {
+        self.problems.push(InputError::invalid(name, sentence));
     }
 
-    pub fn all_wrong(&mut self, problems: impl IntoIterator<Item = String>) {
+    pub fn missing(&mut self, name: &str, sentence: impl Into<String>) {
+        self.problems.push(InputError::missing(name, sentence));
+    }
+
+    pub fn all_wrong(&mut self, problems: impl IntoIterator<Item = InputError>) {
         self.problems.extend(problems);
     }
 
@@ -37,7 +42,7 @@ impl Fields {
         let read = read(&value);
         if read.is_none() {
             let shown: String = value.to_string().chars().take(80).collect();
-            self.wrong(format!("{name} {shown} is not {form}"));
+            self.wrong(name, format!("{name} {shown} is not {form}"));
         }
         read
     }
@@ -72,7 +77,7 @@ impl Fields {
 
     /// A text in a certain form. The error of `parse` is the whole problem.
     pub fn parsed<T, E: ToString>(&mut self, name: &str, parse: impl FnOnce(&str) -> Result<T, E>) -> Option<T> {
-        parse(&self.text(name)?).map_err(|why| self.wrong(why.to_string())).ok()
+        parse(&self.text(name)?).map_err(|why| self.wrong(name, why.to_string())).ok()
     }
 
     pub fn id<T>(&mut self, name: &str, parse: impl FnOnce(String) -> Result<T, InvalidId>) -> Option<T> {
@@ -82,7 +87,7 @@ impl Fields {
     /// An id that the action requires.
     pub fn needed_id<T>(&mut self, name: &str, parse: impl FnOnce(String) -> Result<T, InvalidId>) -> Option<T> {
         if !self.has(name) {
-            self.wrong(format!("{name} is missing"));
+            self.missing(name, format!("{name} is missing"));
         }
         self.id(name, parse)
     }
@@ -101,7 +106,7 @@ impl Fields {
 
     pub fn needed_batch(&mut self) -> Option<BatchId> {
         if !self.has("batch_id") {
-            self.wrong("batch_id is missing");
+            self.missing("batch_id", "batch_id is missing");
         }
         self.batch()
     }
@@ -109,7 +114,7 @@ impl Fields {
     /// The batch or the request that an action shows.
     pub fn subject(&mut self, action: &str) -> Option<Subject> {
         if self.has("batch_id") == self.has("operation_id") {
-            self.wrong(format!("{action} needs either batch_id or operation_id"));
+            self.problems.push(InputError::general(format!("{action} needs either batch_id or operation_id")));
         }
         self.batch().map(Subject::Batch).or(self.id("operation_id", OperationId::parse).map(Subject::Operation))
     }
@@ -118,7 +123,7 @@ impl Fields {
     pub fn limit(&mut self, most: u32) -> u32 {
         let limit = self.number("limit").unwrap_or(100);
         if !(1..=u64::from(most)).contains(&limit) {
-            self.wrong(format!("limit {limit} is outside the range 1 to {most}"));
+            self.wrong("limit", format!("limit {limit} is outside the range 1 to {most}"));
         }
         limit as u32
     }
@@ -132,7 +137,7 @@ impl Fields {
         let reason = match self.text("reason") {
             Some(reason) => self.checked_reason(reason),
             None => {
-                self.wrong("reason is missing; it is stored in the audit");
+                self.missing("reason", "reason is missing; it is stored in the audit");
                 None
             }
         };
@@ -142,7 +147,7 @@ impl Fields {
     fn checked_reason(&mut self, reason: String) -> Option<String> {
         let reason = reason.trim().to_owned();
         if reason.is_empty() || reason.chars().count() > REASON_MAX || reason.chars().any(char::is_control) {
-            self.wrong(format!("reason is not a text of 1 to {REASON_MAX} characters on one line"));
+            self.wrong("reason", format!("reason is not a text of 1 to {REASON_MAX} characters on one line"));
             return None;
         }
         Some(reason)
@@ -155,10 +160,13 @@ impl Fields {
     }
 
     /// All mistakes, unknown fields included; empty if the whole event was understood.
-    pub fn end(mut self, more: Vec<String>) -> Vec<String> {
+    pub fn end(mut self, more: Vec<InputError>) -> Vec<InputError> {
         self.problems.extend(more);
         let unknown: Vec<String> = self.left.keys().map(|name| name.chars().take(80).collect()).collect();
-        self.problems.extend(unknown.into_iter().map(|name| format!("the action has no field {name:?}")));
+        self.problems.extend(unknown.into_iter().map(|name| InputError {
+            says: " is no field of the action".to_owned(),
+            ..InputError::unknown(&name, format!("the action has no field {name:?}"))
+        }));
         self.problems
     }
 

@@ -88,11 +88,12 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         let persons: Vec<Forgotten> = names.iter().map(|name| Forgotten::new(name, "-", &[], &[])).collect();
         if persons.iter().any(|person| person.text(&command.reason).is_some()) {
             fields.wrong(
+                "reason",
                 "reason contains the person's name, and it stays in the audit; give a reason without the name, such as a ticket number",
             );
         }
         if persons.iter().any(|person| person.id(command.actor.as_str()).is_some()) {
-            fields.wrong("actor is the person to forget, and stays in the audit; another operator must order it");
+            fields.wrong("actor", "actor is the person to forget, and stays in the audit; another operator must order it");
         }
     }
     let (command, subject) = fields.checked(command.zip(subject))?;

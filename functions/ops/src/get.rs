@@ -5,6 +5,7 @@ use model::decide::render::Kind;
 use model::decide::route::route;
 use model::decide::values::is_single;
 use model::ids::{OperationId, TargetKey};
+use model::input_error::InputError;
 use model::paths;
 use model::request::{Change, FileEdit, Writes};
 use model::rules::Identity;
@@ -30,9 +31,14 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     for name in ["path", "at", "document", "format"] {
         edit[name] = fields.value_or_null(name).unwrap_or_default();
     }
-    let file = serde_json::from_value::<FileEdit>(edit).map_err(|why| why.to_string());
-    let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file));
-    let file = file.map_err(|why| fields.wrong(why)).ok();
+    let path = edit["path"].clone();
+    let file = serde_json::from_value::<FileEdit>(edit).map_err(|why| match path {
+        serde_json::Value::Null => InputError::missing("path", why.to_string()),
+        serde_json::Value::String(_) => InputError::general(why.to_string()),
+        _ => InputError::invalid("path", why.to_string()),
+    });
+    let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file).map_err(|why| InputError::invalid("path", why)));
+    let file = file.map_err(|error| fields.all_wrong([error])).ok();
     let (target, file) = fields.checked(target.zip(file))?;
     let path = &file.path;
     let found = match readable_partition(&relay.store, caller, &target, &[(path, Some(&file.edit))]).await? {

@@ -46,6 +46,7 @@ mod why;
 
 use std::time::{Duration, Instant};
 
+use model::input_error::InputError;
 use pipeline::relay::Relay;
 use serde_json::Value;
 use shared::BoxFuture;
@@ -130,19 +131,25 @@ const EVENTS_LIMIT: Duration = Duration::from_secs(2);
 /// Carries out one event: `{"action", "actor", "reason", "dry_run"?, …}`.
 ///
 /// Returns `{"action", "outcome": "done"|"already"|"refused"|"dry_run", "before", "after", "audit_id"}`. A refusal
-/// adds `reason`, a malformed event `problems`. An action that only reads returns what it found.
+/// adds `reason`, a malformed event `problems` and `mistakes`. An action that only reads returns what it found.
 ///
 /// # Errors
 /// The database did not answer (the same event may succeed later), or contradicts itself (it will not).
 pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<Value, lambda_runtime::Error>> {
     Box::pin(async move {
         let Value::Object(mut event) = event else {
-            return Ok(OpsAnswer::malformed(vec![format!("the event is not a JSON object; {}", known())]).into_value(None));
+            return Ok(
+                OpsAnswer::malformed(vec![InputError::general(format!("the event is not a JSON object; {}", known()))]).into_value(None)
+            );
         };
         let action = match event.remove("action") {
             Some(Value::String(action)) => action,
             Some(other) => return Ok(unknown(&shortened(&other.to_string())).into_value(None)),
-            None => return Ok(OpsAnswer::malformed(vec![format!("action is missing; {}", known())]).into_value(None)),
+            None => {
+                return Ok(
+                    OpsAnswer::malformed(vec![InputError::missing("action", format!("action is missing; {}", known()))]).into_value(None)
+                );
+            }
         };
         if let Some(refusal) = persons::refusal(relay, &action, event.get("actor")).await? {
             return Ok(refusal.into_value(Some(&shortened(&action))));
@@ -186,7 +193,7 @@ fn publishes_events(action: &str) -> bool {
 }
 
 fn unknown(action: &str) -> OpsAnswer {
-    OpsAnswer::malformed(vec![format!("there is no action {action}; {}", known())])
+    OpsAnswer::malformed(vec![InputError::invalid("action", format!("there is no action {action}; {}", known()))])
 }
 
 fn known() -> String {

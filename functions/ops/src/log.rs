@@ -30,7 +30,7 @@ pub async fn list(relay: &Relay, mut fields: Fields) -> Answered {
         batch: fields.batch(),
     };
     if filter.since.zip(filter.until).is_some_and(|(since, until)| since >= until) {
-        fields.wrong("since must be earlier than until");
+        fields.wrong("since", "since must be earlier than until");
     }
     let after = parsed(&mut fields, "after", |text| Cursor::parse(text).ok_or_else(|| "it is not a next_after of this action".to_owned()));
     let limit = fields.limit(PAGE_MAX);

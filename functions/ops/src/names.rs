@@ -6,6 +6,7 @@ pub mod typed;
 use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
 use model::decide::typed_name::meant;
 use model::ids::SubjectId;
+use model::input_error::InputError;
 use pipeline::accesses::linked;
 use pipeline::relay::Relay;
 use serde_json::Value;
@@ -25,13 +26,13 @@ pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
     let texts = fields.texts("other_names").unwrap_or_default();
     let is_one_person = fields.flag("is_one_person").unwrap_or(false);
     if texts.is_empty() {
-        fields.wrong("other_names must list at least one name");
+        fields.wrong("other_names", "other_names must list at least one name");
     }
     let mut others = Vec::new();
     for text in texts {
         match SubjectId::parse(text) {
             Ok(name) => others.push(name),
-            Err(why) => fields.wrong(why.to_string()),
+            Err(why) => fields.all_wrong([InputError::invalid("other_names", why.to_string()).called(why.what)]),
         }
     }
     let (command, person) = fields.checked(command.zip(person))?;

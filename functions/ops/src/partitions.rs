@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use api::ops::partitions::{Advice, PartitionList};
 use model::freeze::FreezeWish;
 use model::ids::{PartitionKey, branch_prefix};
+use model::input_error::InputError;
 use model::layout::Listing;
 use model::settings::apply_checks::{never_used, unreliable};
 use model::settings::limits::{Limits, LimitsWish};
@@ -40,7 +41,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         None => None,
     };
     wish.read_location = current.as_ref().map(|now| now.settings.location());
-    let settings = wish.over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
+    let settings = wish.checked_over(current.as_ref().map(|now| &now.settings)).map_err(|problems| fields.all_wrong(problems)).ok();
     let ((command, key), settings) = fields.checked(command.zip(key).zip(settings))?;
     let now = json!(current.as_ref().map(|now| now.to_json()));
     if wish.require_rules && !is_fenced(&relay.store).await? {
@@ -126,7 +127,8 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
         warnings.push(DOES_NOT_PAY.to_owned());
     }
     let answer = OpsAnswer::from_outcome(outcome, |refusal| match refusal {
-        PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems),
+        PartitionRefusal::Invalid(problems) => OpsAnswer::malformed(problems.into_iter().map(InputError::general).collect()),
+        PartitionRefusal::UnfitSetting(error) => OpsAnswer::malformed(vec![error]),
         PartitionRefusal::Sibling(_) | PartitionRefusal::BatchActive { .. } | PartitionRefusal::StillInUse(_) => {
             OpsAnswer::refused(refusal, now)
         }
@@ -198,7 +200,7 @@ fn message_template(fields: &mut Fields) -> Option<String> {
 /// `null` restores the default.
 fn required_checks(fields: &mut Fields) -> Option<Option<Vec<String>>> {
     let value = fields.value_or_null("required_checks")?;
-    serde_json::from_value(value).map_err(|_| fields.wrong("required_checks is neither a list of texts nor null")).ok()
+    serde_json::from_value(value).map_err(|_| fields.wrong("required_checks", "required_checks is neither a list of texts nor null")).ok()
 }
 
 /// One text, or a list of texts. `null` and an empty list remove all entries.
@@ -206,7 +208,9 @@ fn text_list(fields: &mut Fields, name: &str) -> Option<Vec<String>> {
     match fields.value_or_null(name)? {
         Value::Null => Some(Vec::new()),
         Value::String(text) => Some(vec![text]),
-        other => serde_json::from_value(other).map_err(|_| fields.wrong(format!("{name} is neither a text nor a list of texts"))).ok(),
+        other => {
+            serde_json::from_value(other).map_err(|_| fields.wrong(name, format!("{name} is neither a text nor a list of texts"))).ok()
+        }
     }
 }
 
@@ -216,7 +220,7 @@ fn listing(fields: &mut Fields, name: &str, parse: fn(Value) -> Result<Listing, 
     if value.is_null() {
         return Some(None);
     }
-    parse(value).map_err(|problems| fields.all_wrong(problems)).ok().map(Some)
+    parse(value).map_err(|problems| fields.all_wrong(InputError::each(name, problems))).ok().map(Some)
 }
 
 /// Why a project has not passed its preflight.

@@ -22,7 +22,7 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
     let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
     let except = fields.text("except");
     if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
-        fields.wrong(format!("except can only be {EXCEPT_REVOKES:?}"));
+        fields.wrong("except", format!("except can only be {EXCEPT_REVOKES:?}"));
     }
     let spares_revokes = except.is_some();
     if is_for_all(&mut fields) {
@@ -40,7 +40,7 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
 fn is_for_all(fields: &mut Fields) -> bool {
     let is_for_all = fields.flag("all") == Some(true);
     if is_for_all && fields.text("partition").is_some() {
-        fields.wrong("give either partition or all");
+        fields.wrong("all", "give either partition or all");
     }
     is_for_all
 }

@@ -65,7 +65,7 @@ pub async fn bind(relay: &Relay, mut fields: Fields) -> Answered {
     let issuer = fields.text("issuer").filter(|issuer| issuer.contains("://"));
     let sub = fields.needed_id("sub", Principal::parse);
     if issuer.is_none() {
-        fields.wrong("issuer must be the address in the claim iss");
+        fields.wrong("issuer", "issuer must be the address in the claim iss");
     }
     let ((command, person), (issuer, sub)) = fields.checked(command.zip(person).zip(issuer.zip(sub)))?;
     let outcome = relay.store.run(&Bind { person, account: Account::new(&issuer, sub), replaces: true, command }).await?;

@@ -45,7 +45,7 @@ pub async fn recover(relay: &Relay, mut fields: Fields) -> Answered {
 /// The new state that an operator orders.
 fn wish_from(fields: &mut Fields) -> Option<OperationStatus> {
     if !fields.has("to") {
-        fields.wrong("to is missing; give waiting, closed or merged");
+        fields.missing("to", "to is missing; give waiting, closed or merged");
     }
     fields.parsed("to", |text| match text {
         "waiting" => Ok(OperationStatus::Waiting),

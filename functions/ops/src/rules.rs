@@ -43,7 +43,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let command = fields.command("set_rules");
     let key = fields.needed_id("partition", PartitionKey::parse);
     if !fields.has("on") {
-        fields.wrong("on is missing; give true or false");
+        fields.missing("on", "on is missing; give true or false");
     }
     let on = fields.flag("on");
     let awaits_file = fields.flag("await_file").unwrap_or(false);

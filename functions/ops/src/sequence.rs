@@ -15,7 +15,7 @@ pub async fn reset(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("reset_sequence");
     let target = fields.needed_id("target_key", TargetKey::parse);
     if !fields.has("path") {
-        fields.wrong("path is missing");
+        fields.missing("path", "path is missing");
     }
     let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));
     let document = fields.text("document");

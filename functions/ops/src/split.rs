@@ -2,6 +2,7 @@
 
 use api::ops::partitions::Advice;
 use model::ids::PartitionKey;
+use model::input_error::InputError;
 use model::paths::check_path;
 use pipeline::forge::{Kind, PathQuery, ProjectRef};
 use pipeline::relay::Relay;
@@ -27,8 +28,13 @@ pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
         folder.trim().trim_start_matches("./").trim_end_matches("/**").trim_end_matches("/*").trim_matches('/').to_owned()
     };
     let queries: Vec<PathQuery> = typed.iter().map(|folder| PathQuery { path: bare(folder), hash: false }).collect();
-    fields.all_wrong(queries.iter().filter_map(|query| check_path(&query.path).err()).map(|why| format!("folders: {why}")));
-    fields.all_wrong(typed.is_empty().then(|| "folders is missing; name one, such as apps/production/".into()));
+    fields.all_wrong(
+        queries
+            .iter()
+            .filter_map(|query| check_path(&query.path).err())
+            .map(|why| InputError::invalid("folders", format!("folders: {why}"))),
+    );
+    fields.all_wrong(typed.is_empty().then(|| InputError::missing("folders", "folders is missing; name one, such as apps/production/")));
     let (command, key) = fields.checked(command.zip(key))?;
     let source = partition(&relay.store, &from).await?.ok_or_else(|| Halt::refused(unknown_partition(&from)))?;
     let forge = &relay.forge;

@@ -26,7 +26,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let partition = fields.id("partition", PartitionKey::parse);
     let capacity = fields.number_or_null("capacity");
     if capacity.flatten().is_some_and(|seats| seats > CAPACITY_MAX) {
-        fields.wrong(format!("capacity is more than {CAPACITY_MAX}; give null for no limit"));
+        fields.wrong("capacity", format!("capacity is more than {CAPACITY_MAX}; give null for no limit"));
     }
     let closed = fields.flag("closed");
     let (command, key) = fields.checked(command.zip(key))?;

@@ -60,7 +60,7 @@ pub async fn run(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
     let part = fields.text("part").unwrap_or_else(|| CLOSE.to_owned());
     let wanted = read_part(&part);
     if wanted.is_none() {
-        fields.wrong(format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer"));
+        fields.wrong("part", format!("part can only be {CLOSE:?}, {MERGE:?} or the member next of the last answer"));
     }
     let ((command, key), (wanted, call, name)) = fields.checked(command.zip(key).zip(wanted))?;
     let found = partition(&relay.store, &key)

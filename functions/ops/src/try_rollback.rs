@@ -2,6 +2,7 @@
 
 use api::deploys::TriedRollback;
 use model::ids::{OperationId, TargetKey};
+use model::input_error::InputError;
 use model::paths::check_path;
 use model::request::{Change, Request, exact_json, place_of};
 use model::rules::Identity;
@@ -19,7 +20,7 @@ use crate::get::readable_partition;
 /// `caller` is `None` for an operator.
 pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
     if fields.has("path") == fields.has("change") {
-        fields.wrong("send either path or change");
+        fields.all_wrong([InputError::general("send either path or change")]);
     }
     let target = fields.needed_id("target_key", TargetKey::parse);
     let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));

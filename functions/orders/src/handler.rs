@@ -13,9 +13,9 @@ use admit::{AdmitState, Caller};
 use api::ops::orders::{Order, Round};
 use api::ops::rounds::RoundsAnswer;
 use api::ops::{Outcome, Refusal};
-use api::problems::Mistake;
 use http::{Response, StatusCode};
 use model::ids::{PartitionKey, Principal};
+use model::input_error::InputError;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
 use ops::Deployment;
@@ -72,7 +72,10 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
     let mut parsed = if let Value::Object(event) = document { Some(event) } else { None };
     let act = Act::of_action(&action);
     if act != Act::ReadValue && request.uri().path().ends_with(READS_PATH) {
-        return Err(invalid(vec![format!("action must be get or try_rollback; send other actions to POST {ORDERS_PATH}")]));
+        return Err(invalid(vec![InputError::invalid(
+            "action",
+            format!("action must be get or try_rollback; send other actions to POST {ORDERS_PATH}"),
+        )]));
     }
     let may_everywhere = Rights::without_rules(caller).may(act, &About::default());
     let is_allowed = match &mut parsed {
@@ -91,10 +94,10 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
         return Err(admit::identity::explained(refusal, signed_in.warnings()));
     }
     let Some(mut event) = parsed else {
-        return Err(invalid(vec![r#"the body is not a JSON object such as {"action":"status"}"#.to_owned()]));
+        return Err(invalid(vec![InputError::general(r#"the body is not a JSON object such as {"action":"status"}"#)]));
     };
     if event.remove("actor").is_some_and(|actor| actor != json!(caller.principal)) {
-        return Err(invalid(vec![format!("actor must be the caller, {}; omit it", caller.principal)]));
+        return Err(invalid(vec![InputError::invalid("actor", format!("actor must be the caller, {}; omit it", caller.principal))]));
     }
     if action == Round::ACTION {
         event.remove("action");
@@ -115,7 +118,7 @@ async fn order(state: &OrdersState, request: &Request, stop_at: Instant) -> Resu
 
 fn checked(answer: Value) -> Result<Value, Problem> {
     match Refusal::deserialize(&answer).unwrap_or_default().problems {
-        Some(problems) => Err(invalid(problems)),
+        Some(problems) => Err(invalid_request(problems, answer["mistakes"].clone())),
         None => Ok(answer),
     }
 }
@@ -134,14 +137,17 @@ async fn round(relay: &Relay, caller: &Identity, mut event: Map<String, Value>, 
     let name = Principal::parse(caller.name()).unwrap_or_else(|_| caller.principal.clone());
     event.insert("requested_by".to_owned(), json!(name));
     let answer = claim_round::handle(relay, Value::Object(event), stop_at).await.map_err(unavailable)?;
-    if !answer.problems.is_empty() {
-        return Err(invalid(answer.problems));
+    if !answer.mistakes.is_empty() {
+        return Err(invalid(answer.mistakes));
     }
     Ok(json!(RoundsAnswer { action: Round::ACTION.to_owned(), outcome: Outcome::Done, rounds: answer.rounds }))
 }
 
-fn invalid(errors: Vec<String>) -> Problem {
-    let mistakes: Vec<Value> = errors.iter().map(|error| json!(Mistake::of(error))).collect();
+fn invalid(errors: Vec<InputError>) -> Problem {
+    invalid_request(InputError::sentences(&errors), json!(errors))
+}
+
+fn invalid_request(errors: Vec<String>, mistakes: Value) -> Problem {
     INVALID_REQUEST.because(format!("nothing was done, because {}", errors.join("; "))).with("errors", errors).with("mistakes", mistakes)
 }
 

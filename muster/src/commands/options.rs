@@ -2,8 +2,9 @@
 //! It replaces nothing within a sentence, because that can contain the user's own names.
 
 use api::older::advice::{Advice, advice_in};
-use api::problems::{Mistake, MistakeCode};
+use api::problems::{MistakeCode, input_errors};
 use edits::Advice as OfEdit;
+use model::input_error::InputError;
 use serde::Deserialize;
 
 use crate::client::failure::Failure;
@@ -19,6 +20,7 @@ const USUAL: &Names = &[
     ("Idempotency-Key", "--key"),
     ("idempotency_key", "--key"),
     ("subject_id", "the person"),
+    ("other_names", "the person"),
     ("target_key", "the target"),
     ("operation_id", "the request"),
     ("batch_id", "the batch"),
@@ -68,16 +70,21 @@ pub fn with_hints(message: &str) -> String {
     if hints.is_empty() { message.to_owned() } else { format!("{message} (on the command line: {})", hints.join("; ")) }
 }
 
-pub fn mistakes(errors: &[String], names: &Names) -> String {
-    let worded: Vec<String> = errors.iter().map(|error| with_option(Mistake::of(error), names).unwrap_or_else(|| error.clone())).collect();
+pub fn mistakes(errors: &[InputError], names: &Names) -> String {
+    let worded: Vec<String> = errors.iter().map(|error| with_option(error, names).unwrap_or_else(|| error.sentence.clone())).collect();
     worded.join("; ")
 }
 
-fn with_option(Mistake { code, field, says }: Mistake<'_>, names: &Names) -> Option<String> {
-    let field = field?;
+fn with_option(InputError { code, field, says, sentence }: &InputError, names: &Names) -> Option<String> {
+    let field = field.as_deref()?;
+    // These sentences are complete without the name of an option.
+    let has_heading = says.starts_with(':') && sentence.starts_with(field) && !field.starts_with("change.");
+    if has_heading || says.ends_with(sentence.as_str()) {
+        return None;
+    }
     Some(match names.iter().chain(USUAL).find(|(known, _)| *known == field) {
         // The user has written the members of a change, and needs the list of the known ones.
-        _ if code == MistakeCode::Unknown && !field.starts_with("change.") => format!("this server does not know {field:?}"),
+        _ if *code == MistakeCode::Unknown && !field.starts_with("change.") => format!("this server does not know {field:?}"),
         Some((_, name)) => format!("{name}{says}"),
         // The command has made this list, so a position in it tells the user nothing.
         None if names == OF_REQUEST && field.starts_with("change.") => says.strip_prefix(": ")?.to_owned(),
@@ -93,7 +100,7 @@ pub fn named(failure: &Failure, names: &Names) -> Failure {
     let message = if errors.is_empty() {
         with_hints(failure.message())
     } else {
-        format!("nothing was done, because {}", with_hints(&mistakes(&errors, names)))
+        format!("nothing was done, because {}", with_hints(&mistakes(&input_errors(&errors, &answer["mistakes"]), names)))
     };
     failure.clone().reworded(message)
 }
@@ -104,6 +111,16 @@ mod tests {
     fn a_name_that_looks_like_a_field_stays_as_the_user_wrote_it() {
         let errors = ["attributes.role has no place in the target \"attributes.db\"", "file \"subject_id a\" is named twice"];
         let expected = "--role has no place in the target \"attributes.db\"; file \"subject_id a\" is named twice";
-        assert_eq!(super::mistakes(&errors.map(str::to_owned), &[]), expected);
+        assert_eq!(super::mistakes(&super::input_errors(&errors.map(str::to_owned), &serde_json::Value::Null), &[]), expected);
+    }
+
+    #[test]
+    fn the_field_that_the_server_names_decides_the_option() {
+        for (sentence, says, expected) in
+            [("your role is wrong", " is wrong", "--role is wrong"), ("no such role", ": no such role", "no such role")]
+        {
+            let sent = serde_json::json!([{ "code": "invalid", "field": "attributes.role", "says": says }]);
+            assert_eq!(super::mistakes(&super::input_errors(&[sentence.to_owned()], &sent), &[]), expected);
+        }
     }
 }

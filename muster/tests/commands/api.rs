@@ -111,7 +111,8 @@ async fn every_route_responds_as_the_api_description_says() {
     contract
         .call(&server, post.clone(), "/ops", "/ops", Some(json!({ "action": "resume", "partition": "default", "reason": "go on" })), 200)
         .await;
-    contract.call(&server, post.clone(), "/ops", "/ops", Some(json!({ "action": "nonsense" })), 400).await;
+    let unknown = contract.call(&server, post.clone(), "/ops", "/ops", Some(json!({ "action": "nonsense" })), 400).await;
+    assert_eq!(unknown["mistakes"][0]["field"], "action");
     let landed = server.run(&["grant", "eve@example.com", "billing-db", "--wait"]).await;
     assert_eq!(landed.code, Some(0), "{landed:?}");
     let accesses = contract.call(&server, get.clone(), "/accesses", "/accesses?subject=eve@example.com", None, 200).await;

@@ -219,7 +219,6 @@ async fn the_withdrawal_of_a_batched_request_is_accepted_for_later() {
 
 #[test]
 fn the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake() {
-    use api::problems::Mistake;
     use api::problems::MistakeCode::{Invalid, Unknown};
 
     for (member, code, field) in [
@@ -232,34 +231,41 @@ fn the_callers_own_names_do_not_change_the_code_or_field_of_a_mistake() {
         (r#""approvalRef":1"#, Unknown, Some("approvalRef")),
         (r#""subject_id is missing":1"#, Unknown, Some("subject_id is missing")),
         (r#""attributes":{"role is missing":1,"role is missing":2}"#, Invalid, Some("attributes.role is missing")),
-        (r#""attributes":{"role has no place in x":1,"role has no place in x":2}"#, Invalid, None),
+        (r#""attributes":{"role has no place in x":1,"role has no place in x":2}"#, Invalid, Some("attributes.role has no place in x")),
     ] {
         let body = format!(r#"{{"subject_id":"ann","target_key":"db","action":"grant",{member}}}"#);
-        let errors = model::request::Request::parse(body.as_bytes()).expect_err("a mistake");
-        let mistake = Mistake::of(&errors[0]);
-        assert_eq!((mistake.code, mistake.field), (code, field), "{errors:?}");
+        let errors = model::request::Request::parse_body(body.as_bytes()).expect_err("a mistake");
+        let mistake = &errors[0];
+        assert_eq!((mistake.code, mistake.field.as_deref()), (code, field), "{errors:?}");
     }
 }
 
 #[test]
 fn a_wrong_value_of_any_member_has_that_member_as_its_field() {
-    use api::problems::{Mistake, MistakeCode};
+    use api::problems::MistakeCode;
 
     for (parent, prefix) in [("a request", ""), ("change", "change.")] {
         let errors_of = |name: &str| {
             let member = format!(r#"{{"{name}":-1}}"#);
             let body = if prefix.is_empty() { member } else { format!(r#"{{"change":{member}}}"#) };
-            let mut errors = model::request::Request::parse(body.as_bytes()).expect_err("a mistake");
-            errors.retain(|error| !error.ends_with(" is missing"));
+            let mut errors = model::request::Request::parse_body(body.as_bytes()).expect_err("a mistake");
+            errors.retain(|error| error.code != MistakeCode::Missing);
             errors
         };
         let unknown = errors_of("foo");
         let start = format!("{prefix}foo is not a member of {parent}; the members are ");
-        for name in unknown[0].strip_prefix(&start).expect("the members").split(", ") {
+        for name in unknown[0].sentence.strip_prefix(&start).expect("the members").split(", ") {
             let errors = errors_of(name);
-            assert_eq!(Mistake::of(&errors[0]).field, Some(format!("{prefix}{name}").as_str()), "{errors:?}");
+            assert_eq!(errors[0].field.as_deref(), Some(format!("{prefix}{name}").as_str()), "{errors:?}");
         }
     }
+}
+
+#[test]
+fn the_field_of_an_older_servers_error_is_read_from_its_sentence() {
+    use api::problems::{Mistake, MistakeCode};
+
+    assert_eq!(Mistake::of("attributes.role has no place in x appears twice; send it once").field, None);
     let older = Mistake::of("change.foo is not a member of a request; the members are files, edits");
     assert_eq!((older.code, older.field), (MistakeCode::Unknown, Some("change.foo")));
     let header = Mistake::of("the header Idempotency-Key is missing; choose a new one");

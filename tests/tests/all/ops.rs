@@ -89,6 +89,43 @@ async fn signed(world: &World, action: &str, answer: &Value) {
 }
 
 #[tokio::test]
+async fn each_mistake_of_an_order_has_its_code_and_field() {
+    let journey = Journey::new().await;
+    for (action, fields, code, field) in [
+        ("set_rules", json!({ "partition": "default" }), "missing", "on"),
+        ("pause", json!({ "until": "soon" }), "invalid", "until"),
+        ("pause", json!({ "except": "grants" }), "invalid", "except"),
+        ("pause", json!({ "all": "yes" }), "invalid", "all"),
+        ("pause", json!({ "all": true, "partition": "default" }), "invalid", "all"),
+        ("bind", json!({}), "missing", "sub"),
+        ("bind", json!({ "sub": "a b" }), "invalid", "sub"),
+        ("bind", json!({ "issuer": "x" }), "invalid", "issuer"),
+        ("recover", json!({}), "missing", "to"),
+        ("recover", json!({ "to": "nowhere" }), "invalid", "to"),
+        ("abort", json!({}), "missing", "batch_id"),
+        ("abort", json!({ "reason": null }), "missing", "reason"),
+        ("set_target", json!({ "capacity": -1 }), "invalid", "capacity"),
+        ("status", json!({ "on is missing": 1 }), "unknown", "on is missing"),
+        ("nonsense", json!({}), "invalid", "action"),
+        ("log", json!({ "since": "soon" }), "invalid", "since"),
+        ("link", json!({ "other_names": [""] }), "invalid", "other_names"),
+        ("get", json!({}), "missing", "path"),
+        ("reset_sequence", json!({ "path": "../a" }), "invalid", "path"),
+        ("split_partition", json!({}), "missing", "folders"),
+        ("set_partition", json!({ "partition": "new" }), "missing", "project"),
+        ("set_partition", json!({ "partition": "default", "convictions": 0 }), "invalid", "convictions"),
+        ("set_partition", json!({ "partition": "default", "labels": 1 }), "invalid", "labels"),
+        ("set_partition", json!({ "partition": "default", "places": 1 }), "invalid", "places"),
+        ("set_partition", json!({ "partition": "default", "freeze_time_zone": "Mars" }), "invalid", "freeze_time_zone"),
+    ] {
+        let answer = order(&journey, action, fields).await;
+        let mistakes = answer["mistakes"].as_array().unwrap_or_else(|| panic!("{answer}"));
+        assert!(mistakes.iter().any(|one| one["code"] == code && one["field"] == field), "{code} {field}: {answer}");
+        assert_eq!(answer["problems"].as_array().map(Vec::len), Some(mistakes.len()), "{answer}");
+    }
+}
+
+#[tokio::test]
 async fn an_event_without_a_known_action_is_refused() {
     let journey = Journey::new().await;
     let before = journey.world.snapshot().await;

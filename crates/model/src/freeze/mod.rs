@@ -9,6 +9,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use crate::columns::Corrupt;
+use crate::input_error::InputError;
 use calendar::Calendar;
 use window::{WEEK, Window};
 
@@ -81,22 +82,31 @@ fn corrupt(why: impl std::fmt::Display) -> Corrupt {
 
 impl FreezeWish {
     /// The resulting settings. Adds a sentence to `problems` for each mistake.
-    pub fn over(&self, current: Option<&Freeze>, problems: &mut Vec<String>) -> Freeze {
+    pub fn over(&self, current: Option<&Freeze>, problems: &mut Vec<InputError>) -> Freeze {
         let mut freeze = current.cloned().unwrap_or_default();
         if let Some(typed) = &self.windows {
-            let read = |text: &String| window::windows(text).map_err(|why| problems.push(why)).ok();
+            let read = |text: &String| window::windows(text).map_err(|why| problems.push(InputError::invalid("freeze_windows", why))).ok();
             let windows: Vec<Window> = typed.iter().filter_map(read).flatten().collect();
             if windows.len() > WINDOWS_MAX {
-                problems.push(format!("there are {} freeze windows; the limit is {WINDOWS_MAX}", windows.len()));
+                problems.push(InputError::invalid(
+                    "freeze_windows",
+                    format!("there are {} freeze windows; the limit is {WINDOWS_MAX}", windows.len()),
+                ));
             } else if covers_the_week(&windows) {
-                problems.push("the freeze windows cover the whole week, which is a pause: use `muster pause --except revokes`".into());
+                problems.push(InputError::invalid(
+                    "freeze_windows",
+                    "the freeze windows cover the whole week, which is a pause: use `muster pause --except revokes`",
+                ));
             }
             freeze.windows = (!windows.is_empty()).then(|| windows.iter().map(Window::to_string).collect::<Vec<_>>().join(SEPARATOR));
         }
         if let Some(typed) = &self.time_zone {
-            freeze.time_zone = calendar::zone_name(typed).map_err(|why| problems.push(why)).ok();
+            freeze.time_zone = calendar::zone_name(typed).map_err(|why| problems.push(InputError::invalid("freeze_time_zone", why))).ok();
         } else if freeze.windows.is_some() && freeze.time_zone.is_none() {
-            problems.push("freeze windows need a time zone, such as Europe/Berlin or UTC: give freeze_time_zone (--time-zone)".into());
+            problems.push(InputError::missing(
+                "freeze_time_zone",
+                "freeze windows need a time zone, such as Europe/Berlin or UTC: give freeze_time_zone (--time-zone)",
+            ));
         }
         freeze
     }

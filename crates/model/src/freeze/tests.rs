@@ -8,7 +8,7 @@ use super::*;
 fn set(windows: &str, zone: &str) -> Result<Freeze, String> {
     let mut problems = Vec::new();
     let freeze = FreezeWish { windows: Some(vec![windows.into()]), time_zone: Some(zone.into()) }.over(None, &mut problems);
-    if problems.is_empty() { Ok(freeze) } else { Err(problems.join("\n")) }
+    if problems.is_empty() { Ok(freeze) } else { Err(InputError::sentences(&problems).join("\n")) }
 }
 
 fn seconds(moment: &str) -> i64 {

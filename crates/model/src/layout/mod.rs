@@ -9,6 +9,7 @@ use edits::Edit;
 pub use listing::{Form, Listing};
 use places::{Access, Attributes, Places};
 
+use crate::input_error::InputError;
 use crate::paths;
 use crate::request::{FileChange, GrantChange, Request, Writes};
 use crate::rules::FILE as RULES_FILE;
@@ -65,18 +66,25 @@ impl Layout {
         self.listing.as_ref().is_some_and(|listing| listing.places.is_source(path, None))
     }
 
+    /// The name of the setting that gives this layout.
+    pub fn setting(&self) -> &'static str {
+        self.listing.as_ref().map_or("path_template", |listing| listing.form.name())
+    }
+
     /// Why a partition with this layout cannot have rules; `None` if it can.
     pub fn conflict_with_rules(&self) -> Option<String> {
-        let setting = self.listing.as_ref().map_or("path_template", |listing| listing.form.name());
+        let setting = self.setting();
         let sentence = || format!("{setting} matches {RULES_FILE}, which no request may change; keep the accesses in a folder");
         self.places().is_source(RULES_FILE, None).then(sentence)
     }
 
     /// The change for a grant without its own change. The error says what the request lacks.
-    pub fn grant(&self, request: &Request) -> Result<GrantChange, String> {
+    pub fn grant(&self, request: &Request) -> Result<GrantChange, InputError> {
         let Some(listing) = &self.listing else {
             if self.path_template == NO_ACCESSES {
-                return Err("the partition keeps no accesses; an operator must first give it places or a path_template".into());
+                return Err(InputError::general(
+                    "the partition keeps no accesses; an operator must first give it places or a path_template",
+                ));
             }
             let path = paths::from_template(&self.path_template, &request.subject, &request.target);
             let file = FileChange { path, content: Some(request.template_file()), base: None };

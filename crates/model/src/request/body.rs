@@ -13,6 +13,7 @@ use super::writes::{Base, FileChange, FileEdit, Writes};
 use super::{OrderOptions, PRIORITY_MAX, REASON_MAX, WrittenIn};
 use crate::decide::route::{NO_TARGET, no_target_in};
 use crate::ids::PartitionKey;
+use crate::input_error::InputError;
 use crate::moment::Span;
 use crate::state::Action;
 use crate::{invisible, paths};
@@ -77,7 +78,7 @@ const MEMBERS: [&str; 19] = [
 
 impl<'j> Body<'j> {
     /// An error means that the text is no JSON object. Errors in single members are added to `problems`.
-    pub fn read(text: &'j str, problems: &mut Vec<String>) -> Result<Self, String> {
+    pub fn read(text: &'j str, problems: &mut Vec<InputError>) -> Result<Self, String> {
         let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a request: {why}"), str::to_owned);
         let Members(members) = serde_json::from_str(text).map_err(unread)?;
         let mut fields = Fields::new("", &MEMBERS, members, problems);
@@ -93,19 +94,24 @@ impl<'j> Body<'j> {
         };
         if let Some(key) = fields.text("partition") {
             if !is_change || body.target_key.as_deref() != Some(NO_TARGET) {
-                fields.problems.push("partition is only for a change without target_key, because a target has its own partition".into());
-            } else if let Some(key) = keep(fields.problems, PartitionKey::parse(key).map_err(|why| why.to_string())) {
+                fields.problems.push(InputError::invalid(
+                    "partition",
+                    "partition is only for a change without target_key, because a target has its own partition",
+                ));
+            } else if let Some(key) = keep(fields.problems, PartitionKey::parse(key).map_err(InputError::from)) {
                 body.target_key = Some(no_target_in(&key));
             }
         }
         body.action = fields.needed("action").and_then(|name| {
             let action = Action::from_name(&name.trim().to_lowercase())
-                .ok_or_else(|| format!("action is {name:?}; send \"grant\", \"revoke\" or \"change\""));
+                .ok_or_else(|| InputError::invalid("action", format!("action is {name:?}; send \"grant\", \"revoke\" or \"change\"")));
             keep(fields.problems, action)
         });
         if let Some(text) = fields.filled("priority") {
             let number = text.get().trim_matches('"').trim().parse();
-            let whole = number.map_err(|_| format!("priority is {:.40}; send a whole number from 0 to {PRIORITY_MAX}", text.get()));
+            let whole = number.map_err(|_| {
+                InputError::invalid("priority", format!("priority is {:.40}; send a whole number from 0 to {PRIORITY_MAX}", text.get()))
+            });
             body.priority = keep(fields.problems, whole).unwrap_or_default();
         }
         body.sequence = fields.whole("sequence", 0..=SEQUENCE_MAX);
@@ -121,9 +127,13 @@ impl<'j> Body<'j> {
         if let Some(Members(attributes)) = fields.filled("attributes").and_then(|text| fields.object("attributes", text)) {
             for (name, value) in attributes {
                 let whole = format!("attributes.{name}");
-                let Some(value) = keep(fields.problems, json::read(&whole, value, NESTING_MAX)) else { continue };
+                let Some(value) =
+                    keep(fields.problems, json::read(&whole, value, NESTING_MAX).map_err(|why| InputError::invalid(&whole, why)))
+                else {
+                    continue;
+                };
                 if body.attributes.insert(name, value).is_some() {
-                    fields.problems.push(format!("{whole} appears twice; send it once"));
+                    fields.problems.push(InputError::invalid(&whole, format!("{whole} appears twice; send it once")));
                 }
             }
         }
@@ -137,18 +147,20 @@ impl<'j> Body<'j> {
             body.change = None;
         }
         if body.action == Some(Action::Change) && fields.given("change").is_none() {
-            fields.problems.push("change is missing; with the action \"change\", it names the files or edits".into());
+            fields
+                .problems
+                .push(InputError::missing("change", "change is missing; with the action \"change\", it names the files or edits"));
         }
         Ok(body)
     }
 
-    pub fn problems_of_reason_and_end(&self) -> Vec<String> {
-        let mut problems: Vec<String> = self.reason.iter().filter_map(|reason| check_reason("reason", reason).err()).collect();
+    pub fn problems_of_reason_and_end(&self) -> Vec<InputError> {
+        let mut problems = InputError::each("reason", self.reason.iter().filter_map(|reason| check_reason("reason", reason).err()));
         if self.break_glass && self.reason.is_none() {
-            problems.push("break_glass needs a reason, which the owners of the target will read".into());
+            problems.push(InputError::invalid("break_glass", "break_glass needs a reason, which the owners of the target will read"));
         }
         if self.duration_s.is_some() && self.expires_at.is_some() {
-            problems.push("expires_at and duration_s both give the end; send one of them".into());
+            problems.push(InputError::invalid("expires_at", "expires_at and duration_s both give the end; send one of them"));
         }
         problems
     }
@@ -159,18 +171,22 @@ struct Fields<'j, 'p> {
     /// The text before the members' names in the problems.
     of: &'static str,
     members: Vec<(String, &'j RawValue)>,
-    problems: &'p mut Vec<String>,
+    problems: &'p mut Vec<InputError>,
 }
 
 impl<'j, 'p> Fields<'j, 'p> {
-    fn new(of: &'static str, known: &[&str], members: Vec<(String, &'j RawValue)>, problems: &'p mut Vec<String>) -> Self {
+    fn new(of: &'static str, known: &[&str], members: Vec<(String, &'j RawValue)>, problems: &'p mut Vec<InputError>) -> Self {
         let parent = of.strip_suffix('.').unwrap_or("a request");
         // If there are more members than this, some of the first ones are wrong in any case. Their problems are enough.
         for (at, (name, _)) in members.iter().enumerate().take(MEMBERS_TOLD) {
+            let field = || format!("{of}{name:.80}");
             if !known.contains(&name.as_str()) {
-                problems.push(format!("{of}{name:.80} is not a member of {parent}; the members are {}", known.join(", ")));
+                problems.push(InputError::unknown(
+                    &field(),
+                    format!("{of}{name:.80} is not a member of {parent}; the members are {}", known.join(", ")),
+                ));
             } else if members[..at].iter().any(|(earlier, _)| earlier == name) {
-                problems.push(format!("{of}{name} appears twice; send it once"));
+                problems.push(InputError::invalid(&field(), format!("{of}{name} appears twice; send it once")));
             }
         }
         Self { of, members, problems }
@@ -194,19 +210,26 @@ impl<'j, 'p> Fields<'j, 'p> {
     fn flag(&mut self, name: &str) -> bool {
         let Some(text) = self.filled(name) else { return false };
         let flag = text.get().trim_matches('"').trim().to_lowercase().parse();
-        keep(self.problems, flag.map_err(|_| format!("{name} is {:.40}; send true or false", text.get()))).unwrap_or_default()
+        keep(self.problems, flag.map_err(|_| InputError::invalid(name, format!("{name} is {:.40}; send true or false", text.get()))))
+            .unwrap_or_default()
     }
 
     fn whole(&mut self, name: &str, range: RangeInclusive<u64>) -> Option<u64> {
         let text = self.filled(name)?;
         let number = text.get().trim_matches('"').trim().parse().ok().filter(|number| range.contains(number));
-        let wrong = || format!("{name} is {:.40}; send a whole number from {} to {}", text.get(), range.start(), range.end());
+        let wrong = || {
+            InputError::invalid(
+                name,
+                format!("{name} is {:.40}; send a whole number from {} to {}", text.get(), range.start(), range.end()),
+            )
+        };
         keep(self.problems, number.ok_or_else(wrong))
     }
 
     fn needed(&mut self, name: &str) -> Option<String> {
         if self.given(name).is_none() {
-            self.problems.push(format!("{}{name} is missing", self.of));
+            let field = format!("{}{name}", self.of);
+            self.problems.push(InputError::missing(&field, format!("{field} is missing")));
         }
         self.text(name)
     }
@@ -222,14 +245,18 @@ impl<'j, 'p> Fields<'j, 'p> {
             // The line and column in this error count from the start of the member, so the problem names only the path.
             let way = why.path().to_string();
             let why = why.into_inner().to_string();
-            format!("{}{name}{}: {}", self.of, way.trim_matches('.'), why.split(" at line ").next().unwrap_or_default())
+            let field = format!("{}{name}{}", self.of, way.trim_matches('.'));
+            InputError::invalid(&field, format!("{field}: {}", why.split(" at line ").next().unwrap_or_default()))
         });
         keep(self.problems, read)
     }
 
     fn read<T: Deserialize<'j>>(&mut self, name: &str, text: &'j RawValue, kind: &str) -> Option<T> {
-        let read = serde_json::from_str(text.get());
-        keep(self.problems, read.map_err(|_| format!("{}{name} is {:.40}; send {kind}", self.of, text.get())))
+        let read = serde_json::from_str(text.get()).map_err(|_| {
+            let field = format!("{}{name}", self.of);
+            InputError::invalid(&field, format!("{field} is {:.40}; send {kind}", text.get()))
+        });
+        keep(self.problems, read)
     }
 }
 
@@ -252,19 +279,19 @@ pub fn check_reason(name: &str, text: &str) -> Result<(), String> {
 }
 
 /// Returns the value, or adds the error to the problems.
-pub(super) fn keep<T>(problems: &mut Vec<String>, value: Result<T, String>) -> Option<T> {
+pub(super) fn keep<T, E>(problems: &mut Vec<E>, value: Result<T, E>) -> Option<T> {
     value.map_err(|why| problems.push(why)).ok()
 }
 
 /// The change in its canonical form. Its files are sorted, so the order in which they are sent does not matter.
-pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>, action: Option<Action>) -> Writes {
+pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>, action: Option<Action>) -> Writes {
     match (&body.files, &body.edits) {
-        (None, None) => problems.push("change has neither files nor edits; omit change, or add one of them".into()),
+        (None, None) => problems.push(InputError::invalid("change", "change has neither files nor edits; omit change, or add one of them")),
         (Some(files), _) if files.is_empty() => {
-            problems.push("change.files is empty; omit change, or name at least one file".into());
+            problems.push(InputError::invalid("change.files", "change.files is empty; omit change, or name at least one file"));
         }
         (_, Some(edits)) if edits.is_empty() => {
-            problems.push("change.edits is empty; omit it, or name at least one entry".into());
+            problems.push(InputError::invalid("change.edits", "change.edits is empty; omit it, or name at least one entry"));
         }
         _ => {}
     }
@@ -272,7 +299,10 @@ pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>, act
     let edits = body.edits.unwrap_or_default();
     for (name, count, most) in [("files", files.len(), FILES_MAX), ("edits", edits.len(), EDITS_MAX)] {
         if count > most {
-            problems.push(format!("change.{name} has {count} items, but a request may have {most}; split it into several requests"));
+            problems.push(InputError::invalid(
+                &format!("change.{name}"),
+                format!("change.{name} has {count} items, but a request may have {most}; split it into several requests"),
+            ));
             return Writes::default();
         }
     }
@@ -284,7 +314,7 @@ pub(super) fn check_change(problems: &mut Vec<String>, body: BodyChange<'_>, act
     writes
 }
 
-fn check_file(problems: &mut Vec<String>, at: usize, file: BodyFile) -> FileChange {
+fn check_file(problems: &mut Vec<InputError>, at: usize, file: BodyFile) -> FileChange {
     let mut own = Vec::new();
     let is_written = file.content.is_some();
     if let Err(why) = paths::check_path(&file.path).and_then(|()| if is_written { paths::check_names(&file.path) } else { Ok(()) }) {
@@ -302,30 +332,31 @@ fn check_file(problems: &mut Vec<String>, at: usize, file: BodyFile) -> FileChan
     if content.is_none() && base == Some(Base::Absent) {
         own.push(format!("file {:?} is to be deleted, but its base says that it is absent", file.path));
     }
-    problems.extend(own.iter().map(|why| format!("change.files[{at}]: {why}")));
+    let name = format!("change.files[{at}]");
+    problems.extend(own.iter().map(|why| InputError::invalid(&name, format!("{name}: {why}"))));
     FileChange { path: file.path, content, base }
 }
 
-fn check_edit(problems: &mut Vec<String>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<FileEdit> {
+fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<FileEdit> {
     let name = format!("change.edits[{at}]");
-    let edit = keep(problems, json::read(&name, edit, NESTING_MAX))?;
-    let file = keep(problems, FileEdit::deserialize(edit).map_err(|why| format!("{name}: {why}")))?;
+    let edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
+    let file = keep(problems, FileEdit::deserialize(edit).map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;
     let mut own = Vec::from_iter(paths::check_path(&file.path).err());
     if action == Some(Action::Change) {
         own.extend(invisible::check_edit(&file.edit).err());
     } else if file.edit.is_only_for_changes() {
         own.push(format!("the edit of {:?} has a format, a selector or anchors that only the action \"change\" may use", file.path));
     }
-    problems.extend(own.iter().map(|why| format!("{name}: {why}")));
+    problems.extend(own.iter().map(|why| InputError::invalid(&name, format!("{name}: {why}"))));
     Some(file)
 }
 
 /// Checks that each file is either written as a whole, and only once, or edited.
-fn check_paths(problems: &mut Vec<String>, writes: &Writes) {
+fn check_paths(problems: &mut Vec<InputError>, writes: &Writes) {
     let mut set = paths::PathSet::default();
     for path in writes.paths() {
         if set.touches(path) {
-            problems.push(format!("file {path:?} is named twice, or lies under another file of the change"));
+            problems.push(InputError::invalid("change", format!("file {path:?} is named twice, or lies under another file of the change")));
         }
         set.insert(path);
     }

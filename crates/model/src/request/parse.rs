@@ -3,6 +3,7 @@
 use super::body::{Body, check_change, keep};
 use super::{Change, NEVER, PRIORITY_MAX, Request, can_expire, limits, text_of};
 use crate::ids::{InvalidId, RequestKey, SubjectId, TargetKey};
+use crate::input_error::InputError;
 use crate::moment::Moment;
 use crate::state::Action;
 
@@ -10,25 +11,38 @@ use crate::state::Action;
 const APPROVAL_REF_MAX: usize = 255;
 
 /// The idempotency key in a body, and the request or its problems.
-type Keyed = (Option<String>, Result<Request, Vec<String>>);
+type Keyed = (Option<String>, Result<Request, Vec<InputError>>);
 
 impl Request {
     /// Reads a body. The error lists everything that is wrong with it, one sentence each.
     pub fn parse(body: &[u8]) -> Result<Self, Vec<String>> {
+        Self::parse_body(body).map_err(|errors| InputError::sentences(&errors))
+    }
+
+    /// As [`Self::parse`], with the code and the field of each mistake.
+    pub fn parse_body(body: &[u8]) -> Result<Self, Vec<InputError>> {
         let (key, request) = Self::read(body)?;
         if key.is_none() {
             return request;
         }
-        let misplaced = "idempotency_key is allowed only in the items of a batch; send it as the header Idempotency-Key".to_owned();
+        let misplaced = InputError::invalid(
+            "idempotency_key",
+            "idempotency_key is allowed only in the items of a batch; send it as the header Idempotency-Key",
+        );
         Err(std::iter::once(misplaced).chain(request.err().into_iter().flatten()).collect())
     }
 
     /// Reads an item of a batch: a body that holds its key.
-    pub fn parse_item(item: &[u8]) -> Result<(RequestKey, Self), Vec<String>> {
+    pub fn parse_item(item: &[u8]) -> Result<(RequestKey, Self), Vec<InputError>> {
         let (key, request) = Self::read(item)?;
         let key = key.map_or_else(
-            || Err("idempotency_key is missing; choose a new one for each request, and send the same one when you repeat it".to_owned()),
-            |text| RequestKey::parse(text).map_err(|why| InvalidId { what: "idempotency_key", ..why }.to_string()),
+            || {
+                Err(InputError::missing(
+                    "idempotency_key",
+                    "idempotency_key is missing; choose a new one for each request, and send the same one when you repeat it",
+                ))
+            },
+            |text| RequestKey::parse(text).map_err(|why| InputError::from(InvalidId { what: "idempotency_key", ..why })),
         );
         match (key, request) {
             (Ok(key), Ok(request)) => Ok((key, request)),
@@ -37,30 +51,34 @@ impl Request {
     }
 
     /// Reads the idempotency key, which is not part of the request, and the request.
-    fn read(body: &[u8]) -> Result<Keyed, Vec<String>> {
-        let text = text_of(body).map_err(|why| vec![why])?;
+    fn read(body: &[u8]) -> Result<Keyed, Vec<InputError>> {
+        let text = text_of(body).map_err(|why| vec![InputError::general(why)])?;
         if text.trim().is_empty() {
-            return Err(vec!["the body is empty; send a JSON object with subject_id, target_key and action".into()]);
+            return Err(vec![InputError::general("the body is empty; send a JSON object with subject_id, target_key and action")]);
         }
         let mut problems = Vec::new();
-        let mut parsed = Body::read(&text, &mut problems).map_err(|why| vec![why])?;
+        let mut parsed = Body::read(&text, &mut problems).map_err(|why| vec![InputError::general(why)])?;
         Ok((parsed.idempotency_key.take(), Self::check(parsed, problems, text.len())))
     }
 
-    fn check(parsed: Body<'_>, mut problems: Vec<String>, bytes: usize) -> Result<Self, Vec<String>> {
+    fn check(parsed: Body<'_>, mut problems: Vec<InputError>, bytes: usize) -> Result<Self, Vec<InputError>> {
         problems.extend(parsed.problems_of_reason_and_end());
-        let subject = parsed.subject_id.and_then(|id| keep(&mut problems, SubjectId::parse(id).map_err(|why| why.to_string())));
-        let target = parsed.target_key.and_then(|key| keep(&mut problems, TargetKey::parse(key).map_err(|why| why.to_string())));
+        let subject = parsed.subject_id.and_then(|id| keep(&mut problems, SubjectId::parse(id).map_err(InputError::from)));
+        let target = parsed.target_key.and_then(|key| keep(&mut problems, TargetKey::parse(key).map_err(InputError::from)));
         let is_endless = parsed.expires_at.as_ref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NEVER));
         let has_end = parsed.expires_at.is_some() && !is_endless || parsed.duration_s.is_some();
         let end = if parsed.duration_s.is_some() { "duration_s" } else { "expires_at" };
         let expires_at = if is_endless { None } else { parsed.expires_at.and_then(|text| keep(&mut problems, moment(&text))) };
         let priority = u8::try_from(parsed.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
         if priority.is_none() {
-            problems.push(format!("priority {} is outside the range 0 to {PRIORITY_MAX}", parsed.priority));
+            problems
+                .push(InputError::invalid("priority", format!("priority {} is outside the range 0 to {PRIORITY_MAX}", parsed.priority)));
         }
         if parsed.approval_ref.as_ref().is_some_and(|text| text.chars().count() > APPROVAL_REF_MAX || text.chars().any(char::is_control)) {
-            problems.push(format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"));
+            problems.push(InputError::invalid(
+                "approval_ref",
+                format!("approval_ref is longer than {APPROVAL_REF_MAX} characters or contains a control character"),
+            ));
         }
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
         let writes = parsed.change.map(|change| check_change(&mut problems, change, parsed.action));
@@ -74,20 +92,24 @@ impl Request {
         if parsed.action == Some(Action::Change) {
             let given = [(end, has_end), ("temporary", parsed.temporary), ("attributes", !parsed.attributes.is_empty())];
             let unused = given.into_iter().filter(|(_, is_given)| *is_given);
-            problems.extend(unused.map(|(name, _)| format!("{name} is for a grant; a change has no access, so leave it out")));
+            problems.extend(
+                unused
+                    .map(|(name, _)| InputError::invalid(name, format!("{name} is for a grant; a change has no access, so leave it out"))),
+            );
         } else if of_change.iter().any(|(_, is_given)| *is_given) && parsed.action.is_some() {
             let unused = of_change.into_iter().filter(|(_, is_given)| *is_given);
-            problems.extend(unused.map(|(name, _)| format!("{name} is only for the action \"change\"")));
+            problems.extend(unused.map(|(name, _)| InputError::invalid(name, format!("{name} is only for the action \"change\""))));
         } else if expires_at.is_some() || parsed.duration_s.is_some() {
             if parsed.action == Some(Action::Revoke) {
-                problems.push(format!("{end} is for a grant; a revoke takes effect when it is merged"));
+                problems.push(InputError::invalid(end, format!("{end} is for a grant; a revoke takes effect when it is merged")));
             } else if let Some(Err(why)) = writes.as_ref().map(can_expire) {
-                problems.push(format!("{end} needs a change that Muster can undo at that time: {}", why.join("; ")));
+                problems
+                    .push(InputError::invalid(end, format!("{end} needs a change that Muster can undo at that time: {}", why.join("; "))));
             }
         }
         let is_temporary = parsed.temporary;
         if is_temporary && !has_end && parsed.action != Some(Action::Change) {
-            problems.push("temporary needs expires_at, the time at which the earlier state returns".into());
+            problems.push(InputError::invalid("temporary", "temporary needs expires_at, the time at which the earlier state returns"));
         }
         if !problems.is_empty() {
             return Err(problems);
@@ -116,19 +138,22 @@ impl Request {
             asked: None,
         };
         if let Some((change, written_in)) = request.change.as_mut().zip(written_in) {
-            change.set_written_in(written_in).map_err(|why| vec![why])?;
+            change.set_written_in(written_in).map_err(|why| vec![InputError::invalid("change.written_in", why)])?;
         }
         if request.change.is_none() && action == Action::Grant {
-            request.bytes = limits::template_bytes(&request).map_err(|why| vec![why])?.max(bytes);
+            request.bytes = limits::template_bytes(&request).map_err(|why| vec![InputError::invalid("attributes", why)])?.max(bytes);
         }
         Ok(request)
     }
 }
 
 /// An empty text does not mean "never": an empty field of a form would otherwise give an access without an end.
-fn moment(text: &str) -> Result<Moment, String> {
+fn moment(text: &str) -> Result<Moment, InputError> {
     if text.trim().is_empty() {
-        return Err("expires_at is empty; omit it for an access without an end, or send a time such as 2027-01-31T09:00:00Z".into());
+        return Err(InputError::invalid(
+            "expires_at",
+            "expires_at is empty; omit it for an access without an end, or send a time such as 2027-01-31T09:00:00Z",
+        ));
     }
-    Moment::parse(text).map_err(|why| format!("expires_at {why}"))
+    Moment::parse(text).map_err(|why| InputError::invalid("expires_at", format!("expires_at {why}")))
 }

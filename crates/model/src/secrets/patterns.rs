@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{InFile, Origin, enters_text};
 use crate::decide::moves::Move;
+use crate::input_error::InputError;
 use crate::rules::Pattern;
 
 const PATTERNS_MAX: usize = 100;
@@ -74,16 +75,20 @@ impl Patterns {
     }
 
     /// One sentence for each mistake. A pattern that matches nothing would leave a secret visible.
-    pub fn problems(&self) -> Vec<String> {
+    pub fn problems(&self) -> Vec<InputError> {
         let mut problems = Vec::new();
         for (setting, list) in [("secret_values", &self.secret), ("plain_values", &self.plain)] {
-            problems.extend(list.iter().filter_map(|text| Some(format!("{setting}: \"{text:.80}\" {}", mistake(text)?))));
+            problems.extend(
+                list.iter().filter_map(|text| Some(InputError::invalid(setting, format!("{setting}: \"{text:.80}\" {}", mistake(text)?)))),
+            );
             if list.len() > PATTERNS_MAX {
-                problems.push(format!("{setting} has {} entries; the limit is {PATTERNS_MAX}", list.len()));
+                problems.push(InputError::invalid(setting, format!("{setting} has {} entries; the limit is {PATTERNS_MAX}", list.len())));
             }
         }
         let in_both = self.plain.iter().filter(|text| self.secret.contains(text));
-        problems.extend(in_both.map(|text| format!("\"{text:.80}\" is in secret_values and in plain_values; remove it from one")));
+        problems.extend(in_both.map(|text| {
+            InputError::invalid("plain_values", format!("\"{text:.80}\" is in secret_values and in plain_values; remove it from one"))
+        }));
         problems
     }
 }

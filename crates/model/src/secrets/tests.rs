@@ -203,7 +203,7 @@ fn patterns_overrule_the_guess() {
         ("pin", "*", "pin", true),
     ] {
         let patterns = patterns(secret, plain);
-        assert_eq!(patterns.problems(), [""; 0]);
+        assert_eq!(patterns.problems(), []);
         let file = patterns.in_file("apps/shop/values.yaml", Origin::Unread);
         assert_eq!(is_secret(&at(place), &json!("x"), file), expected, "{patterns:?} {place}");
     }
@@ -265,7 +265,7 @@ fn a_secret_pattern_follows_moved_files() {
         let moves: Vec<_> = (0..files).map(|number| (format!("a/{number}.yaml"), format!("{folder}/{number}.yaml"))).collect();
         let after = Patterns { secret, plain: Vec::new() }.after_moves(&moves);
         assert_eq!(after.secret[other_patterns..].join(" "), expected);
-        assert_eq!(after.problems(), Vec::<String>::new());
+        assert_eq!(after.problems(), []);
         assert_eq!(after.clone().after_moves(&moves), after);
     }
 }

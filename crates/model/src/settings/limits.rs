@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::input_error::InputError;
+
 macro_rules! limits {
     (@mark $name:ident) => { ", ?" };
     (@list $($part:expr),+) => { concat!($($part),+).split_at(", ".len()).1 };
@@ -30,10 +32,12 @@ macro_rules! limits {
                 vec![$(self.$name),+]
             }
 
-            fn out_of_range(&self) -> Vec<String> {
+            fn out_of_range(&self) -> Vec<InputError> {
                 let mut problems = Vec::new();
                 $(if !($least..=$most).contains(&self.$name) {
-                    problems.push(format!("{} {} is outside the range {} to {}", stringify!($name), self.$name, $least as u64, $most as u64));
+                    let name = stringify!($name);
+                    let sentence = format!("{name} {} is outside the range {} to {}", self.$name, $least as u64, $most as u64);
+                    problems.push(InputError::invalid(name, sentence));
                 })+
                 problems
             }
@@ -109,16 +113,22 @@ impl LimitsWish {
 
 impl Limits {
     /// Everything that is wrong with them, one sentence each.
-    pub fn problems(&self) -> Vec<String> {
+    pub fn problems(&self) -> Vec<InputError> {
         let mut problems = self.out_of_range();
         if self.min_requests > self.max_requests {
-            problems.push(format!("min_requests {} exceeds max_requests {}", self.min_requests, self.max_requests));
+            problems.push(InputError::invalid(
+                "min_requests",
+                format!("min_requests {} exceeds max_requests {}", self.min_requests, self.max_requests),
+            ));
         }
         let least = least_content_attempts(self.max_requests);
         if self.content_attempts < least {
-            problems.push(format!(
-                "content_attempts {} is too small to find one bad request among {}; give at least {least}, or omit it",
-                self.content_attempts, self.max_requests
+            problems.push(InputError::invalid(
+                "content_attempts",
+                format!(
+                    "content_attempts {} is too small to find one bad request among {}; give at least {least}, or omit it",
+                    self.content_attempts, self.max_requests
+                ),
             ));
         }
         problems
@@ -137,12 +147,12 @@ mod tests {
 
     #[test]
     fn defaults_are_valid_and_an_omitted_limit_keeps_its_value() {
-        assert_eq!(Limits::default().problems(), Vec::<String>::new());
+        assert_eq!(Limits::default().problems(), []);
         let base = Limits { max_wait_s: 7, ..Limits::default() };
         let wish = LimitsWish { max_requests: Some(1_000), ..LimitsWish::default() };
         let limits = wish.over(&base);
         assert_eq!((limits.max_wait_s, limits.content_attempts), (7, 11));
-        assert_eq!(limits.problems(), Vec::<String>::new());
+        assert_eq!(limits.problems(), []);
     }
 
     #[test]
@@ -156,7 +166,7 @@ mod tests {
         };
         let problems = wish.over(&Limits::default()).problems();
         for name in ["max_requests 0", "max_bytes 1", "content_attempts 0", "total_s 2592001", "min_requests 1 exceeds"] {
-            assert!(problems.iter().any(|problem| problem.starts_with(name)), "{name}: {problems:?}");
+            assert!(problems.iter().any(|problem| problem.sentence.starts_with(name)), "{name}: {problems:?}");
         }
     }
 }

@@ -13,6 +13,7 @@ use lists::{wrong_generated, wrong_labels, wrong_no_access, wrong_reviewers};
 
 use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
+use crate::input_error::InputError;
 use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
 use crate::portable;
 use crate::secrets::Patterns;
@@ -102,6 +103,11 @@ impl Settings {
 impl PartitionWish {
     /// The resulting settings. The error lists all problems, one sentence each.
     pub fn over(&self, current: Option<&Settings>) -> Result<Settings, Vec<String>> {
+        self.checked_over(current).map_err(|errors| InputError::sentences(&errors))
+    }
+
+    /// As [`Self::over`], with the code and the field of each mistake.
+    pub fn checked_over(&self, current: Option<&Settings>) -> Result<Settings, Vec<InputError>> {
         let mut problems = Vec::new();
         let project = needed(&mut problems, "project", &self.project, current.map(|now| &now.project));
         let target_branch = needed(&mut problems, "target_branch", &self.target_branch, current.map(|now| &now.target_branch));
@@ -114,44 +120,50 @@ impl PartitionWish {
             .filter(|known| spare.is_none() || wrong_template(known, allowed_prefixes.as_deref().unwrap_or_default()).is_empty());
         let path_template = self.path_template.as_ref().or(known).or(spare.as_ref()).map_or(NO_ACCESSES, String::as_str).to_owned();
         let limits = self.limits.over(&current.map_or_else(Limits::default, |now| now.limits));
-        problems.extend(project.as_deref().and_then(wrong_project));
-        problems.extend(target_branch.as_deref().and_then(wrong_branch));
-        problems.extend(allowed_prefixes.as_deref().map(wrong_prefixes).unwrap_or_default());
+        problems.extend(InputError::each("project", project.as_deref().and_then(wrong_project)));
+        problems.extend(InputError::each("target_branch", target_branch.as_deref().and_then(wrong_branch)));
+        problems.extend(InputError::each("allowed_prefixes", allowed_prefixes.as_deref().map(wrong_prefixes).unwrap_or_default()));
         if let Some(template) = Some(&path_template).filter(|template| *template != NO_ACCESSES) {
             let prefixes = if spare.as_ref() == Some(template) { None } else { allowed_prefixes.as_deref() };
-            problems.extend(wrong_template(template, prefixes.unwrap_or_default()));
+            problems.extend(InputError::each("path_template", wrong_template(template, prefixes.unwrap_or_default())));
             if current.is_none_or(|now| now.path_template != *template) {
-                problems.extend(portable::check(&template.replace(['{', '}'], "")).map_err(|why| format!("path_template: {why}")).err());
+                problems.extend(InputError::each(
+                    "path_template",
+                    portable::check(&template.replace(['{', '}'], "")).map_err(|why| format!("path_template: {why}")).err(),
+                ));
             }
         }
         let message_template = match &self.message_template {
             Some(template) => Some(template.clone()).filter(|template| !template.is_empty()),
             None => current.and_then(|now| now.message_template.clone()),
         };
-        problems.extend(message_template.as_deref().map(message::problems).unwrap_or_default());
+        problems.extend(InputError::each("message_template", message_template.as_deref().map(message::problems).unwrap_or_default()));
         if let Some(listing) = &listing {
-            problems.extend(listing.problems(allowed_prefixes.as_deref().unwrap_or_default()));
+            problems.extend(InputError::each(listing.form.name(), listing.problems(allowed_prefixes.as_deref().unwrap_or_default())));
         }
         let no_access = self.no_access.as_ref().or(current.map(|now| &now.no_access)).cloned().unwrap_or_default();
-        problems.extend(wrong_no_access(&no_access));
+        problems.extend(InputError::each("no_access", wrong_no_access(&no_access)));
         let secrets = self.secrets_over(current.map_or(Patterns::NONE, |now| &now.secrets));
         problems.extend(secrets.problems());
         let required_checks = self.required_checks.clone().unwrap_or_else(|| current.and_then(|now| now.required_checks.clone()));
-        problems.extend(required_checks.as_deref().and_then(wrong_checks));
+        problems.extend(InputError::each("required_checks", required_checks.as_deref().and_then(wrong_checks)));
         let labels = self.labels.as_ref().or(current.map(|now| &now.labels)).cloned().unwrap_or_default();
         let reviewers = self.reviewers.as_ref().or(current.map(|now| &now.reviewers)).cloned().unwrap_or_default();
         let generated_paths = self.generated_paths.as_ref().or(current.map(|now| &now.generated_paths)).cloned().unwrap_or_default();
         let apply_checks = self.apply_checks.as_ref().or(current.map(|now| &now.apply_checks)).cloned().unwrap_or_default();
-        problems.extend(wrong_apply_checks(&apply_checks));
-        problems.extend(wrong_labels(&labels));
-        problems.extend(wrong_reviewers(&reviewers));
+        problems.extend(InputError::each("apply_checks", wrong_apply_checks(&apply_checks)));
+        problems.extend(InputError::each("labels", wrong_labels(&labels)));
+        problems.extend(InputError::each("reviewers", wrong_reviewers(&reviewers)));
         if !generated_paths.is_empty() {
-            problems.extend(wrong_generated(&generated_paths, &Layout { path_template: path_template.clone(), listing: listing.clone() }));
+            problems.extend(InputError::each(
+                "generated_paths",
+                wrong_generated(&generated_paths, &Layout { path_template: path_template.clone(), listing: listing.clone() }),
+            ));
         }
         let freeze = self.freeze.over(current.map(|now| &now.freeze), &mut problems);
         problems.extend(limits.problems());
         if self.project_id == Some(0) {
-            problems.push("project_id 0 is not a valid project id".into());
+            problems.push(InputError::invalid("project_id", "project_id 0 is not a valid project id"));
         }
         match (project, target_branch, allowed_prefixes) {
             (Some(project), Some(target_branch), Some(allowed_prefixes)) if problems.is_empty() => {
@@ -188,10 +200,13 @@ impl PartitionWish {
         Patterns { secret, plain: self.plain_values.as_ref().unwrap_or(&current.plain).clone() }
     }
 
-    fn listing(&self, current: Option<&Listing>, problems: &mut Vec<String>) -> Option<Listing> {
+    fn listing(&self, current: Option<&Listing>, problems: &mut Vec<InputError>) -> Option<Listing> {
         match (&self.places, &self.entry_template, &self.path_template) {
             (Some(Some(places)), Some(Some(_)), _) => {
-                problems.push("give either places or entry_template; an entry_template is a list of one place".into());
+                problems.push(InputError::invalid(
+                    "entry_template",
+                    "give either places or entry_template; an entry_template is a list of one place",
+                ));
                 Some(places.clone())
             }
             (Some(Some(listing)), ..) | (_, Some(Some(listing)), _) => Some(listing.clone()),
@@ -211,10 +226,10 @@ fn spare_template(prefixes: &[String]) -> String {
 }
 
 /// The new value, else the present one, else a problem.
-fn needed<T: Clone>(problems: &mut Vec<String>, name: &str, wish: &Option<T>, now: Option<&T>) -> Option<T> {
+fn needed<T: Clone>(problems: &mut Vec<InputError>, name: &str, wish: &Option<T>, now: Option<&T>) -> Option<T> {
     let value = wish.as_ref().or(now).cloned();
     if value.is_none() {
-        problems.push(format!("{name} is missing; a new partition needs it"));
+        problems.push(InputError::missing(name, format!("{name} is missing; a new partition needs it")));
     }
     value
 }

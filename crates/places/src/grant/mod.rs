@@ -105,7 +105,7 @@ impl<'s> Survey<'s> {
                     kept.entry(&cell.name).or_insert_with(|| "".into());
                 }
                 kept.retain(|name, _| !attributes.contains_key(name));
-                let offers = self.places.offers(access, &wanted, &kept);
+                let offers = self.places.offers(access, &wanted, &kept).map_err(String::from);
                 let offers = offers.map_err(|why| self.wrong_role(access, wanted.get(ROLE)).unwrap_or(why));
                 let needs_role = entries.is_empty() && !attributes.contains_key(ROLE);
                 let offers = if needs_role { self.offers_without_role(access, offers, &wanted, &kept) } else { offers }?;
@@ -166,7 +166,7 @@ impl<'s> Survey<'s> {
         let mut kept = given.clone();
         kept.retain(|name, value| name != ROLE && !value.is_null());
         let wanted = Attributes::new();
-        let plain = self.places.offers(access, &wanted, &kept).and_then(|mut offers| {
+        let plain = self.places.offers(access, &wanted, &kept).map_err(String::from).and_then(|mut offers| {
             offers.retain(|offer| !offer.place.requires_own_target());
             if offers.is_empty() { Err(format!("no place has the plain members of {:?}", access.target)) } else { Ok(offers) }
         });

@@ -62,7 +62,7 @@ impl<'s> Survey<'s> {
         named.retain(|role| self.places.places().any(|place| !place.requires_own_target() && place.roles().contains(role)));
         let is_only = named.len() == 1 && !is_open && !is_optional && self.broken_file(access).is_none();
         let role = named.into_iter().find(|role| is_only || is_member(role));
-        match role.map(|role| self.places.offers_as(access, role, wanted, kept)) {
+        match role.map(|role| self.places.offers_as(access, role, wanted, kept).map_err(String::from)) {
             Some(offers) if !is_optional || has_list(&offers) => offers,
             _ => plain,
         }

@@ -41,7 +41,8 @@ fn the_name_identifies_an_object_of_an_entry_template() {
     let value = json!({ "user": "{subject_id}", "role": "{attributes.role}", "note": "level {attributes.level}", "by": "muster" });
     let text = "m:\n- user: Ann\n  role: [a]\n  note: level 3 # May\n  by: muster\n- user: ben\n";
     let mut files = of(json!({ "path": "{target_key}.yaml", "at": ["m"], "value": value }), &[("db.yaml", text)]);
-    let check = |attributes: Value| files.places.check_grant(&revoke("ann", "db").access, attributes.as_object().unwrap());
+    let check =
+        |attributes: Value| files.places.check_grant(&revoke("ann", "db").access, attributes.as_object().unwrap()).map_err(String::from);
     assert_eq!(check(json!({ "role": "a", "level": 3, "by": "muster", "x": null })), Ok(()));
     assert!(check(json!({ "level": 3 })).unwrap_err().starts_with("attributes.role is missing; the partition"));
     assert!(check(json!({ "role": "a", "level": [3] })).unwrap_err().starts_with("attributes.level is not a text"));

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use adapters::Request;
 use api::reviews::{DECIDED_MAX, Decided, DecidedAccess, NewDecisions};
 use model::ids::{OperationId, SubjectId, TargetKey};
+use model::input_error::InputError;
 use model::request::{BODY_BYTES_MAX, check_reason, text_of};
 use model::state::ReviewVerdict;
 use shared::read::standing::LOCKED_OUT;
@@ -61,27 +62,29 @@ fn refusal(outcome: &ReviewOutcome) -> Option<&str> {
 }
 
 /// The verdict, the accesses and the comment.
-fn parse(body: &[u8]) -> Result<(ReviewVerdict, Vec<Seen>, Option<String>), Vec<String>> {
-    let text = text_of(body).map_err(|why| vec![why])?;
+fn parse(body: &[u8]) -> Result<(ReviewVerdict, Vec<Seen>, Option<String>), Vec<InputError>> {
+    let text = text_of(body).map_err(|why| vec![InputError::general(why)])?;
     // serde would also read a list as the members in their order.
     if !text.trim_start().starts_with('{') {
-        return Err(vec![format!("the body is not a JSON object; {FORM}")]);
+        return Err(vec![InputError::general(format!("the body is not a JSON object; {FORM}"))]);
     }
-    let sent: NewDecisions = serde_json::from_str(&text).map_err(|why| vec![format!("the body is not a decision: {why}; {FORM}")])?;
+    let sent: NewDecisions =
+        serde_json::from_str(&text).map_err(|why| vec![InputError::general(format!("the body is not a decision: {why}; {FORM}"))])?;
     let comment = sent.comment.as_deref().unwrap_or_default().trim();
-    let mut errors = Vec::from_iter(check_reason("comment", comment).err());
+    let mut errors = Vec::from_iter(check_reason("comment", comment).err().map(|why| InputError::invalid("comment", why)));
     if !(1..=DECIDED_MAX).contains(&sent.accesses.len()) {
-        errors.push(format!("accesses has {} items, and must have 1 to {DECIDED_MAX}", sent.accesses.len()));
+        errors
+            .push(InputError::invalid("accesses", format!("accesses has {} items, and must have 1 to {DECIDED_MAX}", sent.accesses.len())));
     }
     let mut accesses = Vec::new();
     let mut named = BTreeSet::new();
     for one in sent.accesses {
         match (SubjectId::parse(one.subject_id), TargetKey::parse(one.target_key)) {
             (Ok(subject), Ok(target)) if !named.insert((subject.clone(), target.clone())) => {
-                errors.push(format!("the access of {subject} to {target} appears more than once"));
+                errors.push(InputError::invalid("accesses", format!("the access of {subject} to {target} appears more than once")));
             }
             (Ok(subject), Ok(target)) => accesses.push(Seen { subject, target, version: one.version, id: OperationId::new() }),
-            (Err(why), _) | (_, Err(why)) => errors.push(why.to_string()),
+            (Err(why), _) | (_, Err(why)) => errors.push(why.into()),
         }
     }
     if !errors.is_empty() {

@@ -6,6 +6,7 @@ use adapters::Request;
 use api::deploys::{ChangedValue, HistoryEntry, HistoryPage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
+use model::input_error::InputError;
 use model::state::ApplyStatus;
 use serde_json::Value;
 use shared::StoreError;
@@ -29,7 +30,9 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
     let skipped = cursor(&mut query);
     let limit = query.limit() as usize;
     query.end()?;
-    let file = file.ok_or_else(|| problems::invalid(vec!["the query parameter path is missing".to_owned()]))?;
+    let file = file.ok_or_else(|| {
+        problems::invalid(vec![InputError::missing("path", "the query parameter path is missing").called("the query parameter path")])
+    })?;
     let store = &state.store;
     let sight = Sight::of(state, caller).await?;
     let branches = Branches::read(store).await.map_err(problems::store)?;

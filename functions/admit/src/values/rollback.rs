@@ -7,6 +7,7 @@ use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::rollback::{self, Obstacle, Step, values_of};
 use model::ids::{OperationId, RequestKey, TargetKey};
+use model::input_error::InputError;
 use model::request::{Change, FileEdit, WrittenIn, subject};
 use serde_json::json;
 use shared::read::values::{self as read, Branches, rollbacks};
@@ -64,7 +65,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
             planned(&steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
         }
-        _ => Err(problems::invalid(vec!["the query needs either path or request, and only path allows to".to_owned()])),
+        _ => Err(problems::invalid(vec![InputError::general("the query needs either path or request, and only path allows to")])),
     }
 }
 

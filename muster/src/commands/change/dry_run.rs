@@ -39,7 +39,7 @@ pub(super) async fn show(
     }
     let body = addressed(body, &to);
     let sent = serde_json::to_vec(&edits::AsWritten(&json!(body))).unwrap_or_default();
-    Request::parse(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
+    Request::parse_body(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
     show_dry_run(&body, &to.label, asked, diff, &notes, screen);
     Ok(())
 }

@@ -6,6 +6,7 @@ use api::admissions::NewRequest;
 use api::named::Named;
 use clap::ValueEnum;
 use edits::folded;
+use model::input_error::InputError;
 use model::request::{REASON_MAX, Request};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -119,11 +120,13 @@ fn row(sheet: &Sheet, line: &Line, action: Option<Action>, order: Option<Order>)
         let needed = [("person", row.subject_id.is_empty()), ("target", row.target_key.is_empty()), ("action", row.action.is_none())];
         problems.extend(needed.iter().filter(|(_, is_missing)| *is_missing).map(|(name, _)| format!("the {name} is missing")));
     }
-    if problems.is_empty() {
-        problems = complete(&mut row).err().unwrap_or_default();
+    if problems.is_empty()
+        && let Err(errors) = complete(&mut row)
+    {
+        problems.push(options::mistakes(&errors, options::OF_ROWS));
     }
     if !problems.is_empty() {
-        row.ends(Outcome::Failed, options::mistakes(&problems, options::OF_ROWS));
+        row.ends(Outcome::Failed, problems.join("; "));
     }
     row
 }
@@ -197,12 +200,14 @@ fn action_of(cell: &str) -> Option<Action> {
 }
 
 /// Completes the body, and checks it as the server does.
-fn complete(row: &mut Row) -> Result<(), Vec<String>> {
+fn complete(row: &mut Row) -> Result<(), Vec<InputError>> {
     // A revoke ends the access in any role.
     if row.action == Some(Action::Revoke) {
         row.attributes.clear();
         if row.expires_at.take().is_some_and(|end| end != "never") {
-            return Err(vec!["a revoke takes effect at once, so it cannot have an end; to end the access later, write grant".to_owned()]);
+            return Err(vec![InputError::general(
+                "a revoke takes effect at once, so it cannot have an end; to end the access later, write grant",
+            )]);
         }
     }
     row.body.subject_id.clone_from(&row.subject_id);
@@ -210,7 +215,7 @@ fn complete(row: &mut Row) -> Result<(), Vec<String>> {
     row.body.action = row.action.map(|action| Named::Known(action.into())).unwrap_or_default();
     row.body.attributes.clone_from(&row.attributes);
     row.body.expires_at.clone_from(&row.expires_at);
-    Request::parse(json!(row.body).to_string().as_bytes()).map(drop)
+    Request::parse_body(json!(row.body).to_string().as_bytes()).map(drop)
 }
 
 #[cfg(test)]

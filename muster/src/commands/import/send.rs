@@ -124,7 +124,7 @@ fn detail(result: &RowAnswer) -> String {
     if problem.errors.is_empty() {
         problem.detail.clone().unwrap_or_default()
     } else {
-        options::mistakes(&problem.errors, options::OF_ROWS)
+        options::mistakes(&api::problems::input_errors(&problem.errors, &problem.mistakes), options::OF_ROWS)
     }
 }
 

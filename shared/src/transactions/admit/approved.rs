@@ -63,6 +63,7 @@ pub(super) fn because(refusal: AdmitOutcome) -> String {
     match refusal {
         AdmitOutcome::SeatsExhausted { capacity, used } => format!("the target has {capacity} seats, and {used} are used"),
         AdmitOutcome::PathRefused { problems } => problems.join("; "),
+        AdmitOutcome::FieldRefused { sentence, .. } => sentence,
         AdmitOutcome::StaleSequence { operation, .. } => format!("the later change {operation} has set its places"),
         AdmitOutcome::PartlyLate { operation, .. } => {
             format!("the later change {operation} has landed, and the rest of this one cannot land alone")

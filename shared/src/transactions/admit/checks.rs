@@ -8,6 +8,7 @@ use model::decide::belongs::others_paths;
 use model::decide::route::{NO_TARGET, partition_in};
 use model::decide::wanted::path_problems;
 use model::ids::PartitionKey;
+use model::input_error::InputError;
 use model::request::{Change, PathRow, Request, Writes};
 use model::state::Action;
 
@@ -130,6 +131,13 @@ fn refused(problems: Vec<String>) -> AdmitOutcome {
     AdmitOutcome::PathRefused { problems }
 }
 
+fn refused_input(InputError { code, field, sentence, .. }: InputError) -> AdmitOutcome {
+    match field {
+        Some(field) => AdmitOutcome::FieldRefused { code, field, sentence },
+        None => refused(vec![sentence]),
+    }
+}
+
 fn path_rows(change: &Change, partition: &Partition) -> Vec<PathRow> {
     change.path_rows(|path| partition.layout.has_entries_in(path))
 }
@@ -140,7 +148,7 @@ fn within_limits(member: &Member, key: &PartitionKey, partition: &Partition, sta
     let most = partition.priority_max;
     if priority > most {
         let problem = format!("priority {priority} is for operators; in this partition a caller may give 0 to {most}");
-        return Err(refused(vec![problem]));
+        return Err(refused_input(InputError::invalid("priority", problem)));
     }
     let waiting = state.backlogs.get(&(member.principal.clone(), key.clone())).map_or(0, |backlog| backlog.waiting);
     if member.request.action != Action::Revoke && waiting >= partition.waiting_max {

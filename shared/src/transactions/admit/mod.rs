@@ -28,6 +28,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
+use model::input_error::MistakeCode;
 use model::request::Request;
 use model::rules::Identity;
 use model::state::{AccessStatus, OperationStatus, ProposalStatus};
@@ -189,6 +190,8 @@ outcomes! {
         /// `expires_at` has passed, by the database's clock.
         ExpiresInThePast = "expires_in_the_past",
         PathRefused { problems: Vec<String> } = "path_refused",
+        /// The partition does not accept a member of the request. Logs and metrics count it together with `PathRefused`.
+        FieldRefused { code: MistakeCode, field: String, sentence: String } = "path_refused",
         /// Other transactions changed the state at each attempt.
         Preempted = "preempted",
         /// An earlier COMMIT has no answer and may still take effect: send the same key again later to find out.

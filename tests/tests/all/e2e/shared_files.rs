@@ -64,6 +64,7 @@ async fn message_of(journey: &Journey, operation: &OperationId) -> String {
 async fn refusal_of(journey: &Journey, request: Request) -> String {
     match journey.world.run(&admit(request)).await {
         AdmitOutcome::PathRefused { problems } => problems.join("; "),
+        AdmitOutcome::FieldRefused { sentence, .. } => sentence,
         other => panic!("{other:?}"),
     }
 }

@@ -38,9 +38,8 @@ async fn a_file_with_a_literal_name_is_adopted_and_revoked() {
 async fn an_unknown_role_is_refused_with_the_known_roles() {
     let journey = with_places(teams(), &[(CORE, "reader: []\n")]).await;
     let outcome = journey.world.run(&admit(with_role("ann", "core", "owner"))).await;
-    assert!(
-        matches!(&outcome, AdmitOutcome::PathRefused { problems } if ["reader", "admin"].iter().all(|role| problems[0].contains(role)))
-    );
+    assert!(matches!(&outcome, AdmitOutcome::FieldRefused { field, sentence, .. }
+            if field == "attributes.role" && ["reader", "admin"].iter().all(|role| sentence.contains(role))));
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! How `ops` confirms a breach, and how it reads the fields of an event.
 
 use model::ids::{BatchId, PartitionKey};
+use model::input_error::InputError;
 use ops::{Breaches, Fields, seen_twice};
 use serde_json::{Value, json};
 
@@ -28,7 +29,7 @@ fn every_wrong_field_is_named() {
     assert_eq!(event.needed_id("partition", PartitionKey::parse), None);
     assert_eq!((event.number("max_bytes"), event.texts("allowed_prefixes")), (None, None));
     assert_eq!(event.needed_batch(), None);
-    let problems = event.end(vec!["one more".into()]);
+    let problems = event.end(vec![InputError::general("one more")]);
     assert_eq!(problems.len(), 9, "{problems:#?}");
 }
 
@@ -40,5 +41,5 @@ fn null_counts_as_missing_except_in_capacity() {
     assert_eq!(event.number_or_null("capacity"), Some(None));
     assert_eq!(event.number_or_null("capacity"), None);
     assert_eq!(event.batch(), Some(BatchId(12)));
-    assert_eq!(event.end(Vec::new()), Vec::<String>::new());
+    assert_eq!(event.end(Vec::new()), []);
 }

@@ -2,10 +2,11 @@
 
 use model::decide::wanted::base_on_own_files;
 use model::ids::Principal;
+use model::input_error::InputError;
 use model::request::{Change, Earlier, GrantChange, can_expire, is_same, replace};
 use model::state::AccessStatus;
 
-use super::{Routed, refused};
+use super::{Routed, refused, refused_input};
 use crate::transactions::admit::decide::{Admitted, holds_seat};
 use crate::transactions::admit::stored_state::{Access, Partition, Seats};
 use crate::transactions::admit::{AdmitOutcome, Member};
@@ -32,7 +33,7 @@ pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Re
     }
     let mut grant = match own {
         Some(own) => own.clone(),
-        None => by_layout(&routed, partition).map_err(|why| refused(vec![why]))?,
+        None => by_layout(&routed, partition).map_err(refused_input)?,
     };
     grant.is_temporary |= request.is_temporary;
     match access {
@@ -46,7 +47,7 @@ pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Re
 }
 
 /// The change of a grant without its own change. The error says what the request lacks.
-fn by_layout(routed: &Routed<'_, '_>, Partition { layout, .. }: &Partition) -> Result<GrantChange, String> {
+fn by_layout(routed: &Routed<'_, '_>, Partition { layout, .. }: &Partition) -> Result<GrantChange, InputError> {
     let request = &routed.member.request;
     if layout.listing.is_some() && routed.access.is_some_and(Access::is_changeable) {
         layout.places().check_change(&request.access(), &request.attributes)?;

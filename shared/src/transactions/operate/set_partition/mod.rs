@@ -1,7 +1,7 @@
 //! Creates or changes a partition. Only this transaction and [`SplitPartition`] create one.
 //!
 //! Guard: the row is in the version read under the gates of its branch, or absent. Its folders overlap no others there.
-//! Refusals: `Invalid`, `Sibling`, `BatchActive`, `StillInUse`.
+//! Refusals: `Invalid`, `UnfitSetting`, `Sibling`, `BatchActive`, `StillInUse`.
 //! Locks, in house order: gates, rules, audit. Closing a partition also locks its targets, moving it to another project its batches, and
 //! taking over a folder its requests. A move also locks marks and values.
 
@@ -15,6 +15,7 @@ mod split;
 use std::collections::BTreeSet;
 
 use model::ids::{BatchId, PartitionKey};
+use model::input_error::InputError;
 use model::layout::Listing;
 use model::paths::overlap;
 use model::secrets::Patterns;
@@ -51,6 +52,9 @@ pub enum PartitionRefusal {
     /// Everything that is wrong with the settings, one sentence each.
     #[error("{}", .0.join("; "))]
     Invalid(Vec<String>),
+    /// A setting is valid, but does not fit the stored state.
+    #[error("{}", .0.sentence)]
+    UnfitSetting(InputError),
     /// Why the settings conflict with another partition on the branch.
     #[error("{0}")]
     Sibling(String),
@@ -252,10 +256,10 @@ impl SetPartition {
         let has_rules = own_rules || branch_rules || self.awaits_rules(current, siblings);
         if self.wish.require_rules && !has_rules {
             let why = "require_rules: this branch already works without rules; `muster rules on` turns them on";
-            return Ok(Some(PartitionRefusal::Invalid(vec![why.into()])));
+            return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid("require_rules", why))));
         }
         if has_rules && let Some(conflict) = settings.layout().conflict_with_rules() {
-            return Ok(Some(PartitionRefusal::Invalid(vec![conflict])));
+            return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid(settings.layout().setting(), conflict))));
         }
         let Some(now) = current.map(|now| &now.settings) else { return Ok(None) };
         if own_rules && !branch_rules && moves(now, settings) {
@@ -302,7 +306,7 @@ fn position(stored: Option<&Partition>, settings: &Settings, siblings: &[Partiti
 /// The targets of a removed partition still lead changes to the other partitions of its branch. They must not lead to another branch.
 fn against_reuse(removed: &Partition, settings: &Settings, old_branch: &[Partition]) -> Option<PartitionRefusal> {
     if settings.closed {
-        return Some(PartitionRefusal::Invalid(vec!["closed: this partition is removed".into()]));
+        return Some(PartitionRefusal::UnfitSetting(InputError::invalid("closed", "closed: this partition is removed")));
     }
     let other = &old_branch.iter().find(|one| !one.is_removed && !have_one_branch(&one.settings, settings))?.key;
     Some(PartitionRefusal::Sibling(format!(

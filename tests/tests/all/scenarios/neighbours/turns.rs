@@ -59,7 +59,7 @@ async fn a_partition_limits_waiting_requests_and_priority_per_caller() {
     world.admitted(grant("leaver", "db")).await;
     let _ = next_round(&world, "round-1").await;
     world.sql("UPDATE merge_partition SET waiting_max = 2, priority_max = 3", ()).await;
-    assert!(matches!(world.run(&by("ann", urgent("a0"))).await, AdmitOutcome::PathRefused { .. }));
+    assert!(matches!(world.run(&by("ann", urgent("a0"))).await, AdmitOutcome::FieldRefused { field, .. } if field == "priority"));
     for (subject, is_taken) in [("a1", true), ("a2", true), ("a3", false)] {
         let outcome = world.run(&by("ann", grant(subject, "db"))).await;
         assert_eq!(outcome == AdmitOutcome::TooManyWaiting { waiting_max: 2 }, !is_taken, "{subject}: {outcome:?}");
