@@ -122,7 +122,7 @@ review-races: ## Race a code owner's objection against the merge on a real Gitea
 storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 60 incidents; a quarter of an hour
 	@$(MUSTER) tools nextest
 	@rm -f .muster/storm.txt
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^storm::.*at_full_size$$/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^stress::storm::.*at_full_size$$/)'
 	@cat .muster/storm.txt
 
 SWEEPS ?= fault_sweep|killed|interleavings
@@ -137,7 +137,7 @@ crowd: ## Test thousands of requests for one file, also while people edit it by 
 soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@$(MUSTER) tools nextest
 	@rm -f .muster/soak.txt
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=model::soak)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=stress::model::soak)'
 	@cat .muster/soak.txt
 
 # SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories. docs/internals/HISTORIES.md has more settings.
@@ -146,7 +146,7 @@ histories: ## Let a random team use the real program, and judge it by the manual
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^plans::/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^database::plans::/)'
 
 # This takes half an hour, with one build of a copy. ARGS='S-claim' runs only the mutants whose ids begin with S-claim.
 mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check that tests fail
@@ -199,7 +199,7 @@ bench-edits: ## Time 1,000 edits of a 2 MB file, by format
 	@cargo test --quiet --profile bench-run --package edits --test editor -- --ignored --nocapture
 
 # ARGS=--quick is a short trial. ARGS=--counts omits the times, and ARGS='--ended 100000 --waiting 10000' takes them with fewer requests.
-GROWTH_TIMES = + test(=growth::table::ratios) + test(/^values::recording::slow::/)
+GROWTH_TIMES = + test(=database::growth::table::ratios) + test(/^values::recording::slow::/)
 bench-growth: ## Count calls, rows and statements against their goals, and time rounds and audits behind a million requests; an hour
 	@$(MUSTER) tools nextest
 	@: > .muster/growth.txt

@@ -9,12 +9,12 @@
     - says: "I1. At most one batch of a partition is active, RUNNING or BLOCKED."
       how: "`active_slot` is generated from the status, and is unique for each partition. So a second active batch is a duplicate key"
       by: [uk_active_slot, claim]
-      tests: ["schema_keys::a_partition_has_at_most_one_active_batch", "claim_races::the_unique_key_allows_one_batch_even_without_the_gate", "claim_races::one_of_64_simultaneous_triggers_claims_in_each_round"]
+      tests: ["database::schema_keys::a_partition_has_at_most_one_active_batch", "claim::races::the_unique_key_allows_one_batch_even_without_the_gate", "claim::races::one_of_64_simultaneous_triggers_claims_in_each_round"]
       mutants: [S-claim-gate, S-claim-slot-holder]
     - says: "I2. A request is claimed by at most one batch."
       how: "a claim takes a row only while its `batch_id` is NULL, and must change as many rows as it has read"
       by: [claim]
-      tests: ["claim_races::a_row_claimed_after_the_read_is_not_taken_again", "claim_races::a_request_withdrawn_after_the_read_is_not_claimed"]
+      tests: ["claim::races::a_row_claimed_after_the_read_is_not_taken_again", "claim::races::a_request_withdrawn_after_the_read_is_not_claimed"]
       mutants: [S-claim-row-unclaimed, S-claim-operation-waiting, R-claim-rows-count, R-claim-operations-count]
     - says: "I3. No batch, claim or settlement blocks an admission."
       how: "READ COMMITTED; a write finds its rows by primary keys that were read before; a requeue updates its row; a settlement locks the target last"
@@ -24,27 +24,27 @@
     - says: "I4. A request that is submitted repeatedly is admitted once."
       how: "principal and idempotency key are the primary key of a row with the request's hash; an admission is one transaction"
       by: [admit]
-      tests: ["admit_races::one_of_64_requests_with_the_same_key_is_admitted", "admit_races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed"]
+      tests: ["admit::races::one_of_64_requests_with_the_same_key_is_admitted", "admit::races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed"]
       mutants: [R-admit-hash, S-admit-key-principal]
     - says: "A review confirms only the access that its reviewer saw, and never the reviewer's own."
       how: "the decision raises the version that the reviewer saw; a CHECK compares reviewer and subject"
       by: [review]
-      tests: ["reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "reviews::guards::slow::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
+      tests: ["access::reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen", "access::reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read", "access::reviews::guards::slow::two_hundred_races_of_keep_and_a_new_role_confirm_only_what_was_seen"]
       mutants: [S-review-version, S-review-names, S-review-underway]
     - says: "The list of accesses at a past moment has the persons and roles that Git had after the last settlement."
       how: "a merged grant counts until its access ends or a new grant starts it again; the purge keeps its role"
       by: [purge_contents]
-      tests: ["places::slow::moments::the_list_of_each_past_moment_is_what_git_had", "accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
+      tests: ["places::slow::moments::the_list_of_each_past_moment_is_what_git_had", "access::accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access"]
       mutants: [S-accesses-never-granted-then]
     - says: "One transaction admits a group of requests. Each gets the answer that it would get if they came one after another."
       how: "the transaction decides on a read without locks; if the data has changed since, a guard fails, and it reads again; if the database refuses the group, halving finds the request"
       by: [admit]
-      tests: ["admit_group::slow::a_group_gives_the_same_results_as_single_admissions", "admit_group::an_access_that_changed_after_the_read_reruns_the_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admit_group::eight_callers_with_the_same_list_admit_each_request_once"]
+      tests: ["admit::group::slow::a_group_gives_the_same_results_as_single_admissions", "admit::group::an_access_that_changed_after_the_read_reruns_the_group", "admit::group::a_request_that_the_database_refuses_does_not_stop_others", "admit::group::eight_callers_with_the_same_list_admit_each_request_once"]
       mutants: [S-admit-changed, S-admit-seat-free, R-admit-same-key]
     - says: "I5. An access has one row of current state. A new grant reuses that row."
       how: "subject and target are the primary key; the UPDATE requires the status, operation and version that were read"
       by: [admit]
-      tests: ["admit_races::one_of_32_grants_of_a_closed_access_is_admitted", "admit::a_new_grant_reuses_the_row_of_a_rejected_access", "admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read"]
+      tests: ["admit::races::one_of_32_grants_of_a_closed_access_is_admitted", "admit::a_new_grant_reuses_the_row_of_a_rejected_access", "admit::refusals::a_grant_is_refused_if_another_one_comes_after_its_read"]
       mutants: [S-admit-reset-all, S-admit-changed]
     - says: "I6. A write fails if the state on which it rests has changed."
       how: "the WHERE names the expected state, and the number of changed rows shows whether it still held"
@@ -54,17 +54,17 @@
     - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended neither opens nor merges one."
       how: "the batch's token gives the name of the branch; the number of the merge request is stored once; the relay reads the batch again before it orders a merge"
       by: [record_merge_request, begin_fail, rearm]
-      tests: ["record::a_new_merge_request_is_stored_and_then_armed", "record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "scenarios::journeys::lost_responses_cause_no_second_commit_or_merge_request"]
+      tests: ["settle::record::a_new_merge_request_is_stored_and_then_armed", "settle::record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "scenarios::journeys::lost_responses_cause_no_second_commit_or_merge_request"]
       mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late]
     - says: "I8. A request is MERGED if and only if its batch has put its change on the target branch, or there was nothing to change."
       how: "Muster asks Git before it fails a batch, and before it lets one succeed; it also records a merge that comes after a failure"
       by: [succeed, reconcile_late_merge]
-      tests: ["settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
+      tests: ["settle::settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "settle::late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
       mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun]
     - says: "While a merge by Muster may still reach the target branch, its batch keeps the slot and is not merged a second time."
       how: "the attempt is recorded before the call; for 120 s the guards of a failure and of another attempt refuse"
       by: [note_merge_attempt, fail, fail_as_ordered]
-      tests: ["merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain", "merge_attempts::a_second_attempt_needs_the_result_of_the_first", "merge_attempts::a_blocked_or_failing_batch_is_not_merged"]
+      tests: ["settle::merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain", "settle::merge_attempts::a_second_attempt_needs_the_result_of_the_first", "settle::merge_attempts::a_blocked_or_failing_batch_is_not_merged"]
       mutants: [S-attempt-running, S-attempt-unfailing, S-attempt-only, S-attempt-own, S-attempt-fail, S-attempt-ordered]
     - says: "The merged content is the rendered content. Otherwise the partition stops, and an operator decides."
       how: "Muster compares the batch's files at the commit that brought them to the target branch"
@@ -79,12 +79,12 @@
     - says: "I10. A refusal changes nothing."
       how: "a refused or failed transaction is rolled back, and the ROLLBACK is awaited"
       by: [claim, admit]
-      tests: ["runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "scenarios::stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
+      tests: ["database::runner::a_refusal_rolls_back_all_writes", "claim::a_round_without_requests_creates_no_batch", "scenarios::stale_writes::a_command_for_an_unknown_batch_changes_nothing"]
       mutants: [R-refuse-rolls-back, R-claim-empty, R-claim-held-back]
     - says: "If one process meets a rate limit of the forge, all processes wait."
       how: "each forge has one row; its pause can be extended but not shortened, and ends by itself"
       by: [note_forge]
-      tests: ["forge_circuit::a_rate_limit_stops_all_functions_and_is_in_the_status", "forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened"]
+      tests: ["sweep::forge_circuit::a_rate_limit_stops_all_functions_and_is_in_the_status", "sweep::forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened"]
       mutants: [S-forge-longer, S-forge-release, R-forge-duplicate]
     - says: "I11. Everything that has not ended has a next step, which a sweep or an operator takes."
       how: "time limits use the database's clock; an operator can end or continue a BLOCKED batch; leases expire; a suspect is finally tried alone"
@@ -97,7 +97,7 @@
     - says: "A batch frees the slot when it ends. No separate step is needed."
       how: "the generated column follows the status"
       by: [uk_active_slot, succeed, fail]
-      tests: ["schema_keys::a_partition_has_at_most_one_active_batch", "schema_keys::the_slot_column_cannot_be_written_directly"]
+      tests: ["database::schema_keys::a_partition_has_at_most_one_active_batch", "database::schema_keys::the_slot_column_cannot_be_written_directly"]
       mutants: []
       instead: "no mutant: the schema enforces it, and the test writes each status directly"
     - says: "A blocked batch occupies the slot, too."
@@ -116,12 +116,12 @@
     - says: "An occupied slot is a normal result of a claim, and the transaction can continue."
       how: "`insert_new` returns a duplicate key (error 1062) as a value; every other error ends the transaction"
       by: [claim]
-      tests: ["runner::a_transaction_can_commit_after_a_duplicate_key", "claim_races::a_second_claim_gets_contended_and_then_slot_occupied"]
+      tests: ["database::runner::a_transaction_can_commit_after_a_duplicate_key", "claim::races::a_second_claim_gets_contended_and_then_slot_occupied"]
       mutants: [R-duplicate-answer, R-poisoned]
     - says: "A claim reads the waiting requests without a lock, oldest first. It takes only those that were admitted before the read."
       how: "a plain read in the order of `rank_at`, `created_at < CURRENT_TIMESTAMP(6)`"
       by: [claim]
-      tests: ["claim::each_priority_step_counts_as_five_minutes_of_waiting", "claim::a_request_with_a_future_timestamp_waits", "clock_and_input::a_request_can_be_claimed_one_microsecond_after_its_admission"]
+      tests: ["claim::each_priority_step_counts_as_five_minutes_of_waiting", "claim::a_request_with_a_future_timestamp_waits", "database::clock_and_input::a_request_can_be_claimed_one_microsecond_after_its_admission"]
       mutants: [S-claim-reads-past, S-claim-order, S-claim-reads-unclaimed, S-claim-reads-partition, S-admit-rank]
     - says: "An empty round leaves no batch."
       how: "the claim is refused, and its rollback frees the slot"
@@ -131,7 +131,7 @@
     - says: "If another transaction has changed one of its rows, the whole claim is rolled back."
       how: "the transaction is run again at once, at most three times"
       by: [claim]
-      tests: ["claim_races::a_row_claimed_after_the_read_is_not_taken_again", "claim_races::a_row_of_a_manually_ended_request_is_not_claimed"]
+      tests: ["claim::races::a_row_claimed_after_the_read_is_not_taken_again", "claim::races::a_row_of_a_manually_ended_request_is_not_claimed"]
       mutants: [R-claim-preempted, R-claim-preempted-rerun]
     - says: "If nothing waits, a read without a lock ends the round before the claim."
       how: "the read has the claim's conditions, and runs outside a transaction"
@@ -141,12 +141,12 @@
     - says: "The database's clock is used throughout."
       how: "statements write and compare CURRENT_TIMESTAMP(6); each session uses UTC"
       by: [claim, admit]
-      tests: ["clock_and_input::a_time_zone_change_of_the_server_does_not_delay_a_claim", "clock_and_input::no_timestamp_is_rounded_into_the_future", "runner::a_session_has_the_required_isolation_time_zone_and_limits"]
+      tests: ["database::clock_and_input::a_time_zone_change_of_the_server_does_not_delay_a_claim", "database::clock_and_input::no_timestamp_is_rounded_into_the_future", "database::runner::a_session_has_the_required_isolation_time_zone_and_limits"]
       mutants: [R-admit-expiry-past]
     - says: "If the answer to its COMMIT is lost, a claim finds its own batch."
       how: "the unique token is chosen before BEGIN; the repeated transaction waits for the gate, and looks for this token first"
       by: [claim]
-      tests: ["lost_commit::a_claim_returns_its_own_batch_after_a_lost_commit", "lost_commit::a_claim_returns_its_own_batch_even_in_a_paused_partition", "claim::a_redelivered_trigger_returns_its_own_claim"]
+      tests: ["database::lost_commit::a_claim_returns_its_own_batch_after_a_lost_commit", "database::lost_commit::a_claim_returns_its_own_batch_even_in_a_paused_partition", "claim::a_redelivered_trigger_returns_its_own_claim"]
       mutants: [S-claim-my-batch, R-claim-mine, R-claim-resumed, R-unknown-resumes, R-last-unanswered]
 
 - about: "Guarded writes"
@@ -159,12 +159,12 @@
     - says: "Muster notices a write that changes no row, or a wrong number of rows."
       how: "`write` returns the number; `write_exactly` reports any other number as corruption"
       by: [succeed, fail, withdraw, recover]
-      tests: ["runner::a_wrong_number_of_changed_rows_is_corruption", "scenarios::stale_writes::a_manually_changed_access_is_not_overwritten"]
+      tests: ["database::runner::a_wrong_number_of_changed_rows_is_corruption", "scenarios::stale_writes::a_manually_changed_access_is_not_overwritten"]
       mutants: [R-exactly, S-end-binding-state, S-end-binding-holder, R-operations-moved-count]
     - says: "If the answer to its COMMIT is lost, a settlement recognizes its own writes."
       how: "`settled_by` and audit keys are unique to the command"
       by: [succeed, begin_fail, fail]
-      tests: ["lost_commit::a_batch_succeeds_once_after_a_lost_commit", "lost_commit::a_batch_fails_once_after_a_lost_commit", "lost_commit::a_settlement_reports_that_another_one_was_faster"]
+      tests: ["database::lost_commit::a_batch_succeeds_once_after_a_lost_commit", "database::lost_commit::a_batch_fails_once_after_a_lost_commit", "database::lost_commit::a_settlement_reports_that_another_one_was_faster"]
       mutants: [R-guard-lost-signature, R-guard-lost-resumed, S-begin-fail-was-ours]
 
 - about: "Duplicate keys"
@@ -172,12 +172,12 @@
     - says: "If an insert meets a duplicate, the admission reads the existing row, and answers with its result."
       how: "the transaction reads again, and reads the idempotency keys last, because the duplicate may be this same request"
       by: [admit]
-      tests: ["admit_races::one_of_64_requests_with_the_same_key_is_admitted", "admit_races::a_request_sent_twice_simultaneously_is_replayed", "lost_commit::an_admission_after_a_lost_commit_is_not_called_a_replay"]
+      tests: ["admit::races::one_of_64_requests_with_the_same_key_is_admitted", "admit::races::a_request_sent_twice_simultaneously_is_replayed", "database::lost_commit::an_admission_after_a_lost_commit_is_not_called_a_replay"]
       mutants: [R-admit-mine, R-admit-unknown]
     - says: "An audit record is never overwritten."
       how: "its key is the primary key, so a duplicate means that it is already recorded"
       by: [begin_fail, withdraw]
-      tests: ["slow::locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts", "already_recorded::a_rerun_command_writes_no_second_audit_record"]
+      tests: ["slow::locking_rules::a_duplicate_in_a_secondary_key_blocks_neighbouring_inserts", "settle::already_recorded::a_rerun_command_writes_no_second_audit_record"]
       mutants: [R-recorded-begin-fail, R-recorded-withdraw, R-recorded-close, R-recorded-late, R-recorded-command]
 
 - about: "One row per access"
@@ -185,22 +185,22 @@
     - says: "A new grant resets only a REJECTED or CLOSED access. In any other state, a refusal names the request that has the access."
       how: "the admission decides on the row that it has read, and the WHERE requires that state"
       by: [admit]
-      tests: ["admit_refusals::a_grant_of_an_existing_access_is_refused", "admit_refusals::a_revoke_of_an_inactive_access_is_refused"]
+      tests: ["admit::refusals::a_grant_of_an_existing_access_is_refused", "admit::refusals::a_revoke_of_an_inactive_access_is_refused"]
       mutants: [R-admit-held, R-admit-revoke-held]
     - says: "A change between the read and the write is detected."
       how: "the WHERE names the old status, operation and version"
       by: [admit]
-      tests: ["admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read", "target_races::two_simultaneous_revokes_revoke_an_access_once"]
+      tests: ["admit::refusals::a_grant_is_refused_if_another_one_comes_after_its_read", "admit::target_races::two_simultaneous_revokes_revoke_an_access_once"]
       mutants: [S-admit-reset-all, S-admit-revoke-all, S-admit-changed]
     - says: "A history keeps every change of an access."
       how: "the same transaction appends to `binding_history`; the database's users have no right to change its rows"
       by: [admit, succeed, fail]
-      tests: ["admit::an_admission_writes_all_rows_of_a_grant", "grants::no_function_can_change_the_schema_or_the_history"]
+      tests: ["admit::an_admission_writes_all_rows_of_a_grant", "database::grants::no_function_can_change_the_schema_or_the_history"]
       mutants: [S-end-outcome-once]
     - says: "`adopt` ends an access only if the branch has lost it, and no request has changed it since."
       how: "the access is ACTIVE by the grant that was compared, no change of it is under way, and its version is as read"
       by: [end_absent]
-      tests: ["absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "absent::an_access_that_changes_during_the_transaction_does_not_end", "absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
+      tests: ["access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "access::absent::an_access_that_changes_during_the_transaction_does_not_end", "access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
       mutants: [S-absent-active, S-absent-same-grant, S-absent-no-change, S-absent-as-read, R-absent-unreadable, R-absent-limit]
 
 - about: "Across tables"
@@ -214,7 +214,7 @@
     - says: "If two transactions make the same change at once, only one emits its effects."
       how: "a transaction emits effects only if its own write has changed the state"
       by: [succeed, fail, withdraw]
-      tests: ["scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "withdraw::the_withdrawal_of_a_batched_request_is_stored_once"]
+      tests: ["scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "admit::withdraw::the_withdrawal_of_a_batched_request_is_stored_once"]
       mutants: [S-wish-all, R-withdraw-count]
 
 - about: "Settling a failed batch"
@@ -232,7 +232,7 @@
     - says: "One bad member is found among many, and the others land."
       how: "the next batch takes at most half of the suspects; a request is FAILED only after it has failed alone"
       by: [fail, claim]
-      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
+      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "settle::bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
       mutants: [R-peer-limit, R-peer-limit-alone, R-convict-alone, S-requeue-suspects-limit, S-requeue-suspects-count]
 
 - about: "Concurrent commands"
@@ -240,7 +240,7 @@
     - says: "A scheduled and a manual round can overlap. The later one learns that the slot is occupied."
       how: "both run the same claim"
       by: [claim]
-      tests: ["claim_races::one_of_64_simultaneous_triggers_claims_in_each_round", "claim::a_running_or_blocked_batch_occupies_the_slot"]
+      tests: ["claim::races::one_of_64_simultaneous_triggers_claims_in_each_round", "claim::a_running_or_blocked_batch_occupies_the_slot"]
       mutants: [S-claim-gate-skip]
     - says: "Two concurrent commands break no invariant, however they interleave."
       how: "for each ordered pair of commands, the test runs the second before each statement of the first"
@@ -254,33 +254,33 @@
     - says: "Each guarded write raises a version, so a row that returns to an earlier state still counts as changed."
       how: "`version = version + 1` in every guarded write"
       by: [claim, succeed, withdraw, recover]
-      tests: ["schema_keys::every_table_has_a_version_except_append_only_tables", "slow::versions::every_guarded_write_raises_the_version"]
+      tests: ["database::schema_keys::every_table_has_a_version_except_append_only_tables", "slow::versions::every_guarded_write_raises_the_version"]
       mutants: [S-claim-operation-version, S-succeed-version, S-begin-fail-version, S-end-raises]
     - says: "Partitions work in parallel."
       how: "the slot's key begins with the partition"
       by: [uk_active_slot, claim]
-      tests: ["scenarios::side_by_side::eight_partitions_can_claim_simultaneously", "slow::locking_rules::a_slot_key_must_start_with_the_partition_to_avoid_waits", "claim_races::four_partitions_claim_and_settle_in_parallel_without_errors"]
+      tests: ["scenarios::side_by_side::eight_partitions_can_claim_simultaneously", "slow::locking_rules::a_slot_key_must_start_with_the_partition_to_avoid_waits", "claim::races::four_partitions_claim_and_settle_in_parallel_without_errors"]
       mutants: [S-claim-reads-partition]
     - says: "A batch needs no statement for each member."
       how: "one statement takes up to 500 rows as JSON"
       by: [claim, succeed, fail]
-      tests: ["claim::the_statements_of_a_claim_grow_with_chunks_not_requests", "settle_counts::the_statements_of_a_settlement_grow_with_chunks_not_requests"]
+      tests: ["claim::the_statements_of_a_claim_grow_with_chunks_not_requests", "settle::counts::the_statements_of_a_settlement_grow_with_chunks_not_requests"]
       mutants: [R-chunks-claim, R-chunks-settlement]
     - says: "Each search by state and time has an index. The number of a merge request is stored as an integer."
       how: "composite indexes; the plan of each statement is reviewed"
       by: [idx_status_updated]
-      tests: ["clock_and_input::the_schema_has_the_indexes_for_reads_by_state"]
+      tests: ["database::clock_and_input::the_schema_has_the_indexes_for_reads_by_state"]
       mutants: []
       instead: "no mutant: the schema enforces it, and a test compares each statement's plan with `tests/plans.txt`"
     - says: "Idempotency records expire. Each purge deletes a limited number of them."
       how: "`expires_at` has an index; a key of a request that has not ended stays"
       by: [purge, purge_dated]
-      tests: ["ops::retention::purge_deletes_nothing_before_its_retention_time"]
+      tests: ["operate::ops::retention::purge_deletes_nothing_before_its_retention_time"]
       mutants: [S-purge-keys-expired, S-purge-keys-ended]
     - says: "A request can be claimed a microsecond after its admission."
       how: "DATETIME(6) throughout"
       by: [admit, claim]
-      tests: ["clock_and_input::a_request_can_be_claimed_one_microsecond_after_its_admission", "schema_keys::texts_are_compared_by_bytes_and_times_have_microseconds"]
+      tests: ["database::clock_and_input::a_request_can_be_claimed_one_microsecond_after_its_admission", "database::schema_keys::texts_are_compared_by_bytes_and_times_have_microseconds"]
       mutants: [S-claim-reads-past]
 
 - about: "Locking rules"
@@ -293,7 +293,7 @@
     - says: "Existing rows are written by their primary key."
       how: "a read without locks gives the sorted ids; the write forces the primary index, and has its guard in the WHERE"
       by: [claim, succeed, fail, lease_deliveries, purge]
-      tests: ["slow::locking_rules::writes_through_a_secondary_index_can_deadlock", "slow::footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "plans::slow::a_history_does_not_increase_the_number_of_locked_rows", "slow::footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "slow::footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "slow::footprints::every_command_locks_as_many_rows_as_were_reviewed", "slow::footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
+      tests: ["slow::locking_rules::writes_through_a_secondary_index_can_deadlock", "slow::footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "database::plans::slow::a_history_does_not_increase_the_number_of_locked_rows", "slow::footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "slow::footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "slow::footprints::every_command_locks_as_many_rows_as_were_reviewed", "slow::footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
       mutants: [S-end-index]
     - says: "Transactions lock tables in one order, and rows in ascending order. The target comes last, also in an admission."
       how: "each transaction follows the order in [TRANSACTIONS.md](TRANSACTIONS.md#locks)"
@@ -304,7 +304,7 @@
     - says: "A transaction that changes a seat of a target without a capacity takes a shared lock on that target. If a capacity was set meanwhile, the transaction runs again."
       how: "LOCK IN SHARE MODE, in the usual order of locks; this lock is never upgraded"
       by: [admit, fail, withdraw]
-      tests: ["target_races::a_capacity_set_during_an_admission_counts_the_new_seat", "target_races::a_capacity_set_during_a_settlement_does_not_count_freed_seats", "target_races::a_request_goes_to_the_new_partition_of_a_moved_target"]
+      tests: ["admit::target_races::a_capacity_set_during_an_admission_counts_the_new_seat", "admit::target_races::a_capacity_set_during_a_settlement_does_not_count_freed_seats", "admit::target_races::a_request_goes_to_the_new_partition_of_a_moved_target"]
       mutants: [S-admit-pin, S-admit-pin-counted, S-admit-pin-partition, S-seats-pin, S-seats-uncounted, S-target-lock]
     - says: "A requeue resets a row in place."
       how: "it is an UPDATE by the primary key; a DELETE and an INSERT would lock gaps of the unique key"
@@ -314,7 +314,7 @@
     - says: "No foreign key refers to the gate or to the target's row."
       how: "the schema has no foreign keys; the audit finds orphaned rows"
       by: [admit]
-      tests: ["schema_keys::the_schema_has_no_foreign_keys", "slow::locking_rules::a_foreign_key_to_the_gate_would_block_admissions"]
+      tests: ["database::schema_keys::the_schema_has_no_foreign_keys", "slow::locking_rules::a_foreign_key_to_the_gate_would_block_admissions"]
       mutants: []
       instead: "no mutant: the test adds such a key, and shows that it blocks admissions"
     - says: "A transaction continues after a duplicate only if it is a duplicate of a primary key."
@@ -329,17 +329,17 @@
     - says: "If the server rolls a transaction back, it runs again from its start. Any other failed statement ends it."
       how: "errors 1213, 1020 and 3101 cause at most five reruns, with growing pauses; a failed transaction accepts no further statement"
       by: [claim, admit]
-      tests: ["runner::a_deadlock_victim_is_rerun_from_the_start", "runner::a_repeatedly_undone_transaction_fails_after_five_reruns", "runner::a_transaction_cannot_continue_after_an_ignored_error"]
+      tests: ["database::runner::a_deadlock_victim_is_rerun_from_the_start", "database::runner::a_repeatedly_undone_transaction_fails_after_five_reruns", "database::runner::a_transaction_cannot_continue_after_an_ignored_error"]
       mutants: [R-undone-reruns, R-undone-gives-up, R-poisoned]
     - says: "A failed transaction writes nothing. Its connection stays usable, or is closed."
       how: "Muster waits for the ROLLBACK, and drops a broken connection"
       by: [claim]
-      tests: ["runner::a_lock_timeout_writes_nothing_and_keeps_the_connection", "runner::a_transaction_is_rerun_after_its_connection_is_killed", "runner::a_killed_idle_connection_is_replaced"]
+      tests: ["database::runner::a_lock_timeout_writes_nothing_and_keeps_the_connection", "database::runner::a_transaction_is_rerun_after_its_connection_is_killed", "database::runner::a_killed_idle_connection_is_replaced"]
       mutants: [R-error-rolls-back, R-broken-reruns, R-begin-again]
     - says: "A transaction ends within its time limit."
       how: "its connection is dropped, and the server rolls it back"
       by: [claim]
-      tests: ["runner::a_transaction_over_its_time_limit_loses_its_locks"]
+      tests: ["database::runner::a_transaction_over_its_time_limit_loses_its_locks"]
       mutants: [R-transaction-limit]
 
 - about: "Popular rows"
@@ -347,49 +347,49 @@
     - says: "Operations on one counter get consecutive numbers and keep it within its bounds, also if they come from several processes."
       how: "a pure function computes the results in order from the locked row; `sequence` is unique for each counter, and a CHECK enforces the bounds"
       by: [uk_counter_sequence]
-      tests: ["hot_row::operations_of_many_processes_form_one_ordered_chain", "admissions::parallel_processes_assign_exactly_the_free_seats", "hot_row::each_result_agrees_with_the_log_under_heavy_load"]
+      tests: ["database::hot_row::operations_of_many_processes_form_one_ordered_chain", "admit::admissions::parallel_processes_assign_exactly_the_free_seats", "database::hot_row::each_result_agrees_with_the_log_under_heavy_load"]
       mutants: [S-counter-lock, S-counter-as-read, S-counter-bounds]
     - says: "An operation has one result, also if it is sent many times or to several processes."
       how: "its id, or its principal and idempotency key, is a primary key; another body with the same key is refused"
       by: [admit]
-      tests: ["hot_row::an_operation_id_sent_by_eight_processes_is_applied_once", "admissions::one_key_sent_to_many_processes_admits_exactly_one_request"]
+      tests: ["database::hot_row::an_operation_id_sent_by_eight_processes_is_applied_once", "admit::admissions::one_key_sent_to_many_processes_admits_exactly_one_request"]
       mutants: [R-id-reused]
     - says: "If the database refuses one operation, the others of its group still succeed."
       how: "the group is halved until that operation is alone"
       by: [admit]
-      tests: ["hot_row::a_refused_operation_does_not_affect_its_group", "admit_group::a_request_that_the_database_refuses_does_not_stop_others", "admissions::a_fault_at_any_statement_never_admits_a_request_twice"]
+      tests: ["database::hot_row::a_refused_operation_does_not_affect_its_group", "admit::group::a_request_that_the_database_refuses_does_not_stop_others", "admit::admissions::a_fault_at_any_statement_never_admits_a_request_twice"]
       mutants: [R-refused-is-halved]
 - about: "Rules and approvals"
   rows:
     - says: "With rules, a caller's request is admitted only if a rule allows its result."
       how: "one pure function judges the completed request; the partition's version guards the rules"
       by: [admit, store_rules]
-      tests: ["approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch", "approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target", "approvals::guards::a_request_follows_rules_that_are_turned_on_or_changed_after_its_read"]
+      tests: ["admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch", "admit::approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target", "admit::approvals::guards::a_request_follows_rules_that_are_turned_on_or_changed_after_its_read"]
       mutants: [R-approvals-callers, R-approvals-subject, R-approvals-end, R-approvals-role, R-approvals-paths, R-approvals-own-revoke, R-approvals-kept-role, R-approvals-job, R-approvals-stale, R-approvals-requires, S-approvals-rules-read]
     - says: "Only a current owner can decide, and only once. The requester and the subject cannot decide."
       how: "the INSERT of a decision finds its person, or a group of the token, among the owners; proposal and person are its primary key; a CHECK refuses requester and subject"
       by: [decide]
-      tests: ["approvals::deciding::neither_requester_nor_subject_can_approve", "approvals::deciding::a_person_counts_once_in_any_spelling", "approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting"]
+      tests: ["admit::approvals::deciding::neither_requester_nor_subject_can_approve", "admit::approvals::deciding::a_person_counts_once_in_any_spelling", "admit::approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting"]
       mutants: [S-approvals-owner, S-approvals-count, R-approvals-few-approvers]
     - says: "A person with linked names counts once, and never for their own request."
       how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]
-      tests: ["lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read", "lockouts::links::two_earlier_approvals_of_one_person_count_once"]
+      tests: ["access::lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read", "access::lockouts::links::two_earlier_approvals_of_one_person_count_once"]
       mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission]
     - says: "A name belongs to one person. `offboard` and `forget` cover all names of the person."
       how: "the name is the primary key; a link is refused for the operator's own names, and during `forget`; a lock-out covers a new name"
       by: [link, unlink, set_lockout]
-      tests: ["lockouts::links::races::of_two_links_of_one_name_the_first_wins", "lockouts::links::races::a_lockout_covers_a_new_name"]
+      tests: ["access::lockouts::links::races::of_two_links_of_one_name_the_first_wins", "access::lockouts::links::races::a_lockout_covers_a_new_name"]
       mutants: [R-names-main, R-names-own, R-names-locked, R-names-lockout-extends, R-names-claim, S-names-forgetting]
     - says: "An approval admits the request that was shown, before its deadline, in the same transaction."
       how: "a guarded UPDATE names hash and deadline; a CHECK allows APPROVED only with a request and enough approvals"
       by: [decide]
-      tests: ["approvals::deciding::a_decision_names_the_content_that_was_shown", "approvals::ending::a_late_approval_fails_before_any_sweep", "approvals::ending::no_approval_admits_after_its_target_or_access_has_changed"]
+      tests: ["admit::approvals::deciding::a_decision_names_the_content_that_was_shown", "admit::approvals::ending::a_late_approval_fails_before_any_sweep", "admit::approvals::ending::no_approval_admits_after_its_target_or_access_has_changed"]
       mutants: [S-approvals-hash, S-approvals-deadline, S-approvals-enough, R-approvals-follows, R-approvals-partition]
     - says: "An access has at most one open proposal, and a proposal ends only once."
       how: "`open_slot` is generated from the status, and is unique for each access; only a guarded UPDATE ends a proposal"
       by: [uk_open_access, decide, end_proposal]
-      tests: ["approvals::guards::two_proposals_for_one_access_at_once_open_one", "approvals::ending::slow::two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once", "approvals::guards::a_revoke_beside_the_last_approval_ends_the_proposal_or_its_request"]
+      tests: ["admit::approvals::guards::two_proposals_for_one_access_at_once_open_one", "admit::approvals::ending::slow::two_hundred_races_of_approve_deny_and_withdraw_end_exactly_once", "admit::approvals::guards::a_revoke_beside_the_last_approval_ends_the_proposal_or_its_request"]
       mutants: [S-approvals-version, S-approvals-end-open, R-approvals-slot]
 - about: "Many requests, one file"
   rows:
@@ -423,12 +423,12 @@
     - says: "A request is applied only if its checks have passed on a commit that has its change."
       how: "a round stores its files before the commit; the sweep compares them with the commit of a later success"
       by: [expect_apply, record_apply]
-      tests: ["apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge"]
+      tests: ["values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge"]
       mutants: [S-apply-in-batch, S-apply-own-batch, S-apply-merged, R-apply-skipped, R-apply-replaced]
     - says: "Each result of a check is stored and announced once, and a late revoke raises an alarm."
       how: "the write is guarded by the version of the row; the alarm needs only the database's clock"
       by: [record_apply]
-      tests: ["apply::guards::a_result_that_arrives_after_the_read_stays", "apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it", "apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps"]
+      tests: ["values::apply::guards::a_result_that_arrives_after_the_read_stays", "values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it", "values::apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps"]
       mutants: [S-apply-version, S-apply-delete-version, S-apply-overdue-revoke, R-apply-pause]
 - about: "The order of values"
   rows:
@@ -450,12 +450,12 @@
     - says: "If a restored database lacks merged batches, Muster pauses and says so."
       how: "each token ends with bytes of its installation; the reader of the branch lists the new commits, and pauses for an unknown token"
       by: [advance_branch, pause]
-      tests: ["restores::no_older_build_lands_after_a_restore_until_an_operator_resumes", "restores::two_installations_share_a_branch_without_an_alarm"]
+      tests: ["operate::restores::no_older_build_lands_after_a_restore_until_an_operator_resumes", "operate::restores::two_installations_share_a_branch_without_an_alarm"]
       mutants: [R-restore-round, R-restore-own-tokens, S-branch-read-position]
     - says: "If a force-push removes a merged revoke, Muster pauses and raises an alarm."
       how: "the position of a branch moves only after the reader has looked for the merges that the new head may lack"
       by: [advance_branch, pause]
-      tests: ["branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes", "branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it"]
+      tests: ["sweep::branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes", "sweep::branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it"]
       mutants: [R-branch-rewritten, R-branch-unseen-merge]
     - says: "The newest good value lands."
       how: "if a replacement fails, a guarded UPDATE links the replaced request to the one request that sends its value again"

@@ -9,7 +9,7 @@
   statement: claim.claim_waiting_rows
   text: " WHERE r.batch_id IS NULL"
   replacement: ""
-  killers: [claim_races::a_row_claimed_after_the_read_is_not_taken_again]
+  killers: [claim::races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: S-claim-row-version
   what: "the row's version is raised"
@@ -23,7 +23,7 @@
   statement: claim.move_waiting_operations
   text: " WHERE o.status = 1"
   replacement: ""
-  killers: [claim_races::a_row_of_a_manually_ended_request_is_not_claimed]
+  killers: [claim::races::a_row_of_a_manually_ended_request_is_not_claimed]
 
 - id: S-claim-operation-version
   what: "the operation's version is raised"
@@ -44,7 +44,7 @@
   statement: claim.lock_free_gate
   text: " SKIP LOCKED"
   replacement: ""
-  killers: [claim_races::a_second_claim_gets_contended_and_then_slot_occupied]
+  killers: [claim::races::a_second_claim_gets_contended_and_then_slot_occupied]
 
 - id: S-claim-pause-ends
   what: "a pause that has ended holds nothing"
@@ -93,7 +93,7 @@
   statement: claim.read_my_batch
   text: " WHERE claim_token = ?"
   replacement: " WHERE ? IS NULL"
-  killers: [lost_commit::a_claim_returns_its_own_batch_after_a_lost_commit, claim::a_redelivered_trigger_returns_its_own_claim]
+  killers: [database::lost_commit::a_claim_returns_its_own_batch_after_a_lost_commit, claim::a_redelivered_trigger_returns_its_own_claim]
 
 - id: S-claim-slot-holder
   what: "the holder of the slot is the active batch"
@@ -107,7 +107,7 @@
   statement: claim.read_last_was_suspects
   text: "suspect_of IS NOT NULL"
   replacement: "0"
-  killers: [bisect::suspects_and_fresh_requests_take_turns]
+  killers: [settle::bisect::suspects_and_fresh_requests_take_turns]
 
 - id: S-claim-mark-suspects
   what: "the new batch is untouched"
@@ -233,7 +233,7 @@
   statement: begin_fail.was_ours
   text: " WHERE dedup_key = ?"
   replacement: " WHERE ? IS NULL"
-  killers: [lost_commit::a_batch_fails_once_after_a_lost_commit]
+  killers: [database::lost_commit::a_batch_fails_once_after_a_lost_commit]
 
 - id: S-block-running
   what: "the batch is RUNNING"
@@ -289,7 +289,7 @@
   statement: record_render.start_running_unrendered_batch
   text: " AND start_sha IS NULL"
   replacement: ""
-  killers: [record::the_start_commit_is_stored_once]
+  killers: [settle::record::the_start_commit_is_stored_once]
 
 - id: S-render-empty
   what: "the emptied batch is as this transaction left it"
@@ -303,21 +303,21 @@
   statement: record_merge_request.store_first_of_running_batch
   text: " AND status = 1"
   replacement: ""
-  killers: [record::a_late_merge_request_of_a_blocked_or_succeeded_batch_is_withdrawn]
+  killers: [settle::record::a_late_merge_request_of_a_blocked_or_succeeded_batch_is_withdrawn]
 
 - id: S-merge-request-unfailing
   what: "a batch that fails arms nothing"
   statement: record_merge_request.store_first_of_running_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn]
+  killers: [settle::record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn]
 
 - id: S-merge-request-first
   what: "the first merge request stays"
   statement: record_merge_request.store_first_of_running_batch
   text: " AND mr_iid IS NULL"
   replacement: ""
-  killers: [record::a_merge_request_recorded_twice_is_stored_once]
+  killers: [settle::record::a_merge_request_recorded_twice_is_stored_once]
 
 - id: S-merge-request-late
   what: "a late merge request does not replace the first"
@@ -331,63 +331,63 @@
   statement: note_merge_attempt.begin_only_attempt_of_running_batch
   text: " AND status = 1"
   replacement: ""
-  killers: [merge_attempts::a_blocked_or_failing_batch_is_not_merged]
+  killers: [settle::merge_attempts::a_blocked_or_failing_batch_is_not_merged]
 
 - id: S-attempt-unfailing
   what: "a failing batch is not merged"
   statement: note_merge_attempt.begin_only_attempt_of_running_batch
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [merge_attempts::a_blocked_or_failing_batch_is_not_merged]
+  killers: [settle::merge_attempts::a_blocked_or_failing_batch_is_not_merged]
 
 - id: S-attempt-only
   what: "no second attempt begins while the first is uncertain"
   statement: note_merge_attempt.begin_only_attempt_of_running_batch
   text: "merge_attempt_at IS NULL OR"
   replacement: "TRUE OR"
-  killers: [merge_attempts::a_second_attempt_needs_the_result_of_the_first]
+  killers: [settle::merge_attempts::a_second_attempt_needs_the_result_of_the_first]
 
 - id: S-attempt-own
   what: "a refusal clears only its own attempt"
   statement: note_merge_attempt.clear_own_attempt_of_active_batch
   text: " AND merge_attempt = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [merge_attempts::a_second_attempt_needs_the_result_of_the_first]
+  killers: [settle::merge_attempts::a_second_attempt_needs_the_result_of_the_first]
 
 - id: S-attempt-active
   what: "a refusal changes no ended batch"
   statement: note_merge_attempt.clear_own_attempt_of_active_batch
   text: " AND status IN (1, 4)"
   replacement: ""
-  killers: [merge_attempts::a_late_refusal_does_not_change_an_ended_batch]
+  killers: [settle::merge_attempts::a_late_refusal_does_not_change_an_ended_batch]
 
 - id: S-attempt-fail
   what: "a batch does not fail while its merge is uncertain"
   statement: fail.fail_failing_batch
   text: "merge_attempt_at IS NULL OR"
   replacement: "TRUE OR"
-  killers: [merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
+  killers: [settle::merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
 
 - id: S-attempt-ordered
   what: "an operator cannot fail a batch while its merge is uncertain"
   statement: fail_as_ordered.fail_active_batch_of_version
   text: "merge_attempt_at IS NULL OR"
   replacement: "TRUE OR"
-  killers: [merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
+  killers: [settle::merge_attempts::a_batch_keeps_its_slot_until_its_merge_is_certain]
 
 - id: S-reduced-ends
   what: "the lower limit after a slow commit ends"
   statement: claim.read_last_was_suspects
   text: " AND reduced_until > CURRENT_TIMESTAMP(6)"
   replacement: ""
-  killers: [slow_commits::batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect]
+  killers: [settle::slow_commits::batches_are_halved_for_half_an_hour_and_no_request_is_a_suspect]
 
 - id: S-progress-new
   what: "only a new step is progress"
   statement: note_progress.note_new_step_of_running_batch
   text: " AND step <> ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [record::only_a_new_step_counts_as_progress]
+  killers: [settle::record::only_a_new_step_counts_as_progress]
 
 - id: S-progress-running
   what: "only a RUNNING batch makes progress"
@@ -408,70 +408,70 @@
   statement: admit.insert_first_spellings
   text: "INSERT INTO"
   replacement: "INSERT IGNORE INTO"
-  killers: [names::two_simultaneous_first_spellings_store_one]
+  killers: [access::names::two_simultaneous_first_spellings_store_one]
 
 - id: R-admit-stored-target
   what: "the first spelling of a target counts"
   file: shared/src/transactions/admit/read/names.rs
   text: "!is_exact"
   replacement: "{ let _ = is_exact; false }"
-  killers: [names::two_spellings_of_a_person_share_one_access_and_one_seat]
+  killers: [access::names::two_spellings_of_a_person_share_one_access_and_one_seat]
 
 - id: R-admit-other-subjects
   what: "accesses of other spellings are read"
   file: shared/src/transactions/admit/read/names.rs
   text: "*other != request.subject.as_str()"
   replacement: "other.is_empty()"
-  killers: [names::two_spellings_of_a_person_share_one_access_and_one_seat]
+  killers: [access::names::two_spellings_of_a_person_share_one_access_and_one_seat]
 
 - id: R-admit-twin-order
   what: "the order of a group does not choose between two spellings"
   file: shared/src/transactions/admit/read/accesses.rs
   text: "sorted.sort_by_key(|(request, _)| (&request.subject, &request.target))"
   replacement: "()"
-  killers: [admit_reads::two_spellings_in_a_group_revoke_both_accesses_of_a_person]
+  killers: [admit::reads::two_spellings_in_a_group_revoke_both_accesses_of_a_person]
 
 - id: R-admit-one-version
   what: "an access and its grant are read in one version"
   file: shared/src/transactions/admit/read/accesses.rs
   text: "grant.version == row.version"
   replacement: "true"
-  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+  killers: [admit::reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
 
 - id: R-admit-changed-while-read
   what: "nothing is decided about an access without its grant"
   file: shared/src/transactions/admit/checks.rs
   text: "state.changed_while_read.contains(&access)"
   replacement: "false"
-  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+  killers: [admit::reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
 
 - id: S-short-read-access
   what: "a stored access needs the full read"
   statement: admit.find_access_or_key
   text: "WHERE subject_id"
   replacement: "WHERE FALSE AND subject_id"
-  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+  killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: S-short-read-key
   what: "a stored key needs the full read"
   statement: admit.find_access_or_key
   text: "WHERE principal"
   replacement: "WHERE FALSE AND principal"
-  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+  killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: R-short-read-spelling
   what: "another spelling needs the full read"
   file: shared/src/transactions/admit/read/new_grant.rs
   text: "spelled != subject.as_str()"
   replacement: "spelled.is_empty()"
-  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+  killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: R-short-read-limit
   what: "near the limit the waiting requests are counted"
   file: shared/src/transactions/admit/read/new_grant.rs
   text: "waiting + MEMBERS_MAX as u64 >= partition.waiting_max"
   replacement: "false"
-  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+  killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: R-short-read-own-change
   what: "the files of an own change are checked"
@@ -485,35 +485,35 @@
   file: shared/src/transactions/admit/read/new_grant.rs
   text: "rules::are_missing(has_seen_rules, &state)"
   replacement: "false"
-  killers: [approvals::asking::a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules]
+  killers: [admit::approvals::asking::a_grant_of_muster_ends_the_open_proposal_in_a_process_that_has_met_no_rules]
 
 - id: R-read-again
   what: "an access that changed during the read is read again"
   file: shared/src/transactions/admit/read.rs
   text: "reads >= READS_MAX"
   replacement: "reads > 0"
-  killers: [admit_reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
+  killers: [admit::reads::an_access_that_changes_during_every_read_preempts_only_its_own_request]
 
 - id: S-admit-pin-exists
   what: "the pinned target exists"
   statement: admit.pin_read_target
   text: ") = 1"
   replacement: ") IS NOT FALSE"
-  killers: [target_races::a_target_that_is_deleted_during_an_admission_is_created_again]
+  killers: [admit::target_races::a_target_that_is_deleted_during_an_admission_is_created_again]
 
 - id: S-set-target-first-spelling
   what: "an operator's new target has its spelling"
   statement: set_target.insert_first_spelling
   text: "VALUES (2, ?, ?)"
   replacement: "VALUES (1, ?, ?)"
-  killers: [names::lists_and_operators_find_other_spellings]
+  killers: [access::names::lists_and_operators_find_other_spellings]
 
 - id: S-admit-key-principal
   what: "a key is its principal's own"
   statement: admit.read_known_keys
   text: "known.principal = asked.principal AND "
   replacement: ""
-  killers: [admit_reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
+  killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
 - id: S-admit-reset-state
   what: "the access is in the state read"
@@ -541,7 +541,7 @@
   statement: admit.reset_read_bindings
   text: " WHERE binding.status = asked.read_status AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
   replacement: ""
-  killers: [admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read]
+  killers: [admit::refusals::a_grant_is_refused_if_another_one_comes_after_its_read]
 
 - id: S-admit-replaced-state
   what: "the request whose place a new grant takes is FAILED"
@@ -569,7 +569,7 @@
   file: shared/src/transactions/admit/read/accesses.rs
   text: "self.action == Some(Action::Grant)"
   replacement: "true"
-  killers: [admit_refusals::a_grant_of_an_existing_access_is_refused]
+  killers: [admit::refusals::a_grant_of_an_existing_access_is_refused]
 
 - id: S-admit-revoke-active
   what: "the access is ACTIVE"
@@ -611,63 +611,63 @@
   statement: admit.revoke_active_bindings
   text: " WHERE binding.status = 2 AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"
   replacement: ""
-  killers: [target_races::two_simultaneous_revokes_revoke_an_access_once]
+  killers: [admit::target_races::two_simultaneous_revokes_revoke_an_access_once]
 
 - id: S-admit-changed
   what: "a guarded write in a packet that changed another number of rows ends it"
   statement: packet.expect_changed
   text: "ROW_COUNT() = ?"
   replacement: "? IS NOT NULL"
-  killers: [admit_refusals::a_grant_is_refused_if_another_one_comes_after_its_read, admit_races::one_of_32_grants_gets_the_last_seat]
+  killers: [admit::refusals::a_grant_is_refused_if_another_one_comes_after_its_read, admit::races::one_of_32_grants_gets_the_last_seat]
 
 - id: S-admit-seat-free
   what: "as many seats are free as are taken"
   statement: admit.take_free_seats
   text: " AND used + ? <= capacity"
   replacement: " AND ? IS NOT NULL"
-  killers: [admit_refusals::a_grant_is_refused_if_the_last_seat_is_taken_after_its_read]
+  killers: [admit::refusals::a_grant_is_refused_if_the_last_seat_is_taken_after_its_read]
 
 - id: S-absent-active
   what: "only an active access ends"
   statement: end_absent.read_unchanged_accesses
   text: "binding.status = 2 AND "
   replacement: ""
-  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-same-grant
   what: "the access has the grant that was compared with the branch"
   statement: end_absent.read_unchanged_accesses
   text: " AND binding.granted_by_operation_id = asked.granted_by"
   replacement: ""
-  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-no-change
   what: "no change of the access is under way"
   statement: end_absent.read_unchanged_accesses
   text: "newest.status NOT IN (1, 2)"
   replacement: "newest.status > 0"
-  killers: [absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-as-read
   what: "the access is as it was read"
   statement: end_absent.close_read_binding
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [absent::an_access_that_changes_during_the_transaction_does_not_end]
+  killers: [access::absent::an_access_that_changes_during_the_transaction_does_not_end]
 
 - id: R-absent-unreadable
   what: "a file that cannot be read ends no access"
   file: crates/pipeline/src/accesses/compare.rs
   text: "part.unreadable_paths.iter().any(may_hide)"
   replacement: "part.unreadable_paths.iter().any(may_hide) && false"
-  killers: [absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
+  killers: [access::absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"
   file: functions/ops/src/absent.rs
   text: "accesses.len().min(self.allowed)"
   replacement: "accesses.len()"
-  killers: [absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
+  killers: [access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
 
 - id: R-search-address
   what: "an address that begins with the name is a mention, also if a place reads it"
@@ -681,21 +681,21 @@
   statement: adopt.take_ended_binding
   text: " AND status IN (4, 6)"
   replacement: ""
-  killers: [adoption::only_an_ended_and_unchanged_access_is_adopted]
+  killers: [access::adoption::only_an_ended_and_unchanged_access_is_adopted]
 
 - id: S-adopt-as-read
   what: "the access is as it was before the branch was read"
   statement: adopt.take_ended_binding
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [adoption::only_an_ended_and_unchanged_access_is_adopted]
+  killers: [access::adoption::only_an_ended_and_unchanged_access_is_adopted]
 
 - id: S-hand-as-read
   what: "a changed entry replaces only the access that was read"
   statement: adopt.change_read_binding
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [adoption::only_an_ended_and_unchanged_access_is_adopted]
+  killers: [access::adoption::only_an_ended_and_unchanged_access_is_adopted]
 
 - id: S-hand-noted-head
   what: "no reader has begun with another head"
@@ -828,42 +828,42 @@
   statement: adopt.take_seats
   text: " AND partition_key = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [adoption::a_changed_target_stops_an_adoption]
+  killers: [access::adoption::a_changed_target_stops_an_adoption]
 
 - id: S-adopt-counted
   what: "the target still counts its seats"
   statement: adopt.take_seats
   text: " AND capacity IS NOT NULL"
   replacement: ""
-  killers: [adoption::a_changed_target_stops_an_adoption]
+  killers: [access::adoption::a_changed_target_stops_an_adoption]
 
 - id: S-adopt-uncounted-partition
   what: "the uncounted target belongs to the partition"
   statement: adopt.pin_uncounted_target
   text: "partition_key = ?"
   replacement: "? IS NOT NULL"
-  killers: [adoption::a_changed_target_stops_an_adoption]
+  killers: [access::adoption::a_changed_target_stops_an_adoption]
 
 - id: S-adopt-uncounted
   what: "the target still counts no seats"
   statement: adopt.pin_uncounted_target
   text: " AND capacity IS NULL"
   replacement: ""
-  killers: [adoption::a_changed_target_stops_an_adoption]
+  killers: [access::adoption::a_changed_target_stops_an_adoption]
 
 - id: S-admit-seat-open
   what: "the target takes grants"
   statement: admit.take_free_seats
   text: " AND closed_at IS NULL"
   replacement: ""
-  killers: [target_races::a_target_closed_during_an_admission_refuses_the_grant]
+  killers: [admit::target_races::a_target_closed_during_an_admission_refuses_the_grant]
 
 - id: S-admit-seat-partition
   what: "the target is in the partition read"
   statement: admit.take_free_seats
   text: " AND partition_key = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [target_races::a_request_goes_to_the_new_partition_of_a_moved_target]
+  killers: [admit::target_races::a_request_goes_to_the_new_partition_of_a_moved_target]
 
 - id: S-admit-seat-counted
   what: "the target is counted"
@@ -884,35 +884,35 @@
   statement: admit.pin_read_target
   text: " LOCK IN SHARE MODE"
   replacement: ""
-  killers: [target_races::a_capacity_set_during_an_admission_counts_the_new_seat]
+  killers: [admit::target_races::a_capacity_set_during_an_admission_counts_the_new_seat]
 
 - id: S-admit-pin-partition
   what: "the pinned target is in the partition read"
   statement: admit.pin_read_target
   text: "partition_key = ? AND "
   replacement: "? IS NOT NULL AND "
-  killers: [target_races::a_request_goes_to_the_new_partition_of_a_moved_target]
+  killers: [admit::target_races::a_request_goes_to_the_new_partition_of_a_moved_target]
 
 - id: S-admit-pin-counted
   what: "the pinned target is counted, or not, as read"
   statement: admit.pin_read_target
   text: "(capacity IS NOT NULL) = ?"
   replacement: "? IS NOT NULL"
-  killers: [target_races::a_capacity_set_before_the_target_is_locked_counts_the_grant]
+  killers: [admit::target_races::a_capacity_set_before_the_target_is_locked_counts_the_grant]
 
 - id: S-admit-pin-open
   what: "the pinned target is open, or closed, as read"
   statement: admit.pin_read_target
   text: "(closed_at IS NOT NULL) = ?"
   replacement: "? IS NOT NULL"
-  killers: [target_races::a_target_closed_during_an_admission_refuses_the_grant]
+  killers: [admit::target_races::a_target_closed_during_an_admission_refuses_the_grant]
 
 - id: S-admit-partition
   what: "the partition is as it was read"
   statement: admit.expect_read_partition
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [target_races::a_partition_changed_during_an_admission_is_read_again]
+  killers: [admit::target_races::a_partition_changed_during_an_admission_is_read_again]
 
 - id: S-admit-adopt-state
   what: "the access is in the state read"
@@ -968,133 +968,133 @@
   file: shared/src/transactions/operate/store_rules.rs
   text: "gate != Some((self.partition_version,))"
   replacement: "gate.is_none()"
-  killers: [ops::rules::an_older_read_changes_nothing]
+  killers: [operate::ops::rules::an_older_read_changes_nothing]
 
 - id: R-store-rules-version
   what: "rules are replaced only at their version read"
   file: shared/src/transactions/operate/store_rules.rs
   text: "stored.as_ref().map(|(_, _, version)| *version) != self.read_version"
   replacement: "false"
-  killers: [ops::rules::an_older_read_changes_nothing]
+  killers: [operate::ops::rules::an_older_read_changes_nothing]
 
 - id: R-await-keeps-rules
   what: "waiting for a file never replaces the rules in force"
   file: functions/ops/src/rules.rs
   text: "wish == Wish::OnOrAwaited && !has_rules"
   replacement: "wish == Wish::OnOrAwaited"
-  killers: [ops::rules::waiting_for_a_file_never_replaces_the_rules_in_force]
+  killers: [operate::ops::rules::waiting_for_a_file_never_replaces_the_rules_in_force]
 
 - id: S-note-rules-version
   what: "rules are confirmed only at their version read"
   statement: note_rules.confirm_read_rules
   text: "AND version = ?"
   replacement: "AND ? IS NOT NULL"
-  killers: [ops::rules::an_older_read_changes_nothing]
+  killers: [operate::ops::rules::an_older_read_changes_nothing]
 
 - id: R-folder-overlap
   what: "folders of one branch do not overlap"
   file: shared/src/transactions/operate/set_partition/mod.rs
   text: "!one.settings.closed && !settings.closed"
   replacement: "one.settings.closed && settings.closed"
-  killers: [ops::folders::folders_of_one_branch_cannot_overlap]
+  killers: [operate::ops::folders::folders_of_one_branch_cannot_overlap]
 
 - id: S-folder-gates
   what: "the gates of a branch are locked before its folders are compared"
   statement: set_partition.lock_gate
   text: " FOR UPDATE"
   replacement: ""
-  killers: [ops::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
+  killers: [operate::ops::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
 
 - id: R-folder-across
   what: "a change has one partition"
   file: crates/model/src/decide/route.rs
   text: "owners.len() > 1"
   replacement: "false"
-  killers: [ops::folders::a_change_finds_its_partition_by_its_paths]
+  killers: [operate::ops::folders::a_change_finds_its_partition_by_its_paths]
 
 - id: R-folder-named-target
   what: "a named target reaches only its partition and those split from it"
   file: crates/model/src/decide/route.rs
   text: "is_no_target(target.as_str())"
   replacement: "true"
-  killers: [ops::folders::a_change_finds_its_partition_by_its_paths]
+  killers: [operate::ops::folders::a_change_finds_its_partition_by_its_paths]
 
 - id: R-repository-target-moved
   what: "the target of a branch leads to no other partition"
   file: shared/src/transactions/admit/checks.rs
   text: "named != target.partition"
   replacement: "false"
-  killers: [ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-target-access
   what: "the target of a branch has no accesses"
   file: shared/src/transactions/admit/checks.rs
   text: "request.action != Action::Change"
   replacement: "false"
-  killers: [ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-beside-default
   what: "the branch of the target default gets no second one"
   file: shared/src/transactions/admit/checks.rs
   text: "Some(&one.key) == default"
   replacement: "false"
-  killers: [ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-first-partition
   what: "only the first partition names the target of a branch"
   file: shared/src/transactions/admit/checks.rs
   text: "first.key != named"
   replacement: "false"
-  killers: [ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: S-folder-backlog
   what: "the limit of waiting requests is that of the found partition"
   statement: admit.read_backlogs
   text: "asked.sibling, "
   replacement: ""
-  killers: [ops::folders::the_limits_of_the_found_partition_apply_also_without_a_partition_called_default]
+  killers: [operate::ops::folders::the_limits_of_the_found_partition_apply_also_without_a_partition_called_default]
 
 - id: S-folder-access
   what: "a folder with an access does not move"
   statement: folders.read_paths
   text: "binding.operation_id IS NOT NULL"
   replacement: "FALSE"
-  killers: [ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+  killers: [operate::ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
 
 - id: R-folder-batch
   what: "a folder does not move during a batch for it"
   file: shared/src/transactions/operate/set_partition/folders.rs
   text: "status == OperationStatus::InBatch"
   replacement: "status == OperationStatus::Closed"
-  killers: [ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+  killers: [operate::ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
 
 - id: S-folder-history
   what: "the paths of merged requests move with their folder"
   statement: folders.read_paths
   text: "WHERE p.partition_key = ?"
   replacement: "WHERE request.status <> 3 AND p.partition_key = ?"
-  killers: [ops::folders::recovering::a_change_is_not_recovered_if_a_newer_grant_set_its_key_before_the_split]
+  killers: [operate::ops::folders::recovering::a_change_is_not_recovered_if_a_newer_grant_set_its_key_before_the_split]
 
 - id: S-folder-admissions
   what: "a split waits for running admissions"
   statement: set_partition.read_targets
   text: "WHERE partition_key = ?"
   replacement: "WHERE FALSE AND partition_key = ?"
-  killers: [ops::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
+  killers: [operate::ops::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
 
 - id: S-remove-waits
   what: "a removal waits for running admissions"
   statement: remove_partition.await_admissions
   text: " FOR UPDATE"
   replacement: ""
-  killers: [ops::removing::the_last_step_waits_for_an_admission_that_has_passed_its_guards]
+  killers: [operate::ops::removing::the_last_step_waits_for_an_admission_that_has_passed_its_guards]
 
 - id: S-remove-closed
   what: "only a closed partition is removed"
   statement: remove_partition.remove_closed_partition
   text: " AND closed_at IS NOT NULL"
   replacement: ""
-  killers: [ops::removing::an_open_partition_loses_nothing]
+  killers: [operate::ops::removing::an_open_partition_loses_nothing]
 
 - id: R-remove-opened
   what: "a removal ends no request after the partition was opened again"
@@ -1108,63 +1108,63 @@
   statement: drop_accesses.read_active_accesses
   text: " AND settings.closed_at IS NOT NULL"
   replacement: ""
-  killers: [ops::removing::an_open_partition_loses_nothing]
+  killers: [operate::ops::removing::an_open_partition_loses_nothing]
 
 - id: S-removed-batches
   what: "the audit does not look for the batches of a removed partition"
   statement: landed.list_landed_batches
   text: "b.created_at > settings.removed_at"
   replacement: "TRUE"
-  killers: [ops::removing::the_name_and_the_targets_of_a_removed_partition_are_free]
+  killers: [operate::ops::removing::the_name_and_the_targets_of_a_removed_partition_are_free]
 
 - id: S-folder-pause
   what: "a split does not end a pause"
   statement: split_partition.copy_pause
   text: "= parent.pause_until"
   replacement: "= IF(parent.pause_by IS NULL, NULL, '2001-01-01')"
-  killers: [ops::folders::a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers]
+  killers: [operate::ops::folders::a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers]
 
 - id: S-folder-rules
   what: "a partition that joins a branch gets its rules"
   statement: set_partition.copy_rules
   text: "WHERE partition_key = ?"
   replacement: "WHERE FALSE AND partition_key = ?"
-  killers: [ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+  killers: [operate::ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
 - id: R-folder-rules-stay
   what: "a partition with rules joins no branch without them"
   file: shared/src/transactions/operate/set_partition/mod.rs
   text: "own_rules && !branch_rules && moves(now, settings)"
   replacement: "false"
-  killers: [ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+  killers: [operate::ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
 - id: R-join-awaits-rules
   what: "a partition that requires rules is never without them"
   file: shared/src/transactions/operate/set_partition/mod.rs
   text: "self.awaits_rules(current.as_ref(), &siblings)"
   replacement: "false"
-  killers: [ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
+  killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
 
 - id: R-join-open-branch
   what: "require_rules is refused on a branch that works without rules"
   file: shared/src/transactions/operate/set_partition/mod.rs
   text: "self.wish.require_rules && !has_rules"
   replacement: "false"
-  killers: [ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
+  killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
 
 - id: R-join-fence
   what: "awaited rules need the fence"
   file: functions/ops/src/partitions.rs
   text: "wish.require_rules && !is_fenced(&relay.store).await?"
   replacement: "false"
-  killers: [ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
+  killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
 
 - id: R-join-empty-clash
   what: "an empty list also clashes with the target of another branch"
   file: functions/ops/src/clashes.rs
   text: "elsewhere.iter().any(|one| one.key == partition)"
   replacement: "false"
-  killers: [ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
+  killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
 
 - id: R-move-since-read
   what: "the partition still has the project and the branch that were read"
@@ -1178,14 +1178,14 @@
   file: shared/src/transactions/operate/set_partition/mod.rs
   text: "self.wish.renamed_from.as_ref() == Some(&now.target_branch)"
   replacement: "true"
-  killers: [ops::partitions::the_target_branch_cannot_change_during_a_batch]
+  killers: [operate::ops::partitions::the_target_branch_cannot_change_during_a_batch]
 
 - id: S-folder-earlier-merge
   what: "a merge before the batch began is not the cause"
   statement: batch.find_merge_of_sibling
   text: "other.updated_at >= ("
   replacement: "other.updated_at <> ("
-  killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
+  killers: [operate::ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
 
 - id: R-folder-attempt
   what: "the merge of a sibling blocks no batch"
@@ -1193,112 +1193,112 @@
   within: "code == \"needs_rebase\" && batch.sibling_merged"
   text: "batch.sibling_merged"
   replacement: "false"
-  killers: [ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
+  killers: [operate::ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
 
 - id: S-folder-suspects
   what: "suspects keep their turn after the merge of a sibling"
   statement: claim.read_last_was_suspects
   text: " AND NOT code <=> 'sibling_merged'"
   replacement: ""
-  killers: [ops::folders::turns::suspects_keep_their_turn_after_the_merge_of_a_sibling]
+  killers: [operate::ops::folders::turns::suspects_keep_their_turn_after_the_merge_of_a_sibling]
 
 - id: S-folder-markers
   what: "the marker of an access lies in no folder"
   statement: folders.read_paths
   text: " AND p.path NOT LIKE '.git/%'"
   replacement: ""
-  killers: [ops::folders::a_partition_can_have_all_that_its_siblings_leave]
+  killers: [operate::ops::folders::a_partition_can_have_all_that_its_siblings_leave]
 
 - id: R-folder-undone
   what: "a split that was undone is not reported as done"
   file: shared/src/transactions/operate/set_partition/split.rs
   text: "!known.settings.closed"
   replacement: "true"
-  killers: [ops::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
+  killers: [operate::ops::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
 
 - id: S-folder-turn-ends
   what: "a batch without progress loses the turn"
   statement: turns.read_newest_batches
   text: " AND b.progress_at > CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND"
   replacement: ""
-  killers: [ops::folders::turns::partitions_that_have_lost_take_their_turns_in_order]
+  killers: [operate::ops::folders::turns::partitions_that_have_lost_take_their_turns_in_order]
 
 - id: S-set-partition-unconfirms-rules
   what: "a partition that moves has no confirmed rules"
   statement: set_partition.unconfirm_rules
   text: "confirmed_at = '1970-01-01', "
   replacement: ""
-  killers: [ops::rules::a_partition_that_moves_needs_the_rules_of_its_new_branch]
+  killers: [operate::ops::rules::a_partition_that_moves_needs_the_rules_of_its_new_branch]
 
 - id: R-json-nulls
   what: "no null member reaches JSON_TABLE"
   file: shared/src/json_rows.rs
   text: "!member.is_null()"
   replacement: "!member.is_null() || true"
-  killers: [json_nulls::a_null_is_removed_on_each_way_to_the_server]
+  killers: [database::json_nulls::a_null_is_removed_on_each_way_to_the_server]
 
 - id: S-who-new-access
   what: "a new access does not show the grants of an ended one"
   statement: access_list.read_grants
   text: "MAX(began.operation_id)"
   replacement: "MIN(began.operation_id)"
-  killers: [who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
+  killers: [access::who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
 
 - id: S-who-reader-partitions
   what: "a reader gets only the records of their partitions"
   statement: audit_log.read_by_time
   text: "FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)"
   replacement: "? IS NOT NULL"
-  killers: [who::log::the_log_names_and_finds_the_person_behind_each_actor]
+  killers: [access::who::log::the_log_names_and_finds_the_person_behind_each_actor]
 
 - id: S-review-version
   what: "a kept access has the version that the reviewer saw"
   statement: review.keep_seen_bindings
   text: "binding.version = seen.version"
   replacement: "TRUE"
-  killers: [reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
+  killers: [access::reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
 
 - id: R-review-version-of-removal
   what: "a removed access has the version that the reviewer saw"
   file: shared/src/transactions/access/review.rs
   text: "Some(seen.version)"
   replacement: "None"
-  killers: [reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
+  killers: [access::reviews::guards::no_decision_counts_for_a_role_that_the_reviewer_has_not_seen]
 
 - id: R-review-rules
   what: "the rules that name the reviewer are as read"
   file: shared/src/transactions/access/review.rs
   text: "state.partitions.iter().map(|(key, version)| (EXPECT_READ_PARTITION, (key, version).into())).collect()"
   replacement: "Vec::new()"
-  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+  killers: [access::reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
 
 - id: R-review-locked-out
   what: "the reviewer is not locked out at the commit"
   file: shared/src/transactions/access/review.rs
   text: "expect_none_locked(&parties)"
   replacement: "expect_none_locked(&Vec::<Party>::new())"
-  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+  killers: [access::reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
 
 - id: S-review-overdue-week
   what: "an overdue review is announced again in the next week"
   statement: announce_overdue.read_week
   text: "YEARWEEK(CURRENT_TIMESTAMP(6), 3)"
   replacement: "1"
-  killers: [reviews::records::an_overdue_review_sends_one_event_a_week_and_revokes_nothing]
+  killers: [access::reviews::records::an_overdue_review_sends_one_event_a_week_and_revokes_nothing]
 
 - id: R-notice-batch-once
   what: "a batch asks for its review once"
   file: shared/src/transactions/settle/note_progress.rs
   text: "!tx.has_emitted(&event).await?"
   replacement: "true"
-  killers: [notices::a_batch_asks_for_its_review_once]
+  killers: [deliveries::notices::a_batch_asks_for_its_review_once]
 
 - id: R-notice-batch-people
   what: "only a wait for people asks for a review"
   file: shared/src/transactions/settle/note_progress.rs
   text: "waits_for_people(self.step)"
   replacement: "true"
-  killers: [notices::a_batch_asks_for_its_review_once]
+  killers: [deliveries::notices::a_batch_asks_for_its_review_once]
 
 - id: R-notice-batch-link
   what: "a review is asked for only when its merge request is recorded"
@@ -1312,77 +1312,77 @@
   file: shared/src/transactions/operate/pause.rs
   text: "new.cause.is_fault()"
   replacement: "true"
-  killers: [notices::each_pause_for_a_fault_has_one_event_and_no_other_pause_has_one]
+  killers: [deliveries::notices::each_pause_for_a_fault_has_one_event_and_no_other_pause_has_one]
 
 - id: R-notice-due-once
   what: "a due target is not named again within a week"
   file: shared/src/read/access/reviews/announced.rs
   text: "!self.targets.contains(of.target.as_str())"
   replacement: "true"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: R-notice-due-key
   what: "the key of an event for due reviews has its day"
   file: shared/src/transactions/sweep/announce_due.rs
   text: "event_key(&self.partition, self.day)"
   replacement: "event_key(&self.partition, 1)"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: S-notice-due-week
   what: "a due target is named again after a week"
   statement: reviews.read_announced
   text: "INTERVAL 7 DAY"
   replacement: "INTERVAL 70 DAY"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: S-notice-due-day
   what: "another day has its own event for due reviews"
   statement: reviews.read_day
   text: "TO_DAYS(CURRENT_TIMESTAMP(6))"
   replacement: "1"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: R-notice-mention-proposal
   what: "a proposal mentions only the groups of its rule"
   file: crates/pipeline/src/relay/mentions.rs
   text: "approvals.rule_of(event) == Some(rule.name.as_str())"
   replacement: "true"
-  killers: [notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
+  killers: [deliveries::notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
 
 - id: R-notice-mention-batch
   what: "a batch mentions only the groups of its members' rules"
   file: crates/pipeline/src/relay/mentions.rs
   text: "clearance.rule == rule.name"
   replacement: "true"
-  killers: [notices::a_batch_asks_for_its_review_once]
+  killers: [deliveries::notices::a_batch_asks_for_its_review_once]
 
 - id: R-notice-mention-accesses
   what: "a review mentions no group of a rule for files"
   file: crates/pipeline/src/relay/mentions.rs
   text: "rule.is_for_accesses()"
   replacement: "true"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: R-notice-mention-target
   what: "a review mentions only the groups of its targets"
   file: crates/pipeline/src/relay/mentions.rs
   text: "rule.has_target(target)"
   replacement: "true"
-  killers: [notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
+  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
 - id: R-notice-mention-markup
   what: "a mention contains no markup"
   file: crates/model/src/rules/parse/mention.rs
   text: "marks.contains(c)"
   replacement: "true"
-  killers: [notices::a_mention_is_no_markup_and_no_group_of_the_sign_in]
+  killers: [deliveries::notices::a_mention_is_no_markup_and_no_group_of_the_sign_in]
 
 - id: R-notice-mention-release
   what: "the rules for the last release have no mention"
   file: shared/src/compat.rs
   text: "rule.mention.clear()"
   replacement: "()"
-  killers: [notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
+  killers: [deliveries::notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
 
 - id: R-notice-reviewer-again
   what: "a reviewer is asked again after a server error"
@@ -1410,168 +1410,168 @@
   statement: reviews.expect_read_names
   text: "COUNT(*) = ?"
   replacement: "COUNT(*) >= ?"
-  killers: [reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
+  killers: [access::reviews::guards::a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read]
 
 - id: S-review-underway
   what: "an access with a change underway gets no decision"
   statement: reviews.read_due_of_keys
   text: "latest.action = 1"
   replacement: "FALSE"
-  killers: [reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
+  killers: [access::reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
 
 - id: S-review-kept
   what: "a kept access is not due"
   statement: reviews.read_due_of_keys
   text: "kept.verdict = 1"
   replacement: "FALSE"
-  killers: [reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
+  killers: [access::reviews::deciding::an_access_is_due_after_its_time_and_again_after_it_was_kept]
 
 - id: S-review-removal-keeps
   what: "a removal that did not merge confirms nothing"
   statement: reviews.read_due_of_keys
   text: "kept.verdict = 1"
   replacement: "TRUE"
-  killers: [reviews::deciding::a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_not_merge]
+  killers: [access::reviews::deciding::a_removal_admits_its_revoke_and_the_access_is_due_again_if_that_does_not_merge]
 
 - id: S-review-confirmed
   what: "a kept access leaves the accesses that may be due"
   statement: review.keep_seen_bindings
   text: "binding.confirmed_at = CURRENT_TIMESTAMP(6), "
   replacement: ""
-  killers: [reviews::pages::the_pages_of_a_large_target_skip_what_the_last_release_has_kept]
+  killers: [access::reviews::pages::the_pages_of_a_large_target_skip_what_the_last_release_has_kept]
 
 - id: R-review-decisions-continue
   what: "a scan that ends at its limit has a cursor"
   file: shared/src/read/access/reviews/decisions.rs
   text: "page_of(found, page.limit, Some(after))"
   replacement: "page_of(found, page.limit, None)"
-  killers: [reviews::pages::decisions_continue_behind_many_that_the_caller_may_not_see]
+  killers: [access::reviews::pages::decisions_continue_behind_many_that_the_caller_may_not_see]
 
 - id: S-tally-position
   what: "the position of the tally is as read"
   statement: tally_merges.move_read_position
   text: "AND counted_until = ?"
   replacement: "AND ? IS NOT NULL"
-  killers: [charts::two_sweeps_count_each_merge_once]
+  killers: [sweep::charts::two_sweeps_count_each_merge_once]
 
 - id: S-tally-delay
   what: "the tally waits for merges that are not committed yet"
   statement: tally_merges.find_end
   text: "- INTERVAL ? SECOND"
   replacement: "+ INTERVAL ? SECOND"
-  killers: [charts::two_sweeps_count_each_merge_once]
+  killers: [sweep::charts::two_sweeps_count_each_merge_once]
 
 - id: S-tally-once
   what: "the charts do not count a merge of the tally again"
   statement: history.count_requests
   text: "slot = 1"
   replacement: "slot = 2"
-  killers: [charts::two_sweeps_count_each_merge_once]
+  killers: [sweep::charts::two_sweeps_count_each_merge_once]
 
 - id: R-disk-full
   what: "a full disk is a fault with its own cause"
   file: shared/src/error.rs
   text: "code::DISK_FULL.contains(&number)"
   replacement: "false"
-  killers: [no_connection::a_full_disk_is_named_to_the_caller_and_by_doctor]
+  killers: [database::no_connection::a_full_disk_is_named_to_the_caller_and_by_doctor]
 
 - id: R-mistake-unclear
   what: "an unclear name of an attribute gives no field"
   file: crates/api/src/older/mistakes.rs
   text: "ends.len() == 1"
   replacement: "true"
-  killers: [http_requests::the_field_of_an_older_servers_error_is_read_from_its_sentence]
+  killers: [http::requests::the_field_of_an_older_servers_error_is_read_from_its_sentence]
 
 - id: R-mistake-field
   what: "a wrong field of an order is named"
   file: functions/ops/src/fields.rs
   text: "InputError::invalid(name, sentence)"
   replacement: "InputError::invalid(&name[..0], sentence)"
-  killers: [ops::each_mistake_of_an_order_has_its_code_and_field]
+  killers: [operate::ops::each_mistake_of_an_order_has_its_code_and_field]
 
 - id: R-pace-people
   what: "jobs behind a review read seldom"
   file: crates/api/src/pace.rs
   text: "Duration::from_secs(60)"
   replacement: "Duration::from_secs(5)"
-  killers: [growth::waiting::an_hour_of_300_waiting_jobs_reaches_its_goal]
+  killers: [database::growth::waiting::an_hour_of_300_waiting_jobs_reaches_its_goal]
 
 - id: S-accesses-never-granted-then
   what: "the grant of an ended access does not count for a later moment"
   statement: access_list.at_of_all
   text: "ended.id < moved.id"
   replacement: "FALSE"
-  killers: [accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access]
+  killers: [access::accesses::a_grant_that_is_revoked_before_its_merge_never_was_an_access]
 
 - id: S-who-end-not-early
   what: "an end is announced only in its last days"
   statement: announce_ends.find_unannounced
   text: "INTERVAL 3 DAY"
   replacement: "INTERVAL 300 DAY"
-  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-end-of-short
   what: "a short access is not announced"
   statement: announce_ends.find_unannounced
   text: "INTERVAL 1 DAY"
   replacement: "INTERVAL 0 DAY"
-  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-end-once
   what: "the key of the event does not change with the grant"
   statement: announce_ends.find_unannounced
   text: "created_at, expires_at), 256"
   replacement: "granted_by_operation_id), 256"
-  killers: [who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-targets-version
   what: "an old read does not replace the targets"
   statement: note_targets.note_targets_of_read_rules
   text: "AND version = ?"
   replacement: "AND ? IS NOT NULL"
-  killers: [who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+  killers: [access::who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
 
 - id: S-who-unused-target
   what: "a target of a rejected request is not offered"
   statement: offers.scan_open_targets
   text: "oldest.created_at <= target.created_at"
   replacement: "FALSE"
-  killers: [who::targets::a_target_that_only_a_rejected_request_or_a_change_has_made_is_not_offered]
+  killers: [access::who::targets::a_target_that_only_a_rejected_request_or_a_change_has_made_is_not_offered]
 
 - id: R-who-returned-grant
   what: "a return skips the grants that have ended"
   file: shared/src/read/access/access_list/grants.rs
   text: "earlier.expires_at != grant.expires_at"
   replacement: "false"
-  killers: [who::grants::an_access_keeps_its_start_and_approvers_through_extension_return_withdrawal_and_purge]
+  killers: [access::who::grants::an_access_keeps_its_start_and_approvers_through_extension_return_withdrawal_and_purge]
 
 - id: R-who-no-file
   what: "a target that no file has reaches no owner"
   file: shared/src/transactions/admit/decide.rs
   text: "is_in_no_file(&admitted, state)"
   replacement: "false"
-  killers: [who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+  killers: [access::who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
 
 - id: R-who-new-targets
   what: "a target that the places may create is not refused"
   file: crates/pipeline/src/known_targets.rs
   text: "listing.places.accepts_new_targets()"
   replacement: "false"
-  killers: [who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
+  killers: [access::who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
 
 - id: R-who-unreadable-targets
   what: "an unreadable file may have any target"
   file: crates/pipeline/src/survey.rs
   text: "self.shared.unreadable.is_empty()"
   replacement: "true"
-  killers: [who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
+  killers: [access::who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
 
 - id: R-who-needs-reason
   what: "a rule can require a reason"
   file: crates/model/src/rules/judge.rs
   text: "request.reason.is_none()"
   replacement: "false"
-  killers: [who::grants::a_rule_that_needs_a_reason_passes_no_request_to_a_later_rule]
+  killers: [access::who::grants::a_rule_that_needs_a_reason_passes_no_request_to_a_later_rule]
 
 - id: R-who-break-glass-sight
   what: "an owner lists only the emergencies of their targets"
@@ -1579,21 +1579,21 @@
   within: "found.retain(|one| self.shows(sight, &one.about())"
   text: "self.shows(sight, &one.about())"
   replacement: "true"
-  killers: [who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
+  killers: [access::who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
 
 - id: S-log-cursor
   what: "a page continues within the records of one moment"
   statement: audit_log.read_by_time
   text: "OR dedup_key < ?"
   replacement: "OR ? IS NULL"
-  killers: [ops::log::the_pages_of_each_filter_contain_exactly_its_records]
+  killers: [operate::ops::log::the_pages_of_each_filter_contain_exactly_its_records]
 
 - id: R-log-frequent-subject
   what: "the log of a frequent subject is complete"
   file: shared/src/read/operate/audit_log.rs
   text: "keys.len() < OF_SUBJECT_MAX"
   replacement: "true"
-  killers: [ops::log::a_search_continues_behind_a_window_without_a_match]
+  killers: [operate::ops::log::a_search_continues_behind_a_window_without_a_match]
 
 - id: R-admit-waiting-max
   what: "a caller has a limit of waiting grants"
@@ -1642,224 +1642,224 @@
   statement: decide.take_read_proposal
   text: "version = ? AND"
   replacement: "(version = ? OR TRUE) AND"
-  killers: [approvals::guards::an_approval_does_not_admit_a_proposal_that_is_withdrawn_after_the_read]
+  killers: [admit::approvals::guards::an_approval_does_not_admit_a_proposal_that_is_withdrawn_after_the_read]
 
 - id: S-approvals-hash
   what: "the content is what the owner saw"
   statement: decide.take_read_proposal
   text: "content_hash = ?"
   replacement: "(content_hash = ? OR TRUE)"
-  killers: [approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
+  killers: [admit::approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
 
 - id: S-approvals-deadline
   what: "the proposal is not late"
   statement: decide.take_read_proposal
   text: " AND deadline > CURRENT_TIMESTAMP(6)"
   replacement: ""
-  killers: [approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
+  killers: [admit::approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
 
 - id: S-approvals-owner
   what: "the person is a present owner of this rule"
   statement: decide.insert_owners_decision
   text: "AND owner.person = ?"
   replacement: "AND (owner.person = ? OR owner.person = 'cy@example.com')"
-  killers: [approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
+  killers: [admit::approvals::guards::a_decision_is_refused_if_the_proposal_or_its_owners_change_after_the_read]
 
 - id: S-approvals-count
   what: "only present owners count"
   statement: decide.count_owners_approvals
   text: "STRAIGHT_JOIN owner"
   replacement: "LEFT JOIN owner"
-  killers: [approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting]
+  killers: [admit::approvals::deciding::a_removed_owner_cannot_decide_and_stops_counting]
 
 - id: S-groups-count
   what: "the database counts only members of a present group"
   statement: decide.count_owners_approvals
   text: "FIND_IN_SET(owner.person, decision.member_of) > 0"
   replacement: "TRUE"
-  killers: [lockouts::groups::an_approval_counts_while_the_rule_names_one_of_its_groups]
+  killers: [access::lockouts::groups::an_approval_counts_while_the_rule_names_one_of_its_groups]
 
 - id: R-groups-present
   what: "a decision counts only such members"
   file: shared/src/transactions/admit/proposals/decide/read.rs
   text: "rule.has_group_of(one.member_of.as_deref())"
   replacement: "true"
-  killers: [lockouts::groups::an_approval_counts_while_the_rule_names_one_of_its_groups]
+  killers: [access::lockouts::groups::an_approval_counts_while_the_rule_names_one_of_its_groups]
 
 - id: R-groups-once
   what: "a member counts once, and not as requester or subject"
   file: shared/src/transactions/admit/proposals/decide/read.rs
   text: "seen.insert(persons.main_name(name))"
   replacement: "true"
-  killers: [lockouts::groups::a_later_link_or_lock_out_takes_the_approval_of_a_member_away]
+  killers: [access::lockouts::groups::a_later_link_or_lock_out_takes_the_approval_of_a_member_away]
 
 - id: R-groups-member
   what: "only a member decides"
   file: shared/src/transactions/admit/proposals/decide.rs
   text: "group.is_among(&self.groups)"
   replacement: "true"
-  killers: [lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
+  killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
 
 - id: R-groups-exact
   what: "letter case counts in a group's name"
   file: crates/model/src/rules/groups.rs
   text: "name == self.name()"
   replacement: "name.eq_ignore_ascii_case(self.name())"
-  killers: [lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
+  killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
 
 - id: R-groups-person
   what: "a program in the group is no approver"
   file: crates/model/src/rules/identity.rs
   text: "self.person.is_some()"
   replacement: "true"
-  killers: [lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
+  killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
 
 - id: R-groups-shown
   what: "a proposal does not show the approval of its requester as counted"
   file: functions/admit/src/proposals/shown.rs
   text: "decision.is_by_party"
   replacement: "false"
-  killers: [lockouts::groups::a_later_link_or_lock_out_takes_the_approval_of_a_member_away]
+  killers: [access::lockouts::groups::a_later_link_or_lock_out_takes_the_approval_of_a_member_away]
 
 - id: R-groups-last-release
   what: "the last release still requires the approval"
   file: shared/src/compat.rs
   text: "Some(rule.needed())"
   replacement: "rule.approvals"
-  killers: [lockouts::groups::the_last_release_reads_a_rule_without_groups_that_still_needs_approval]
+  killers: [access::lockouts::groups::the_last_release_reads_a_rule_without_groups_that_still_needs_approval]
 
 - id: R-groups-reviewer
   what: "only a member reviews"
   file: shared/src/read/access/reviews/persons.rs
   text: "group.is_among(&reviewer.groups)"
   replacement: "true"
-  killers: [reviews::deciding::the_members_of_a_group_review_each_other]
+  killers: [access::reviews::deciding::the_members_of_a_group_review_each_other]
 
 - id: R-groups-operator
   what: "an operator does not review in place of a group"
   file: shared/src/read/access/reviews/persons.rs
   text: "!of.groups.is_empty() || of.owners.iter().any(can_decide)"
   replacement: "of.owners.iter().any(can_decide)"
-  killers: [reviews::deciding::the_members_of_a_group_review_each_other]
+  killers: [access::reviews::deciding::the_members_of_a_group_review_each_other]
 
 - id: S-approvals-enough
   what: "an approved proposal has enough approvals"
   statement: decide.approve_counted_proposal
   text: " AND given >= needed"
   replacement: ""
-  killers: [approvals::guards::the_database_counts_the_approvals_itself]
+  killers: [admit::approvals::guards::the_database_counts_the_approvals_itself]
 
 - id: S-approvals-end-open
   what: "only an open proposal ends"
   statement: proposals.end_open
   text: " AND open_slot = 1"
   replacement: ""
-  killers: [approvals::guards::a_withdrawal_does_not_end_a_proposal_that_is_approved_after_the_read]
+  killers: [admit::approvals::guards::a_withdrawal_does_not_end_a_proposal_that_is_approved_after_the_read]
 
 - id: S-approvals-rules-read
   what: "the rules are as read"
   statement: admit.expect_read_partition
   text: "version = ?"
   replacement: "version >= ?"
-  killers: [approvals::guards::an_approval_follows_rules_that_change_after_its_read]
+  killers: [admit::approvals::guards::an_approval_follows_rules_that_change_after_its_read]
 
 - id: R-approvals-callers
   what: "a rule names the caller"
   file: crates/model/src/rules/judge.rs
   text: "self.names(rule, identity, asked.request.action, &asked.request.target)"
   replacement: "true"
-  killers: [approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
+  killers: [admit::approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
 
 - id: R-approvals-subject
   what: "a rule names the subject"
   file: crates/model/src/rules/judge.rs
   text: "self.has_subject(requester, &request.subject, asked.persons)"
   replacement: "true"
-  killers: [approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
+  killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
 - id: R-approvals-end
   what: "a grant ends within the longest time"
   file: crates/model/src/rules/judge.rs
   text: "end <= asked.now.plus(longest)"
   replacement: "end <= asked.now.plus(longest) || true"
-  killers: [approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
+  killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
 - id: R-approvals-role
   what: "a grant has an allowed role"
   file: crates/model/src/rules/judge.rs
   text: "is_among(role, &self.roles)"
   replacement: "is_among(role, &self.roles) || true"
-  killers: [approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
+  killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
 - id: R-approvals-paths
   what: "an own change stays in the allowed paths"
   file: crates/model/src/rules/judge.rs
   text: "pattern.matches_path(path)"
   replacement: "pattern.matches_path(path) || true"
-  killers: [approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
+  killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
 - id: R-approvals-own-revoke
   what: "the own change of a revoke evades no approval"
   file: crates/model/src/rules/judge.rs
   text: "request.action == Action::Revoke && self.needed() > 0"
   replacement: "false"
-  killers: [approvals::asking::a_revoke_never_waits_and_its_own_change_cannot_evade_an_approval]
+  killers: [admit::approvals::asking::a_revoke_never_waits_and_its_own_change_cannot_evade_an_approval]
 
 - id: R-approvals-few-approvers
   what: "a proposal can get its approvals"
   file: crates/model/src/rules/judge.rs
   text: "possible >= usize::from(self.needed())"
   replacement: "true"
-  killers: [approvals::asking::too_few_possible_approvers_mean_a_refusal_at_once]
+  killers: [admit::approvals::asking::too_few_possible_approvers_mean_a_refusal_at_once]
 
 - id: R-approvals-kept-role
   what: "a role that stays is judged"
   file: shared/src/transactions/admit/kept.rs
   text: "partition.has_rules"
   replacement: "false"
-  killers: [approvals::asking::a_role_that_an_entry_keeps_is_judged_with_the_request]
+  killers: [admit::approvals::asking::a_role_that_an_entry_keeps_is_judged_with_the_request]
 
 - id: R-approvals-job
   what: "a job needs a rule"
   file: shared/src/transactions/admit/clearing.rs
   text: "!Rights::without_rules(identity).may(Act::Ask, &about)"
   replacement: "false"
-  killers: [approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
+  killers: [admit::approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
 
 - id: R-approvals-stale
   what: "unconfirmed rules admit no grant"
   file: shared/src/transactions/admit/clearing.rs
   text: "set.is_stale && request.action != Action::Revoke"
   replacement: "false"
-  killers: [approvals::asking::unconfirmed_rules_stop_grants_and_approvals_but_no_revokes]
+  killers: [admit::approvals::asking::unconfirmed_rules_stop_grants_and_approvals_but_no_revokes]
 
 - id: R-approvals-slot
   what: "no automatic approval passes an open proposal"
   file: shared/src/transactions/admit/proposing.rs
   text: "!open.is_late && !passes"
   replacement: "!open.is_late && !passes && false"
-  killers: [approvals::asking::an_access_has_one_open_proposal_which_no_automatic_approval_passes]
+  killers: [admit::approvals::asking::an_access_has_one_open_proposal_which_no_automatic_approval_passes]
 
 - id: R-approvals-follows
   what: "the access is as the owner saw it"
   file: shared/src/transactions/admit/approved.rs
   text: "last != self.follows"
   replacement: "false"
-  killers: [approvals::ending::no_approval_admits_after_its_target_or_access_has_changed]
+  killers: [admit::approvals::ending::no_approval_admits_after_its_target_or_access_has_changed]
 
 - id: R-approvals-partition
   what: "the owners are those of the partition of the target"
   file: shared/src/transactions/admit/approved.rs
   text: "target.partition != *self.partition"
   replacement: "target.partition != *self.partition && false"
-  killers: [approvals::ending::no_approval_admits_after_its_target_or_access_has_changed]
+  killers: [admit::approvals::ending::no_approval_admits_after_its_target_or_access_has_changed]
 
 - id: R-approvals-requires
   what: "a rule lists the targets that a grant adds"
   file: crates/pipeline/src/relay/requirements.rs
   text: "Pattern::any_name(&cleared.requires, target.as_str())"
   replacement: "(Pattern::any_name(&cleared.requires, target.as_str()) || true)"
-  killers: [approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target]
+  killers: [admit::approvals::asking::a_grant_adds_a_required_access_only_if_its_rule_lists_the_target]
 
 - id: S-values-replaced-version
   what: "the replaced change is in the version read"
@@ -1992,21 +1992,21 @@
   statement: advance_branch.move_read_position
   text: "begun_heads IN (?, ?)"
   replacement: "(begun_heads IN (?, ?) OR TRUE)"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: S-files-begin
   what: "a read begins only at the stored position"
   statement: note_branch.begin_at_read_position
   text: "last_number = ?"
   replacement: "(last_number = ? OR TRUE)"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: S-files-part
   what: "a part is noted only at the stored position"
   statement: note_branch.store_part_at_read_position
   text: "last_number = ?"
   replacement: "(last_number = ? OR TRUE)"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: R-files-again
   what: "a file that has changed after its part is read again"
@@ -2153,7 +2153,7 @@
   file: shared/src/read/operate/waits.rs
   text: "situation.expired_at.is_some()"
   replacement: "false"
-  killers: [http_waits::the_position_follows_age_and_priority_and_ends_with_the_claim]
+  killers: [http::waits::the_position_follows_age_and_priority_and_ends_with_the_claim]
 
 - id: R-waits-expired-first
   what: "an expired request gets no warning about a hold"
@@ -2377,84 +2377,84 @@
   file: crates/model/src/decide/values/rollback.rs
   text: "top.failed.is_some()"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
+  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
 
 - id: R-rollback-commit
   what: "a rollback takes no text from a commit outside the history"
   file: crates/model/src/decide/values/rollback/request.rs
   text: "known == commit"
   replacement: "true"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-guess
   what: "a trial confirms no guess of a secret"
   file: crates/model/src/decide/values/rollback/request.rs
   text: "change.edits().iter().all(has_values)"
   replacement: "true"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-readings
   what: "a rollback does not guess what a commit by hand meant"
   file: crates/model/src/decide/values/rollback.rs
   text: "undoing.iter().map(Step::result).eq(further.iter().map(Step::result))"
   replacement: "true"
-  killers: [apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
+  killers: [values::apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
 
 - id: R-rollback-deleted
   what: "a rollback does not create a file that a person has deleted"
   file: crates/model/src/decide/render/rollback.rs
   text: "one.follows_commit"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
+  killers: [values::apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
 
 - id: R-rollback-stand-in
   what: "an approver reads no other value than the rollback writes"
   file: crates/model/src/decide/values/rollback/request.rs
   text: "planned == file.edit"
   replacement: "true"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-changed-list
   what: "a list that has changed since does not return as a whole"
   file: crates/model/src/decide/render/rollback.rs
   text: "found != replaced"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-secret-item
   what: "the history does not name a secret item of a list"
   file: crates/model/src/decide/values/recording.rs
   text: "!(old.is_known() && new.is_known())"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: R-rollback-landed
   what: "a restored number counts as merged"
   file: crates/model/src/decide/landed.rs
   text: "change.is_rollback()"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
+  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
 
 - id: R-rollback-applied
   what: "a restored number counts as applied by a later commit"
   file: crates/model/src/decide/apply/expected.rs
   text: "change.is_rollback()"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
+  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
 
 - id: R-rollback-access
   what: "a rollback removes no access with an empty item"
   file: crates/model/src/decide/render/entries/checks.rs
   text: "change.is_rollback()"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_leaves_the_access_that_its_item_has_become]
+  killers: [values::apply::rollbacks::a_rollback_leaves_the_access_that_its_item_has_become]
 
 - id: R-rollback-value
   what: "a rollback writes only the value that its edit names"
   file: crates/edits/src/restore/mod.rs
   text: "earlier.as_ref() != wanted"
   replacement: "false"
-  killers: [apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
+  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
 
 - id: S-order-release-once
   what: "a release ends only the hold of its request"
@@ -2552,7 +2552,7 @@
   file: crates/pipeline/src/relay/draft.rs
   text: "Box::pin(crate::rollback::prepare(self, partition, project, members)).await?"
   replacement: "Vec::<model::decide::render::Expelled>::new()"
-  killers: [apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
+  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
 
 - id: R-order-held-batch
   what: "a hold withdraws a batch that changes its place"
@@ -2826,7 +2826,7 @@
   file: shared/src/transactions/admit/kept.rs
   text: "keeps_return(request, access)"
   replacement: "false"
-  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
 
 - id: R-kept-return-unnamed-end
   what: "a grant that names its end keeps no return"
@@ -2834,14 +2834,14 @@
   within: "request.keeps_end() && access.expires_at"
   text: "request.keeps_end()"
   replacement: "true"
-  killers: [approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+  killers: [admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
 
 - id: R-kept-return-shown
   what: "an approver sees which role returns"
   file: shared/src/transactions/admit/proposing.rs
   text: "older_return(request, state)"
   replacement: "None::<String>"
-  killers: [approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+  killers: [admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
 
 - id: R-kept-return-waits
   what: "an open request delays the return, and does not turn it into a revoke"
@@ -2976,196 +2976,196 @@
   file: crates/model/src/decide/wanted.rs
   text: "request.change.is_some() && makes(path)"
   replacement: "false"
-  killers: [admit_refusals::a_new_file_that_windows_cannot_store_is_refused]
+  killers: [admit::refusals::a_new_file_that_windows_cannot_store_is_refused]
 
 - id: R-person-verified
   what: "an address that the issuer has not verified names no person"
   file: functions/admit/src/identity.rs
   text: "verified.contains(&Some(false))"
   replacement: "false"
-  killers: [persons::only_a_verified_address_names_a_person]
+  killers: [http::persons::only_a_verified_address_names_a_person]
 
 - id: S-lock-gate
   what: "a lock-out waits for a write that has passed its guard"
   statement: standing.hold_gate
   text: " LOCK IN SHARE MODE"
   replacement: ""
-  killers: [lockouts::races::a_lockout_waits_for_a_write_that_has_passed_its_guard]
+  killers: [access::lockouts::races::a_lockout_waits_for_a_write_that_has_passed_its_guard]
 
 - id: S-lock-guard
   what: "no party was locked out after the read"
   statement: standing.expect_none_locked
   text: "COUNT(*) = 0"
   replacement: "COUNT(*) >= 0"
-  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+  killers: [access::lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
 
 - id: S-lock-route
   what: "every route refuses a caller who is locked out"
   statement: standing.read
   text: "COUNT(*) > 0"
   replacement: "COUNT(*) < 0"
-  killers: [lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
+  killers: [access::lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
 
 - id: S-lock-account
   what: "an account stays locked out under another name"
   statement: standing.read
   text: "account.principal = asked.principal"
   replacement: "account.principal = ''"
-  killers: [lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
+  killers: [access::lockouts::every_route_and_action_refuses_the_person_under_any_name_until_unlock]
 
 - id: S-lock-decisions
   what: "an approval that a lock-out has deleted after the read does not count"
   statement: decide.expect_read_decisions
   text: "COUNT(*) = ?"
   replacement: "COUNT(*) <= ?"
-  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+  killers: [access::lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
 
 - id: S-lock-approvals
   what: "a lock-out deletes the approvals of open proposals"
   statement: set_lockout.delete_approval
   text: "AND person = ?"
   replacement: "AND person = ? AND FALSE"
-  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+  killers: [access::lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
 
 - id: S-lock-ended-approvals
   what: "the approvals of ended proposals stay"
   statement: set_lockout.find_open_approvals
   text: "proposal.status = 1"
   replacement: "proposal.status >= 1"
-  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+  killers: [access::lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
 
 - id: S-lock-subject-account
   what: "the database knows the subject's account"
   statement: decide.insert_owners_decision
   text: "account.person = proposal.folded_subject"
   replacement: "FALSE"
-  killers: [lockouts::accounts::the_database_counts_an_account_once_and_refuses_those_of_requester_and_subject]
+  killers: [access::lockouts::accounts::the_database_counts_an_account_once_and_refuses_those_of_requester_and_subject]
 
 - id: S-lock-forget
   what: "the account of a forgotten person stays locked out"
   statement: forget.rename_accounts
   text: "WHERE person = ?"
   replacement: "WHERE person = ? AND FALSE"
-  killers: [lockouts::forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudonym]
+  killers: [access::lockouts::forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudonym]
 
 - id: S-names-gate
   what: "a link waits for the writes of callers"
   statement: names.take_gate
   text: "UPDATE lockout_gate SET version = version + 1 WHERE id = 1"
   replacement: "UPDATE target SET version = version + 1 WHERE target_key = 'wiki'"
-  killers: [lockouts::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
+  killers: [access::lockouts::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
 
 - id: S-names-as-read
   what: "a write fails if a link has changed since its read"
   statement: persons.expect_read_links
   text: "COUNT(*) = 0"
   replacement: "COUNT(*) >= 0"
-  killers: [lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read]
+  killers: [access::lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read]
 
 - id: S-names-count-once
   what: "the database counts a person with two names once"
   statement: decide.count_owners_approvals
   text: "COUNT(DISTINCT "
   replacement: "COUNT("
-  killers: [lockouts::links::two_earlier_approvals_of_one_person_count_once]
+  killers: [access::lockouts::links::two_earlier_approvals_of_one_person_count_once]
 
 - id: S-names-forgetting
   what: "the links of a person do not change during forget"
   statement: names.find_mark
   text: "forgotten_as IS NOT NULL"
   replacement: "FALSE"
-  killers: [lockouts::links::forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls]
+  killers: [access::lockouts::links::forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls]
 
 - id: S-names-unlink-approvals
   what: "unlink deletes the approvals that needed the link"
   statement: unlink.find_approvals_through_link
   text: "proposal.status = 1"
   replacement: "FALSE"
-  killers: [lockouts::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
+  killers: [access::lockouts::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
 
 - id: R-names-main
   what: "the main name of a person has a row, so no other person gets it"
   file: shared/src/transactions/access/names/link.rs
   text: "!persons.is_linked(self.person.as_str())"
   replacement: "false"
-  killers: [lockouts::links::a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first]
+  killers: [access::lockouts::links::a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first]
 
 - id: R-names-own
   what: "operators cannot change their own names"
   file: shared/src/transactions/access/names/mod.rs
   text: "own.contains(&Party::named(name.as_str()))"
   replacement: "own.contains(&Party::named(name.as_str())) && false"
-  killers: [lockouts::links::an_operator_cannot_change_their_own_names]
+  killers: [access::lockouts::links::an_operator_cannot_change_their_own_names]
 
 - id: R-names-locked
   what: "the links of a person do not change during a lock-out"
   file: shared/src/transactions/access/names/mod.rs
   text: "is_any_locked(tx, &[Party::named(name.as_str())]).await?"
   replacement: "false"
-  killers: [lockouts::links::offboard_locks_all_names_out_and_ends_their_proposals_and_approvals]
+  killers: [access::lockouts::links::offboard_locks_all_names_out_and_ends_their_proposals_and_approvals]
 
 - id: R-names-lockout-extends
   what: "a new name of an offboarded person is locked out"
   file: shared/src/transactions/access/names/link.rs
   text: "tx.insert_new(INSERT_NEW_LOCKOUT, (name.folded(),)).await?"
   replacement: "crate::tx::Inserted::New(0)"
-  killers: [lockouts::links::races::a_lockout_covers_a_new_name]
+  killers: [access::lockouts::links::races::a_lockout_covers_a_new_name]
 
 - id: R-typed-link
   what: "offboard covers the login of a stored link such as @owl42"
   file: functions/ops/src/names/typed.rs
   text: "person.has(&link.typed)"
   replacement: "false"
-  killers: [lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
+  killers: [access::lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
 
 - id: R-typed-other-person
   what: "offboard takes no login of another person"
   file: functions/ops/src/names/typed.rs
   text: "!are_two"
   replacement: "true"
-  killers: [lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
+  killers: [access::lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
 
 - id: R-verdict-of-all-parts
   what: "the verdict of an offboarding counts its earlier parts"
   file: functions/ops/src/offboard.rs
   text: "from.obstacles"
   replacement: "Obstacles::default()"
-  killers: [lockouts::links::typed::an_unknown_name_is_not_gone_while_a_similar_one_has_access]
+  killers: [access::lockouts::links::typed::an_unknown_name_is_not_gone_while_a_similar_one_has_access]
 
 - id: R-typed-grant
   what: "no grant goes to a login that is not linked to its person"
   file: shared/src/transactions/admit/linked.rs
   text: "!state.persons.are_one(subject, name.as_str())"
   replacement: "false"
-  killers: [lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
+  killers: [access::lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
 
 - id: R-typed-second-entry
   what: "@login is not added beside its login"
   file: crates/model/src/decide/render/entries/checks.rs
   text: "grant.listed.is_none() || !start.of(access).is_empty()"
   replacement: "true"
-  killers: [lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
+  killers: [access::lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
 
 - id: R-names-doubt
   what: "a doubtful link is not stored"
   file: functions/ops/src/names.rs
   text: "doubt.is_some()"
   replacement: "false"
-  killers: [lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
+  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
 
 - id: R-names-two-accounts
   what: "two accounts are two persons"
   file: functions/ops/src/names/doubt.rs
   text: "self.account.is_some() && other.account.is_some()"
   replacement: "false"
-  killers: [lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
+  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
 
 - id: R-names-two-addresses
   what: "two addresses are two persons"
   file: functions/ops/src/names/doubt.rs
   text: "own.is_disjoint(&others)"
   replacement: "false"
-  killers: [lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
+  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
 
 - id: R-names-revoked
   what: "a revoke removes the entries of linked names"
@@ -3214,7 +3214,7 @@
   file: crates/model/src/rules/mod.rs
   text: "persons.is_locked_out(approver)"
   replacement: "false"
-  killers: [lockouts::links::proposals_and_the_doctor_say_that_the_only_approver_has_left]
+  killers: [access::lockouts::links::proposals_and_the_doctor_say_that_the_only_approver_has_left]
 
 - id: R-offboard-clash
   what: "an entry under another partition's target is reported"
@@ -3235,77 +3235,77 @@
   file: shared/src/transactions/access/names/link.rs
   text: "tx.first::<(String,)>(READ_PRINCIPAL, (name.folded(),)).await?.is_some()"
   replacement: "false"
-  killers: [lockouts::links::a_claim_links_only_a_free_name_and_no_second_account_gets_the_person]
+  killers: [access::lockouts::links::a_claim_links_only_a_free_name_and_no_second_account_gets_the_person]
 
 - id: R-names-admission
   what: "an admission fails if it has used a link that has ended"
   file: shared/src/transactions/admit/linked.rs
   text: "!state.persons.is_empty()"
   replacement: "false"
-  killers: [lockouts::links::races::a_request_for_an_own_name_is_refused_if_the_link_ends_after_its_read]
+  killers: [access::lockouts::links::races::a_request_for_an_own_name_is_refused_if_the_link_ends_after_its_read]
 
 - id: R-lock-own
   what: "an operator cannot lock themselves out"
   file: shared/src/transactions/access/set_lockout.rs
   text: "was_actor_locked || is_any_locked(tx, &actor).await?"
   replacement: "was_actor_locked"
-  killers: [lockouts::an_operator_cannot_offboard_themselves]
+  killers: [access::lockouts::an_operator_cannot_offboard_themselves]
 
 - id: R-lock-order
   what: "an order fails if its actor was locked out meanwhile"
   file: shared/src/transactions/command.rs
   text: "self.actor != Principal::muster()"
   replacement: "false"
-  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+  killers: [access::lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
 
 - id: R-lock-called
   what: "a withdrawal fails if its caller was locked out meanwhile"
   file: shared/src/transactions/called.rs
   text: "is_any_locked_at_commit(tx, &parties).await?"
   replacement: "false"
-  killers: [lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
+  killers: [access::lockouts::races::a_write_is_refused_if_the_lockout_comes_after_its_read]
 
 - id: R-lock-bind
   what: "an account cannot leave a lock-out by a new name"
   file: shared/src/transactions/access/bind.rs
   text: "is_any_locked_at_commit(tx, &persons).await?"
   replacement: "false"
-  killers: [lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
+  killers: [access::lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
 
 - id: R-lock-verified
   what: "an address needs the claim email_verified"
   file: functions/admit/src/identity.rs
   text: "!names.assumes_verified"
   replacement: "false"
-  killers: [persons::only_a_verified_address_names_a_person]
+  killers: [http::persons::only_a_verified_address_names_a_person]
 
 - id: R-claims-seen
   what: "a token adds no name that the authorizer has not seen"
   file: functions/admit/src/gateway_claims.rs
   text: "text.contains(&text_of(&single))"
   replacement: "true"
-  killers: [persons::a_token_adds_no_group_that_the_authorizer_has_not_seen]
+  killers: [http::persons::a_token_adds_no_group_that_the_authorizer_has_not_seen]
 
 - id: R-body-unpacked
   what: "a packed body is no larger than others when it is unpacked"
   file: functions/admit/src/body.rs
   text: "body.len() > bytes_max"
   replacement: "false"
-  killers: [http_spellings::a_body_in_another_format_is_refused_with_its_name]
+  killers: [http::spellings::a_body_in_another_format_is_refused_with_its_name]
 
 - id: R-body-twice
   what: "a member of a value is there once"
   file: crates/model/src/request/json.rs
   text: "object.contains_key(&key)"
   replacement: "false"
-  killers: [http_spellings::a_repeated_json_key_is_refused]
+  killers: [http::spellings::a_repeated_json_key_is_refused]
 
 - id: R-body-attribute-twice
   what: "an attribute is there once"
   file: crates/model/src/request/body.rs
   text: "body.attributes.insert(name, value).is_some()"
   replacement: "body.attributes.insert(name, value).is_some() && false"
-  killers: [http_spellings::a_repeated_json_key_is_refused]
+  killers: [http::spellings::a_repeated_json_key_is_refused]
 
 - id: R-told-members
   what: "the message of the forge about one member is not shown to the others"
@@ -3333,49 +3333,49 @@
   file: shared/src/transactions/admit/checks/grant.rs
   text: "at <= state.now"
   replacement: "false"
-  killers: [admit_refusals::an_expiry_in_the_past_is_refused]
+  killers: [admit::refusals::an_expiry_in_the_past_is_refused]
 
 - id: R-admit-hash
   what: "another body under a key is refused"
   file: shared/src/transactions/admit/steps.rs
   text: "*payload_hash != member.request.payload_hash()"
   replacement: "false"
-  killers: [admit_refusals::a_key_with_another_body_is_refused]
+  killers: [admit::refusals::a_key_with_another_body_is_refused]
 
 - id: R-admit-mine
   what: "an admission whose COMMIT was lost is no replay"
   file: shared/src/transactions/admit/steps.rs
   text: "admission.operation == member.operation"
   replacement: "false"
-  killers: [lost_commit::an_admission_after_a_lost_commit_is_not_called_a_replay]
+  killers: [database::lost_commit::an_admission_after_a_lost_commit_is_not_called_a_replay]
 
 - id: R-admit-same-key
   what: "a key that an earlier member used decides"
   file: shared/src/transactions/admit/steps.rs
   text: "keys.get(&key)"
   replacement: "None::<&(&Member, Admission)>"
-  killers: [admit_group::slow::a_group_gives_the_same_results_as_single_admissions]
+  killers: [admit::group::slow::a_group_gives_the_same_results_as_single_admissions]
 
 - id: R-admit-unknown
   what: "no request is refused while an earlier COMMIT may still arrive"
   file: shared/src/transactions/admit/steps.rs
   text: "tx.is_resumed()"
   replacement: "false"
-  killers: [lost_commit::a_refusal_after_a_lost_commit_is_reported_as_unknown]
+  killers: [database::lost_commit::a_refusal_after_a_lost_commit_is_reported_as_unknown]
 
 - id: R-admit-held
   what: "an access that is held is not applied for"
   file: shared/src/transactions/admit/checks/grant.rs
   text: "access.is_none_or(Access::takes_grant)"
   replacement: "true"
-  killers: [admit_refusals::a_grant_of_an_existing_access_is_refused]
+  killers: [admit::refusals::a_grant_of_an_existing_access_is_refused]
 
 - id: R-admit-revoke-held
   what: "only an ACTIVE access is revoked"
   file: shared/src/transactions/admit/checks/revoke.rs
   text: "access.takes_revoke(&member.principal)"
   replacement: "true"
-  killers: [admit_refusals::a_revoke_of_an_inactive_access_is_refused]
+  killers: [admit::refusals::a_revoke_of_an_inactive_access_is_refused]
 
 - id: S-change-holder
   what: "an access is changed only where it rests on the operation read"
@@ -3487,49 +3487,49 @@
   statement: note_forge.hold_forge_longer
   text: " AND (until_at IS NULL OR until_at < CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND)"
   replacement: " AND ? IS NOT NULL"
-  killers: [forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened]
+  killers: [sweep::forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened]
 
 - id: S-forge-release
   what: "a hold that runs is not ended by an answer from before it"
   statement: note_forge.release_forge_that_is_asked_again
   text: " AND (until_at IS NULL OR until_at <= CURRENT_TIMESTAMP(6))"
   replacement: ""
-  killers: [forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened]
+  killers: [sweep::forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened]
 
 - id: R-forge-duplicate
   what: "a process that loses the race for the row writes into it"
   file: shared/src/transactions/sweep/note_forge.rs
   text: "rerun(NoteForgeOutcome::Unchanged)"
   replacement: "refuse(NoteForgeOutcome::Unchanged)"
-  killers: [forge_circuit::the_longer_of_two_simultaneous_pauses_is_kept]
+  killers: [sweep::forge_circuit::the_longer_of_two_simultaneous_pauses_is_kept]
 
 - id: S-rearm-arm
   what: "only a RUNNING batch is armed again"
   statement: rearm.raise_running_opened_batch
   text: " AND status = 1 AND fail_code IS NULL"
   replacement: ""
-  killers: [rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
+  killers: [settle::rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
 
 - id: S-rearm-disarm
   what: "only a BLOCKED batch is disarmed again"
   statement: rearm.raise_blocked_opened_batch
   text: " AND status = 4 AND fail_code IS NULL"
   replacement: ""
-  killers: [rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
+  killers: [settle::rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
 
 - id: S-rearm-withdraw
   what: "only a failing batch is withdrawn again"
   statement: rearm.raise_failing_batch
   text: " AND status IN (1, 4) AND fail_code IS NOT NULL"
   replacement: ""
-  killers: [rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
+  killers: [settle::rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
 
 - id: S-rearm-pending
   what: "an effect that is pending is not ordered twice"
   statement: rearm.read_pending_effect
   text: " AND delivered_at IS NULL AND given_up_at IS NULL"
   replacement: " AND delivered_at IS NOT NULL"
-  killers: [rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
+  killers: [settle::rearming::an_effect_is_repeated_only_in_the_matching_batch_state]
 
 - id: S-requeue-claimed
   what: "the row is this batch's"
@@ -3557,14 +3557,14 @@
   statement: members.requeue_suspect_claimed_rows
   text: "r.peer_limit = j.peer_limit"
   replacement: "r.peer_limit = 1000"
-  killers: [bisect::a_content_failure_of_several_requests_convicts_none]
+  killers: [settle::bisect::a_content_failure_of_several_requests_convicts_none]
 
 - id: S-requeue-suspects-count
   what: "a content failure is counted"
   statement: members.requeue_suspect_claimed_rows
   text: "r.content_attempts = r.content_attempts + 1, "
   replacement: ""
-  killers: [bisect::a_content_failure_of_several_requests_convicts_none]
+  killers: [settle::bisect::a_content_failure_of_several_requests_convicts_none]
 
 - id: S-delete-claimed
   what: "the row is this batch's"
@@ -3690,21 +3690,21 @@
   statement: withdraw.note_wish_of_unended_operation
   text: " AND status = ? AND version = ? AND withdraw_requested_at IS NULL"
   replacement: " AND ? IS NOT NULL AND ? IS NOT NULL"
-  killers: [withdraw::a_withdrawal_at_the_end_of_the_batch_returns_the_final_state]
+  killers: [admit::withdraw::a_withdrawal_at_the_end_of_the_batch_returns_the_final_state]
 
 - id: S-withdraw-binding-holder
   what: "the access is this request's"
   statement: withdraw.move_applied_binding
   text: " AND operation_id = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [withdraw::a_manually_changed_access_is_not_overwritten]
+  killers: [admit::withdraw::a_manually_changed_access_is_not_overwritten]
 
 - id: S-withdraw-binding-state
   what: "the access is in the state that the request brought it to"
   statement: withdraw.move_applied_binding
   text: " AND status = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [withdraw::a_manually_changed_access_is_not_overwritten]
+  killers: [admit::withdraw::a_manually_changed_access_is_not_overwritten]
 
 - id: S-withdraw-change-again
   what: "a change in a batch owns the access again after its revoke is withdrawn"
@@ -3795,7 +3795,7 @@
   statement: recover.reset_kept_row
   text: "content_attempts = 0, infra_attempts = 0, suspect_of = NULL, peer_limit = NULL, "
   replacement: ""
-  killers: [ops::recovering::a_recovered_grant_returns_to_its_old_place_in_the_queue]
+  killers: [operate::ops::recovering::a_recovered_grant_returns_to_its_old_place_in_the_queue]
 
 - id: S-reopen-rejected
   what: "the operation is REJECTED"
@@ -3900,14 +3900,14 @@
   statement: reconcile_late_merge.mark_unmarked_failed_batch
   text: " AND status = 3"
   replacement: ""
-  killers: [late_merge::only_a_failed_batch_is_reconciled_and_only_once]
+  killers: [settle::late_merge::only_a_failed_batch_is_reconciled_and_only_once]
 
 - id: S-late-once
   what: "it is reconciled once"
   statement: reconcile_late_merge.mark_unmarked_failed_batch
   text: " AND late_merged_at IS NULL"
   replacement: ""
-  killers: [late_merge::only_a_failed_batch_is_reconciled_and_only_once]
+  killers: [settle::late_merge::only_a_failed_batch_is_reconciled_and_only_once]
 
 - id: S-late-row-unclaimed
   what: "the row is unclaimed"
@@ -3935,21 +3935,21 @@
   statement: reconcile_late_merge.read_gone_members
   text: " AND membership.outcome <> 6"
   replacement: ""
-  killers: [late_merge::a_late_merge_does_not_change_an_expelled_request]
+  killers: [settle::late_merge::a_late_merge_does_not_change_an_expelled_request]
 
 - id: S-late-elsewhere
   what: "a member of a later batch is left to it"
   statement: reconcile_late_merge.read_gone_members
   text: " AND request.status NOT IN (2, 3)"
   replacement: " AND request.status <> 3"
-  killers: [late_merge::a_late_merge_does_not_change_requests_of_a_later_batch]
+  killers: [settle::late_merge::a_late_merge_does_not_change_requests_of_a_later_batch]
 
 - id: S-late-holder
   what: "an access with a newer request is left to that request"
   statement: reconcile_late_merge.read_gone_members
   text: "binding.operation_id <=> request.operation_id"
   replacement: "1"
-  killers: [late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
+  killers: [settle::late_merge::a_late_merge_does_not_change_the_access_of_a_newer_request]
 
 - id: S-seats-enough
   what: "no more seats are given back than are taken"
@@ -3963,14 +3963,14 @@
   statement: seats.move_seats_of_counted_target
   text: " AND capacity IS NOT NULL"
   replacement: ""
-  killers: [target_races::a_capacity_removed_during_a_settlement_leaves_the_count_unchanged]
+  killers: [admit::target_races::a_capacity_removed_during_a_settlement_leaves_the_count_unchanged]
 
 - id: S-seats-pin
   what: "an uncounted target is pinned"
   statement: seats.pin_uncounted_target
   text: " LOCK IN SHARE MODE"
   replacement: ""
-  killers: [target_races::a_capacity_set_during_a_settlement_does_not_count_freed_seats]
+  killers: [admit::target_races::a_capacity_set_during_a_settlement_does_not_count_freed_seats]
 
 - id: S-seats-moved
   what: "the seats are counted"
@@ -3991,7 +3991,7 @@
   statement: status.count_given_up_effects
   text: " AND g.given_up_at > CURRENT_TIMESTAMP(6) - INTERVAL 7 DAY"
   replacement: ""
-  killers: [ops::retention::a_lost_event_is_reported_for_a_week]
+  killers: [operate::ops::retention::a_lost_event_is_reported_for_a_week]
 
 - id: S-lease-openings
   what: "a merge request is opened before branches are deleted"
@@ -4082,7 +4082,7 @@
   statement: deliveries.deliver_leased_row
   text: " AND lease_token = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [record::an_expired_lease_cannot_mark_an_effect_as_delivered]
+  killers: [settle::record::an_expired_lease_cannot_mark_an_effect_as_delivered]
 
 - id: S-purge-keys-expired
   what: "a key's time is over"
@@ -4096,7 +4096,7 @@
   statement: purge.find_expired_keys
   text: " AND o.status IN (3, 4, 6, 7)"
   replacement: ""
-  killers: [ops::retention::purge_deletes_nothing_before_its_retention_time]
+  killers: [operate::ops::retention::purge_deletes_nothing_before_its_retention_time]
 
 - id: S-purge-deliveries
   what: "a delivery is kept for seven days"
@@ -4110,14 +4110,14 @@
   statement: purge.find_ended_contents
   text: "b.status IN (4, 6)"
   replacement: "b.status IN (2, 4, 6)"
-  killers: [ops::retention::purge_keeps_the_content_of_a_grant_until_its_revoke_is_merged]
+  killers: [operate::ops::retention::purge_keeps_the_content_of_a_grant_until_its_revoke_is_merged]
 
 - id: S-target-lock
   what: "a target is changed under its lock"
   statement: set_target.lock
   text: " FOR UPDATE"
   replacement: ""
-  killers: [ops::targets::a_capacity_set_during_an_admission_has_the_right_seat_count]
+  killers: [operate::ops::targets::a_capacity_set_during_an_admission_has_the_right_seat_count]
 
 - id: S-target-version
   what: "a target is in the version read"
@@ -4131,7 +4131,7 @@
   statement: set_target.count_seats
   text: " AND status IN (1, 2, 3, 5)"
   replacement: ""
-  killers: [ops::targets::setting_a_capacity_counts_the_used_seats]
+  killers: [operate::ops::targets::setting_a_capacity_counts_the_used_seats]
 
 - id: S-pause-version
   what: "a partition that is paused is in the version read"
@@ -4153,7 +4153,7 @@
   within: "CLAIM_WAITING_ROWS, rows, |rows| (rows, batch), Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
-  killers: [claim_races::a_row_claimed_after_the_read_is_not_taken_again]
+  killers: [claim::races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: R-claim-operations-count
   what: "as many operations as were read"
@@ -4161,7 +4161,7 @@
   within: "MOVE_WAITING_OPERATIONS, operations, |rows| (rows, batch), Some(EXPECT_CHANGED)"
   text: "Some(EXPECT_CHANGED)"
   replacement: "None"
-  killers: [claim_races::a_row_of_a_manually_ended_request_is_not_claimed]
+  killers: [claim::races::a_row_of_a_manually_ended_request_is_not_claimed]
 
 - id: R-claim-empty
   what: "an empty round gives the slot back"
@@ -4182,14 +4182,14 @@
   file: shared/src/transactions/claim.rs
   text: "rerun(ClaimOutcome::Preempted)"
   replacement: "commit(ClaimOutcome::Preempted)"
-  killers: [claim_races::a_row_claimed_after_the_read_is_not_taken_again]
+  killers: [claim::races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: R-claim-preempted-rerun
   what: "a claim that lost a row is run again"
   file: shared/src/transactions/claim.rs
   text: "rerun(ClaimOutcome::Preempted)"
   replacement: "refuse(ClaimOutcome::Preempted)"
-  killers: [claim_races::a_row_claimed_after_the_read_is_not_taken_again]
+  killers: [claim::races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: R-claim-mine
   what: "a duplicate is looked for by token first"
@@ -4205,63 +4205,63 @@
   within: "if tx.is_resumed()\n            && let Some(mine)"
   text: "tx.is_resumed()"
   replacement: "false"
-  killers: [lost_commit::a_claim_returns_its_own_batch_even_in_a_paused_partition]
+  killers: [database::lost_commit::a_claim_returns_its_own_batch_even_in_a_paused_partition]
 
 - id: R-claim-paused
   what: "a paused partition is not claimed"
   file: shared/src/transactions/claim.rs
   text: "!gate.spares_revokes"
   replacement: "false"
-  killers: [revokes::a_pause_except_for_revokes_claims_only_revokes]
+  killers: [access::revokes::a_pause_except_for_revokes_claims_only_revokes]
 
 - id: R-claim-spared
   what: "of a paused partition only revokes are claimed"
   file: shared/src/transactions/claim.rs
   text: "Claimable::Revokes"
   replacement: "Claimable::All"
-  killers: [revokes::a_pause_except_for_revokes_claims_only_revokes]
+  killers: [access::revokes::a_pause_except_for_revokes_claims_only_revokes]
 
 - id: R-claim-frozen
   what: "of a frozen partition only revokes are claimed"
   file: shared/src/transactions/claim.rs
   text: "frozen.map(|frozen| frozen.reason())"
   replacement: "frozen.and(None)"
-  killers: [freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
+  killers: [claim::freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
 
 - id: S-revoke-urgent
   what: "a revoke of a failed batch is claimed next"
   statement: members.requeue_suspect_claimed_rows
   text: "r.is_urgent = (j.revokes = 1 AND r.retries = 0)"
   replacement: "r.is_urgent = 0"
-  killers: [revokes::the_next_batch_after_a_failure_has_only_the_revokes]
+  killers: [access::revokes::the_next_batch_after_a_failure_has_only_the_revokes]
 
 - id: S-rest-halved
   what: "where half of the suspects landed the others are halved"
   statement: succeed.halve_waiting_suspects
   text: "r.peer_limit = ?"
   replacement: "r.peer_limit = IF(? > 0, 1000, 1)"
-  killers: [bisect::after_half_of_a_batch_has_landed_the_rest_is_halved]
+  killers: [settle::bisect::after_half_of_a_batch_has_landed_the_rest_is_halved]
 
 - id: S-wish-ends-access
   what: "an access that was taken back too late ends"
   statement: members.move_applied_bindings
   text: "asked.ends_now = 1"
   replacement: "FALSE"
-  killers: [revokes::a_grant_withdrawn_too_late_is_revoked_automatically]
+  killers: [access::revokes::a_grant_withdrawn_too_late_is_revoked_automatically]
 
 - id: S-retry-patience
   what: "a failed revoke is tried again after a time that grows"
   statement: expiry.list_failed_revokes
   text: "LEAST(POW(2, LEAST(r.retries, 9)), 360)"
   replacement: "0"
-  killers: [revokes::a_failed_revoke_is_retried_automatically]
+  killers: [access::revokes::a_failed_revoke_is_retried_automatically]
 
 - id: R-exactly
   what: "a write that must change so many rows changes just those"
   file: shared/src/tx.rs
   text: "changed == expected as u64"
   replacement: "true"
-  killers: [runner::a_wrong_number_of_changed_rows_is_corruption]
+  killers: [database::runner::a_wrong_number_of_changed_rows_is_corruption]
 
 - id: R-poisoned
   what: "a transaction takes no further statement after a failed one"
@@ -4269,7 +4269,7 @@
   within: "if self.phase == Phase::Failed || self.phase == Phase::Committed {"
   text: "self.phase == Phase::Failed"
   replacement: "false"
-  killers: [runner::a_transaction_cannot_continue_after_an_ignored_error]
+  killers: [database::runner::a_transaction_cannot_continue_after_an_ignored_error]
 
 - id: S-batch-lock
   what: "a settling transaction holds the batch from the moment it reads its version"
@@ -4284,7 +4284,7 @@
   within: "if self.phase == Phase::Failed || self.phase == Phase::Committed {"
   text: "self.phase == Phase::Committed"
   replacement: "false"
-  killers: [runner::the_last_statements_stop_at_the_first_failure]
+  killers: [database::runner::the_last_statements_stop_at_the_first_failure]
 
 - id: R-last-duplicate
   what: "a duplicate among the last statements is an answer"
@@ -4292,14 +4292,14 @@
   within: "Err((_, MysqlError::Server(server))) if server.code == code::DUPLICATE_KEY => {"
   text: "server.code == code::DUPLICATE_KEY"
   replacement: "false"
-  killers: [runner::the_last_statements_stop_at_the_first_failure]
+  killers: [database::runner::the_last_statements_stop_at_the_first_failure]
 
 - id: R-last-unanswered
   what: "whether a transaction was committed is open when the answer of what commits it is lost"
   file: shared/src/tx.rs
   text: "self.may_have_committed()"
   replacement: "false"
-  killers: [runner::the_last_statements_return_the_real_outcome_after_a_lost_response]
+  killers: [database::runner::the_last_statements_return_the_real_outcome_after_a_lost_response]
 
 - id: R-alone-is-open
   what: "a statement by itself may have been done when its answer is lost"
@@ -4307,14 +4307,14 @@
   within: "(Phase::Committing, Commits::ByItself)"
   text: "Phase::Committing"
   replacement: "Phase::Open"
-  killers: [runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
+  killers: [database::runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
 
 - id: R-alone-is-one
   what: "a transaction of one statement runs no second"
   file: shared/src/tx.rs
   text: "self.statements > 1"
   replacement: "false"
-  killers: [runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
+  killers: [database::runner::a_single_statement_returns_the_real_outcome_after_a_lost_response]
 
 - id: R-open-stays-open
   what: "an error after an unanswered COMMIT does not prove that the transaction was undone"
@@ -4322,7 +4322,7 @@
   within: "(_, Some(why)) => Err(StoreError::CommitUnknown(why))"
   text: "StoreError::CommitUnknown(why)"
   replacement: "StoreError::LockWait"
-  killers: [runner::a_commit_without_a_response_stays_unknown_after_later_errors]
+  killers: [database::runner::a_commit_without_a_response_stays_unknown_after_later_errors]
 
 - id: R-ending-is-open
   what: "a transaction whose time ends while its last statements are under way may be committed"
@@ -4330,14 +4330,14 @@
   within: "Err(if may_have_committed {"
   text: "may_have_committed"
   replacement: "false"
-  killers: [runner::a_transaction_that_times_out_during_commit_has_an_unknown_outcome]
+  killers: [database::runner::a_transaction_that_times_out_during_commit_has_an_unknown_outcome]
 
 - id: R-idle-broken
   what: "what broke one connection is thought to have broken the idle ones"
   file: shared/src/store/runner.rs
   text: "self.close_idle().await;"
   replacement: ""
-  killers: [runner::a_transaction_succeeds_after_all_idle_connections_were_reset]
+  killers: [database::runner::a_transaction_succeeds_after_all_idle_connections_were_reset]
 
 - id: R-duplicate-answer
   what: "a duplicate key is an answer"
@@ -4345,7 +4345,7 @@
   within: "Err(MysqlError::Server(server)) if server.code == code::DUPLICATE_KEY"
   text: "server.code == code::DUPLICATE_KEY"
   replacement: "false"
-  killers: [runner::a_transaction_can_commit_after_a_duplicate_key]
+  killers: [database::runner::a_transaction_can_commit_after_a_duplicate_key]
 
 - id: R-refuse-rolls-back
   what: "a refusal and a lost race are rolled back"
@@ -4353,7 +4353,7 @@
   within: "if is_open {\n                    self.roll_back(held).await;"
   text: "self.roll_back(held).await"
   replacement: "{ let _ = mysql_async::prelude::Queryable::query_drop(&mut held.conn, \"COMMIT\").await; self.keep(held) }"
-  killers: [runner::a_refusal_rolls_back_all_writes, claim_races::a_row_claimed_after_the_read_is_not_taken_again]
+  killers: [database::runner::a_refusal_rolls_back_all_writes, claim::races::a_row_claimed_after_the_read_is_not_taken_again]
 
 - id: R-error-rolls-back
   what: "a failed transaction is rolled back before its connection is used again"
@@ -4361,14 +4361,14 @@
   within: "Ok(Err(error)) => {\n                self.roll_back(held).await;"
   text: "self.roll_back(held).await"
   replacement: "self.keep(held)"
-  killers: [runner::a_lock_timeout_writes_nothing_and_keeps_the_connection]
+  killers: [database::runner::a_lock_timeout_writes_nothing_and_keeps_the_connection]
 
 - id: R-undone-reruns
   what: "a deadlock's victim is run again"
   file: shared/src/store/runner.rs
   text: "undone < UNDONE_RERUNS"
   replacement: "false"
-  killers: [runner::a_deadlock_victim_is_rerun_from_the_start]
+  killers: [database::runner::a_deadlock_victim_is_rerun_from_the_start]
 
 - id: R-undone-gives-up
   what: "a transaction is not run again for ever"
@@ -4376,21 +4376,21 @@
   within: "StoreError::Undone { .. } if undone < UNDONE_RERUNS"
   text: "undone < UNDONE_RERUNS"
   replacement: "true"
-  killers: [runner::a_repeatedly_undone_transaction_fails_after_five_reruns]
+  killers: [database::runner::a_repeatedly_undone_transaction_fails_after_five_reruns]
 
 - id: R-broken-reruns
   what: "a transaction whose connection broke is run again"
   file: shared/src/store/runner.rs
   text: "breaks < CONNECTION_RERUNS"
   replacement: "false"
-  killers: [runner::a_transaction_is_rerun_after_its_connection_is_killed]
+  killers: [database::runner::a_transaction_is_rerun_after_its_connection_is_killed]
 
 - id: R-unknown-resumes
   what: "after a lost COMMIT the transaction is resumed"
   file: shared/src/store/runner.rs
   text: "unanswered = Some(why)"
   replacement: "drop(why)"
-  killers: [lost_commit::a_batch_succeeds_once_after_a_lost_commit]
+  killers: [database::lost_commit::a_batch_succeeds_once_after_a_lost_commit]
 
 - id: R-begin-again
   what: "a connection that died while idle is replaced at BEGIN"
@@ -4406,7 +4406,7 @@
   within: "self.run_to_outcome(transaction, started + self.inner.transaction_limit)"
   text: "self.inner.transaction_limit"
   replacement: "Duration::from_secs(3600)"
-  killers: [runner::a_transaction_over_its_time_limit_loses_its_locks]
+  killers: [database::runner::a_transaction_over_its_time_limit_loses_its_locks]
 
 - id: R-rows-left-count
   what: "as many rows leave as were read"
@@ -4443,7 +4443,7 @@
   file: shared/src/transactions/settle/batch_row.rs
   text: "row.settled_by.as_deref() == Some(by)"
   replacement: "true"
-  killers: [lost_commit::a_settlement_reports_that_another_one_was_faster]
+  killers: [database::lost_commit::a_settlement_reports_that_another_one_was_faster]
 
 - id: R-guard-lost-resumed
   what: "a resumed settlement finds its own signature"
@@ -4451,7 +4451,7 @@
   within: "if resumed && row.settled_by"
   text: "resumed"
   replacement: "false"
-  killers: [lost_commit::a_batch_succeeds_once_after_a_lost_commit]
+  killers: [database::lost_commit::a_batch_succeeds_once_after_a_lost_commit]
 
 - id: R-delivery-count
   what: "deliveries that the guard refused are not recorded"
@@ -4466,14 +4466,14 @@
   file: shared/src/transactions/deliveries.rs
   text: "tx.is_resumed()"
   replacement: "false"
-  killers: [lost_commit::leased_effects_are_recorded_once_after_a_lost_commit]
+  killers: [database::lost_commit::leased_effects_are_recorded_once_after_a_lost_commit]
 
 - id: S-seats-uncounted
   what: "a capacity that came meanwhile runs the transaction again"
   statement: seats.pin_uncounted_target
   text: "capacity IS NULL"
   replacement: "TRUE"
-  killers: [settle_counts::a_capacity_set_during_a_failure_has_the_right_seat_count]
+  killers: [settle::counts::a_capacity_set_during_a_failure_has_the_right_seat_count]
 
 - id: R-seats-summed
   what: "seats are summed by target"
@@ -4508,35 +4508,35 @@
   file: shared/src/transactions/admit/withdraw.rs
   text: "tx.is_resumed()"
   replacement: "false"
-  killers: [lost_commit::a_request_is_withdrawn_once_after_a_lost_commit]
+  killers: [database::lost_commit::a_request_is_withdrawn_once_after_a_lost_commit]
 
 - id: R-convict-alone
   what: "only a batch of one convicts"
   file: shared/src/transactions/settle/fail.rs
   text: "self.members.grants + self.members.revokes == 1"
   replacement: "self.members.grants + self.members.revokes >= 1"
-  killers: [bisect::a_content_failure_of_several_requests_convicts_none]
+  killers: [settle::bisect::a_content_failure_of_several_requests_convicts_none]
 
 - id: R-wish-wins
   what: "a wish to withdraw wins over waiting again"
   file: shared/src/transactions/settle/fail.rs
   text: "member.withdraw_requested"
   replacement: "false"
-  killers: [settle_wishes::a_request_withdrawn_in_a_failed_batch_is_not_retried]
+  killers: [settle::wishes::a_request_withdrawn_in_a_failed_batch_is_not_retried]
 
 - id: R-peer-limit
   what: "the peer limit is half of the batch"
   file: crates/model/src/decide/bisect.rs
   text: "members.div_ceil(2) as u64"
   replacement: "members as u64"
-  killers: [bisect::a_content_failure_of_several_requests_convicts_none]
+  killers: [settle::bisect::a_content_failure_of_several_requests_convicts_none]
 
 - id: R-peer-limit-alone
   what: "a request that has failed too often is tried alone"
   file: crates/model/src/decide/bisect.rs
   text: "attempts >= attempts_max"
   replacement: "false"
-  killers: [bisect::a_request_at_its_failure_limit_is_tried_alone]
+  killers: [settle::bisect::a_request_at_its_failure_limit_is_tried_alone]
 
 - id: S-blame-others-first
   what: "the members that the errors do not name go on before the named ones"
@@ -4606,7 +4606,7 @@
   file: crates/model/src/decide/settlement.rs
   text: "script_runs <= batch.job_retries"
   replacement: "false"
-  killers: [e2e::verdicts::a_job_that_fails_once_convicts_no_request, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [e2e::verdicts::a_job_that_fails_once_convicts_no_request, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: R-start-on-target
   what: "a batch whose start commit has left the target branch is made again"
@@ -4782,14 +4782,14 @@
   file: functions/ops/src/audit/rewritten.rs
   text: "!is_restored(&relay, batch).await?"
   replacement: "true"
-  killers: [ops::scenarios::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
+  killers: [operate::ops::scenarios::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
 
 - id: R-convictions
   what: "convictions in a row are a verdict on the pipeline"
   file: crates/model/src/decide/settlement.rs
   text: "before + 1 >= batch.convictions"
   replacement: "false"
-  killers: [e2e::verdicts::a_pipeline_that_fails_every_request_convicts_none, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [e2e::verdicts::a_pipeline_that_fails_every_request_convicts_none, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: S-waits-without-limit
   what: "no limit runs while people or the target branch are waited for"
@@ -4804,42 +4804,42 @@
   within: "_ => Next::Block { code: MERGED_OTHER_CONTENT }"
   text: "Next::Block { code: MERGED_OTHER_CONTENT }"
   replacement: "Next::Succeed"
-  killers: [scenarios::journeys::a_merge_with_other_content_blocks_the_batch_and_partition, settlement_table::the_document_shows_every_cell_as_it_is_decided]
+  killers: [scenarios::journeys::a_merge_with_other_content_blocks_the_batch_and_partition, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: R-recorded-begin-fail
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/settle/begin_fail.rs
   text: "tx.record_once(RECORD_AUDIT, audit).await"
   replacement: "tx.write_exactly(1, RECORD_AUDIT, audit).await"
-  killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
+  killers: [settle::already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-withdraw
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/admit/withdraw.rs
   text: "tx.record_once(INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await"
   replacement: "tx.write_exactly(1, INSERT_AUDIT, (key, action, &self.actor, &operation.partition, &self.operation, before, after)).await"
-  killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
+  killers: [settle::already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-close
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/settle/close_failed.rs
   text: "tx.record_once(INSERT_AUDIT, audit).await"
   replacement: "tx.write_exactly(1, INSERT_AUDIT, audit).await"
-  killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
+  killers: [settle::already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-late
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/settle/reconcile_late_merge.rs
   text: "tx.record_once(INSERT_AUDIT, audit).await"
   replacement: "tx.write_exactly(1, INSERT_AUDIT, audit).await"
-  killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
+  killers: [settle::already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-recorded-command
   what: "what is in the audit already is no obstacle"
   file: shared/src/transactions/command.rs
   text: "tx.record_once(RECORD_COMMAND, row).await"
   replacement: "tx.write_exactly(1, RECORD_COMMAND, row).await"
-  killers: [already_recorded::a_rerun_command_writes_no_second_audit_record]
+  killers: [settle::already_recorded::a_rerun_command_writes_no_second_audit_record]
 
 - id: R-chunks-claim
   what: "a claim's rows are written by chunks"
@@ -4854,14 +4854,14 @@
   file: shared/src/transactions/settle/members/bindings.rs
   text: "moving.chunks(CHUNK)"
   replacement: "moving.chunks(1)"
-  killers: [settle_counts::the_statements_of_a_settlement_grow_with_chunks_not_requests]
+  killers: [settle::counts::the_statements_of_a_settlement_grow_with_chunks_not_requests]
 
 - id: S-counter-lock
   what: "the counter's row is locked"
   statement: counters.lock_counter
   text: " FOR UPDATE"
   replacement: ""
-  killers: [hot_row_library::a_group_locks_its_counter_from_the_read_to_the_write]
+  killers: [database::hot_row_library::a_group_locks_its_counter_from_the_read_to_the_write]
 
 - id: S-counter-as-read
   what: "the counter is set only as it was read"
@@ -4875,35 +4875,35 @@
   file: shared/src/hot_row/merge.rs
   text: "self.looks_first.load(Ordering::Relaxed)"
   replacement: "false"
-  killers: [hot_row::an_operation_id_sent_by_eight_processes_is_applied_once]
+  killers: [database::hot_row::an_operation_id_sent_by_eight_processes_is_applied_once]
 
 - id: R-id-reused
   what: "another operation under a known id is refused"
   file: shared/src/hot_row/counters.rs
   text: "earlier.delta == *delta"
   replacement: "true"
-  killers: [hot_row::an_operation_id_sent_by_eight_processes_is_applied_once]
+  killers: [database::hot_row::an_operation_id_sent_by_eight_processes_is_applied_once]
 
 - id: S-counter-bounds
   what: "an operation alone is applied only within the bounds"
   statement: counters.add_within_bounds
   text: "CAST(value AS DECIMAL(20)) + ? BETWEEN low AND high"
   replacement: "? IS NOT NULL"
-  killers: [hot_row_library::a_counter_keeps_its_bounds_and_a_record_of_each_operation]
+  killers: [database::hot_row_library::a_counter_keeps_its_bounds_and_a_record_of_each_operation]
 
 - id: S-counter-logged
   what: "an operation alone is applied only if it is logged"
   statement: counters.add_within_bounds
   text: "ROW_COUNT() = 1"
   replacement: "TRUE"
-  killers: [hot_row_library::an_operation_is_logged_if_its_counter_is_created_during_it]
+  killers: [database::hot_row_library::an_operation_is_logged_if_its_counter_is_created_during_it]
 
 - id: R-refused-is-halved
   what: "what the database refuses is found by halving"
   file: shared/src/hot_row/merger.rs
   text: "part.len() > 1 && why.as_ref().is_none_or(|why| matches!(**why, StoreError::Refused { .. }))"
   replacement: "false"
-  killers: [hot_row::a_refused_operation_does_not_affect_its_group]
+  killers: [database::hot_row::a_refused_operation_does_not_affect_its_group]
 
 - id: R-claim-same-place
   what: "two edits of one place are in no round together"
@@ -5242,7 +5242,7 @@
   file: functions/admit/src/accesses.rs
   text: "sight.scope_of_accesses(filter.target.as_ref())"
   replacement: "None"
-  killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
+  killers: [access::accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-merged
   what: "an access whose grant never merged is not listed"
@@ -5256,49 +5256,49 @@
   statement: access_list.of_target
   text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
-  killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
+  killers: [access::accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-of-subject
   what: "nor where a person is named"
   statement: access_list.of_subject
   text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
-  killers: [accesses::callers_see_their_own_accesses_and_those_they_requested]
+  killers: [access::accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-caller-then
   what: "nor those of an earlier moment"
   statement: access_list.at_of_keys
   text: " OR JSON_CONTAINS(?, JSON_QUOTE(binding.subject_id)) OR granted.requested_by = ?"
   replacement: " OR ? IS NOT NULL OR ? IS NOT NULL"
-  killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
+  killers: [access::accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-ended
   what: "an access that has ended is not listed"
   statement: access_list.of_target
   text: " AND binding.status NOT IN (4, 6)"
   replacement: ""
-  killers: [accesses::an_access_is_listed_until_its_revoke_is_merged]
+  killers: [access::accesses::an_access_is_listed_until_its_revoke_is_merged]
 
 - id: S-accesses-ended-then
   what: "nor one that had ended by then"
   statement: access_list.at_of_target
   text: " AND moved.to_status NOT IN (1, 4, 6)"
   replacement: ""
-  killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
+  killers: [access::accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: S-accesses-failed-grant-then
   what: "nor one whose grant had failed"
   statement: access_list.at_of_target
   text: "ended.id < moved.id"
   replacement: "FALSE"
-  killers: [accesses::a_failed_grant_is_not_listed_as_an_access]
+  killers: [access::accesses::a_failed_grant_is_not_listed_as_an_access]
 
 - id: S-accesses-moment
   what: "what came later is not looked at"
   statement: access_list.at_of_target
   text: " AND earlier.at <= ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [accesses::the_history_shows_who_had_access_at_a_given_time]
+  killers: [access::accesses::the_history_shows_who_had_access_at_a_given_time]
 
 - id: R-sight-request
   what: "a caller reads no request of others"
@@ -5320,14 +5320,14 @@
   file: functions/admit/src/queue.rs
   text: "self.sight.sees(&one.about(self.partition.key.as_str()))"
   replacement: "true"
-  killers: [queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
+  killers: [http::queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
 
 - id: R-sight-lane-note
   what: "a stranger does not read who must review a batch"
   file: functions/admit/src/queue.rs
   text: "members.requests.is_empty()"
   replacement: "false"
-  killers: [queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
+  killers: [http::queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
 
 - id: R-sight-searched-value
   what: "a search finds no request by a value that the caller may not read"
@@ -5429,77 +5429,77 @@
   file: functions/admit/src/identity.rs
   text: "names.members.lacking(claims)"
   replacement: "None::<&str>"
-  killers: [persons::only_a_token_with_the_claims_of_members_signs_in]
+  killers: [http::persons::only_a_token_with_the_claims_of_members_signs_in]
 
 - id: R-accesses-formula
   what: "no cell of a table begins a formula"
   file: functions/admit/src/csv.rs
   text: "may_begin && FORMULAS.contains(letter)"
   replacement: "false"
-  killers: [accesses::a_csv_table_lists_thousands_of_accesses_and_names_the_next_page]
+  killers: [access::accesses::a_csv_table_lists_thousands_of_accesses_and_names_the_next_page]
 
 - id: S-forget-live
   what: "the person has no access"
   statement: forget.find_live_accesses
   text: "b.status NOT IN (4, 6)"
   replacement: "b.status = 0"
-  killers: [ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-open
   what: "no request of the person is under way"
   statement: forget.find_open_requests
   text: "status IN (1, 2)"
   replacement: "status = 0"
-  killers: [ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-undelivered
   what: "nothing about the person is still to be delivered"
   statement: forget.find_undelivered
   text: "outbox.delivered_at IS NULL AND outbox.given_up_at IS NULL"
   replacement: "FALSE"
-  killers: [ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-lock
   what: "an admission that holds the name is waited for"
   statement: forget.lock_name
   text: " FOR UPDATE"
   replacement: ""
-  killers: [ops::forgetting::a_running_admission_stops_a_forget_action]
+  killers: [operate::ops::forgetting::a_running_admission_stops_a_forget_action]
 
 - id: S-admit-remembered-lock
   what: "an admission holds the names of its persons"
   statement: admit.hold_spellings
   text: "VALUES (1,"
   replacement: "VALUES (2,"
-  killers: [ops::forgetting::a_running_admission_stops_a_forget_action]
+  killers: [operate::ops::forgetting::a_running_admission_stops_a_forget_action]
 
 - id: S-admit-remembered
   what: "no access begins of a person who is being forgotten"
   statement: admit.expect_remembered_subjects
   text: "COUNT(*) = 0"
   replacement: "COUNT(*) >= 0"
-  killers: [ops::forgetting::a_grant_during_forget_is_admitted_only_afterwards]
+  killers: [operate::ops::forgetting::a_grant_during_forget_is_admitted_only_afterwards]
 
 - id: S-recover-remembered
   what: "no rejected request of a person who is being forgotten waits again"
   statement: recover.hold_remembered_subject
   text: " AND forgotten_as IS NULL"
   replacement: ""
-  killers: [ops::forgetting::a_rejected_request_is_not_reopened_during_forget]
+  killers: [operate::ops::forgetting::a_rejected_request_is_not_reopened_during_forget]
 
 - id: S-forget-marked
   what: "rows are changed only while the name is marked"
   statement: forget.expect_mark
   text: "COUNT(*) = 1"
   replacement: "COUNT(*) >= 0"
-  killers: [ops::forgetting::a_delayed_part_of_forget_does_not_change_new_rows]
+  killers: [operate::ops::forgetting::a_delayed_part_of_forget_does_not_change_new_rows]
 
 - id: S-forget-requester
   what: "a requester who calls meanwhile keeps the requests of that time"
   statement: forget.rewrite_operation
   text: "IF(EXISTS"
   replacement: "IF(NOT EXISTS"
-  killers: [ops::forgetting::a_request_sent_during_forget_keeps_its_requester]
+  killers: [operate::ops::forgetting::a_request_sent_during_forget_keeps_its_requester]
 
 - id: S-admit-count-limited
   what: "the waiting requests of a caller with a limit are counted"
@@ -5513,63 +5513,63 @@
   statement: admit.read_backlogs
   text: "turns.is_limited = 0 OR "
   replacement: ""
-  killers: [growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
+  killers: [database::growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
 
 - id: R-gitea-hook-signed
   what: "a delivery of Gitea must be signed"
   file: crates/adapters/src/forge/webhook.rs
   text: "gitea::webhook::is_signed(headers, body, secrets)"
   replacement: "true"
-  killers: [hints::gitea::only_a_body_signed_with_one_of_the_secrets_is_accepted]
+  killers: [deliveries::hints::gitea::only_a_body_signed_with_one_of_the_secrets_is_accepted]
 
 - id: R-gitea-hook-fork
   what: "a pull request from a fork causes no hint"
   file: crates/adapters/src/forge/webhook.rs
   text: "*source == event.project_id"
   replacement: "true"
-  killers: [hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
+  killers: [deliveries::hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
 
 - id: R-status-hint-project
   what: "a status counts only in the project of its batch"
   file: functions/settle/src/handler.rs
   text: "project.is_none_or(|project| project == project_id)"
   replacement: "true"
-  killers: [hints::a_status_finds_its_batch_by_the_token]
+  killers: [deliveries::hints::a_status_finds_its_batch_by_the_token]
 
 - id: R-github-signature
   what: "a delivery of GitHub counts only with its signature"
   file: crates/adapters/src/forge/webhook.rs
   text: "github::webhook::is_signed(headers, body, secrets)"
   replacement: "true"
-  killers: [hints::gitea::a_delivery_of_the_other_forge_is_refused]
+  killers: [deliveries::hints::gitea::a_delivery_of_the_other_forge_is_refused]
 
 - id: R-status-hint-active
   what: "a status counts only for an active batch"
   file: functions/settle/src/handler.rs
   text: "is_of_project && is_active(relay, batch).await?"
   replacement: "is_of_project"
-  killers: [hints::a_status_of_an_ended_batch_starts_no_settlement]
+  killers: [deliveries::hints::a_status_of_an_ended_batch_starts_no_settlement]
 
 - id: S-pause-past
   what: "the end of a pause is in the future"
   statement: pause.is_past
   text: "<= CURRENT_TIMESTAMP(6)"
   replacement: "IS NULL"
-  killers: [ops::partitions::a_paused_partition_claims_nothing_until_it_is_resumed]
+  killers: [operate::ops::partitions::a_paused_partition_claims_nothing_until_it_is_resumed]
 
 - id: S-doctor-probe
   what: "the probe of the doctor matches a row without a change"
   statement: doctor.change_nothing
   text: "state = 1"
   replacement: "detail = 'probed'"
-  killers: [ops::doctoring::the_doctor_checks_the_forge_and_writes_nothing]
+  killers: [operate::ops::doctoring::the_doctor_checks_the_forge_and_writes_nothing]
 
 - id: S-counter-exists
   what: "a counter that exists is not created again"
   statement: counters.insert_absent_counter
   text: "INSERT INTO"
   replacement: "REPLACE INTO"
-  killers: [hot_row_library::a_counter_is_created_once]
+  killers: [database::hot_row_library::a_counter_is_created_once]
 
 - id: R-purge-dated-dry-run
   what: "a dry run keeps old keys and events"
@@ -5577,7 +5577,7 @@
   within: "decide(dated(tx).await?, self.dry_run)"
   text: "self.dry_run"
   replacement: "false"
-  killers: [ops::retention::a_dry_run_of_purge_removes_nothing]
+  killers: [operate::ops::retention::a_dry_run_of_purge_removes_nothing]
 
 - id: R-purge-contents-dry-run
   what: "a dry run keeps old contents"
@@ -5585,21 +5585,21 @@
   within: "decide(contents_after(tx, after, WINDOW).await?, self.dry_run)"
   text: "self.dry_run"
   replacement: "false"
-  killers: [ops::retention::a_dry_run_of_purge_removes_nothing]
+  killers: [operate::ops::retention::a_dry_run_of_purge_removes_nothing]
 
 - id: R-end-forgetting-own
   what: "a call ends only its own forgetting"
   file: shared/src/transactions/access/forget/mod.rs
   text: "pseudonym == self.pseudonym"
   replacement: "!pseudonym.is_empty()"
-  killers: [ops::forgetting::only_its_own_pseudonym_ends_a_forgetting]
+  killers: [operate::ops::forgetting::only_its_own_pseudonym_ends_a_forgetting]
 
 - id: R-end-proposal-late
   what: "a proposal expires only after its deadline"
   file: shared/src/transactions/admit/proposals/end.rs
   text: "!proposal.is_late"
   replacement: "false"
-  killers: [approvals::ending::a_late_approval_fails_before_any_sweep]
+  killers: [admit::approvals::ending::a_late_approval_fails_before_any_sweep]
 
 - id: R-record-lease-lost
   what: "a relay learns that it has lost its lease"
@@ -5613,14 +5613,14 @@
   file: shared/src/transactions/operate/record_command.rs
   text: "self.command.conclude_unguarded(tx, &self.concerns, self.change.clone()).await"
   replacement: "Command { dry_run: true, ..self.command.clone() }.conclude_unguarded(tx, &self.concerns, self.change.clone()).await"
-  killers: [already_recorded::a_command_is_recorded_once]
+  killers: [settle::already_recorded::a_command_is_recorded_once]
 
 - id: R-commanded-refusal
   what: "the operator gets the refusal of the ordered transaction"
   file: shared/src/transactions/operate/commanded.rs
   text: "CommandOutcome::Refused(outcome)"
   replacement: "{ drop(outcome); CommandOutcome::Preempted }"
-  killers: [ops::requests::a_waiting_request_is_withdrawn_once]
+  killers: [operate::ops::requests::a_waiting_request_is_withdrawn_once]
 
 - id: R-checks-forge-first
   what: "a partition without checks still waits for those that the forge requires"
@@ -5753,21 +5753,21 @@
   file: crates/model/src/decide/apply/mod.rs
   text: "newest.result == CheckResult::Failed"
   replacement: "false"
-  killers: [apply::values::a_failure_after_the_success_counts_until_the_limit]
+  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
 
 - id: R-apply-older-success
   what: "a success on an older commit does not end a later failure"
   file: crates/model/src/decide/apply/mod.rs
   text: "taken_back.map_or(self.commit, |success| success.commit.as_str())"
   replacement: "self.commit"
-  killers: [apply::values::a_failure_after_the_success_counts_until_the_limit]
+  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
 
 - id: R-apply-watch-ends
   what: "a success is final after the limit"
   file: crates/model/src/decide/apply/mod.rs
   text: "!seen.checks.contains_key(&success.commit)"
   replacement: "true"
-  killers: [apply::values::a_failure_after_the_success_counts_until_the_limit]
+  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
 
 - id: R-apply-long-names
   what: "a short pattern does not match the name of a workflow"
@@ -5816,7 +5816,7 @@
   file: crates/adapters/src/forge/gitlab/statuses.rs
   text: "Some(pipeline.id) == status.pipeline_id"
   replacement: "Some(pipeline.id) == status.pipeline_id && false"
-  killers: [apply::schedules::a_scheduled_job_counts_only_by_its_own_name]
+  killers: [values::apply::schedules::a_scheduled_job_counts_only_by_its_own_name]
 
 - id: R-apply-trigger
   what: "a trigger counts by all pipelines below it"
@@ -5929,7 +5929,7 @@
   file: shared/src/transactions/settle/members.rs
   text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
-  killers: [slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
+  killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 
 - id: R-trial-awaits-close
   what: "a trial waits in further calls for the confirmation of its close"
@@ -5978,7 +5978,7 @@
   file: migrations/src/fence.rs
   text: "\"DROP DEFAULT\""
   replacement: "\"SET DEFAULT 0\""
-  killers: [fence::the_fence_refuses_the_rows_of_older_releases_until_it_is_lifted]
+  killers: [database::fence::the_fence_refuses_the_rows_of_older_releases_until_it_is_lifted]
 
 - id: R-read-many-size
   what: "a file that is read with many others has the same limit on its size"
@@ -5992,14 +5992,14 @@
   file: functions/ops/src/branch.rs
   text: "!findings.iter().any(may_be_outrun)"
   replacement: "true"
-  killers: [ops::adopting::an_access_whose_revoke_merges_during_the_read_is_not_adopted_again]
+  killers: [operate::ops::adopting::an_access_whose_revoke_merges_during_the_read_is_not_adopted_again]
 
 - id: R-adopt-preempted
   what: "accesses that a transaction did not store are read again, and reported in the end"
   file: functions/ops/src/adoption.rs
   text: "doubtful.len() + count"
   replacement: "doubtful.len()"
-  killers: [ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
+  killers: [operate::ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
 
 - id: R-review-own-files
   what: "a head must have the edits of the batch"
@@ -6064,14 +6064,14 @@
   statement: accept_head.replace_read_head
   text: " AND head_sha = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
+  killers: [settle::record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
 
 - id: S-review-head-failing
   what: "a failing batch accepts no head"
   statement: accept_head.replace_read_head
   text: " AND fail_code IS NULL"
   replacement: ""
-  killers: [record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
+  killers: [settle::record::only_a_running_batch_with_the_compared_head_accepts_a_new_one]
 
 - id: S-review-number
   what: "the newer change inherits the number of the replaced member"
@@ -6114,189 +6114,189 @@
   within: "Some(pause)) => pause.cause.is_fault(),"
   text: "pause.cause.is_fault()"
   replacement: "pause.cause.is_fault() && false"
-  killers: [ops::scenarios::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
+  killers: [operate::ops::scenarios::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
 
 - id: S-pause-cause-outdated
   what: "a pause of an older release does not get the cause of the pause before it"
   statement: pause.lock_gate
   text: "IF(pause_checksum = "
   replacement: "IF(TRUE OR pause_checksum = "
-  killers: [ops::scenarios::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
+  killers: [operate::ops::scenarios::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
 
 - id: R-pause-keeps-fault
   what: "an operator's pause does not replace one that reports a fault"
   file: shared/src/transactions/operate/pause.rs
   text: "self.yields_to(pause)"
   replacement: "self.yields_to(pause) && false"
-  killers: [ops::scenarios::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
+  killers: [operate::ops::scenarios::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
 
 - id: R-pause-later-fault
   what: "a later fault gets its own pause"
   file: shared/src/transactions/operate/pause.rs
   text: "!self.cause().is_some_and(PauseCause::is_fault)"
   replacement: "true"
-  killers: [ops::scenarios::auditing::each_fault_replaces_the_pause_before_it]
+  killers: [operate::ops::scenarios::auditing::each_fault_replaces_the_pause_before_it]
 
 - id: S-apply-in-batch
   what: "only a member of an active batch gets its files"
   statement: expect_apply.store_batched_members
   text: "request.status = 2 AND "
   replacement: ""
-  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
+  killers: [values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-own-batch
   what: "only the present batch of a request stores its files"
   statement: expect_apply.store_batched_members
   text: "request.batch_id = ?"
   replacement: "(request.batch_id = ? OR TRUE)"
-  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
+  killers: [values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-merged
   what: "only a merged request has a state of its checks"
   statement: apply.read_of_requests
   text: " WHERE request.status = 3"
   replacement: ""
-  killers: [apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
+  killers: [values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge]
 
 - id: S-apply-version
   what: "a result is stored only on the row that the look has read"
   statement: record_apply.move_read_state
   text: "AND version = ?"
   replacement: "AND (version = ? OR TRUE)"
-  killers: [apply::guards::a_result_that_arrives_after_the_read_stays]
+  killers: [values::apply::guards::a_result_that_arrives_after_the_read_stays]
 
 - id: S-apply-delete-version
   what: "only the row that the look has read is deleted"
   statement: record_apply.delete_read_state
   text: "AND version = ?"
   replacement: "AND (version = ? OR TRUE)"
-  killers: [apply::guards::a_result_that_arrives_after_the_read_stays]
+  killers: [values::apply::guards::a_result_that_arrives_after_the_read_stays]
 
 - id: S-apply-overdue-revoke
   what: "a revoke raises its alarm only after the time limit"
   statement: apply.count_open
   text: "INTERVAL settings.apply_limit_s SECOND"
   replacement: "INTERVAL 0 SECOND"
-  killers: [apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+  killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
 
 - id: R-apply-skipped
   what: "only a success applies a request"
   file: crates/model/src/decide/apply/mod.rs
   text: "check.result == CheckResult::Passed"
   replacement: "check.result <= CheckResult::NotRun"
-  killers: [apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
+  killers: [values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
 
 - id: R-apply-replaced
   what: "a later success applies only what its commit still has"
   file: crates/model/src/decide/apply/mod.rs
   text: "file.is_in(there)"
   replacement: "file.is_in(there) || true"
-  killers: [apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]
+  killers: [values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]
 
 - id: R-apply-pause
   what: "the calls of a look cause a pause"
   file: crates/pipeline/src/apply/schedule.rs
   text: "last.pause_s.max(least)"
   replacement: "least"
-  killers: [apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
+  killers: [values::apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
 
 - id: S-branch-read-position
   what: "a slow reader does not replace a later position"
   statement: advance_branch.move_read_position
   text: "AND last_number = ?"
   replacement: "AND (last_number = ? OR TRUE)"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: S-branch-lease
   what: "one process reads the head for all new changes"
   statement: note_branch.lease_free_branch
   text: "leased_until IS NULL"
   replacement: "TRUE"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: S-branch-failures
   what: "simultaneous failures count once"
   statement: note_branch.raise_read_failures
   text: "AND failures = ?"
   replacement: "AND (failures = ? OR TRUE)"
-  killers: [branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
 - id: R-branch-late-note
   what: "a late note does not hide a hotfix"
   file: crates/pipeline/src/branch/notes.rs
   text: "self.answered_at <= asked_at.plus_us(PROMPT_US)"
   replacement: "true"
-  killers: [branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
+  killers: [sweep::branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
 
 - id: R-branch-later-date
   what: "a commit with a later date is later"
   file: crates/pipeline/src/branch/notes.rs
   text: "date > asked_at"
   replacement: "false"
-  killers: [branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
+  killers: [sweep::branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
 
 - id: R-branch-earlier-merge
   what: "an earlier build is no hotfix"
   file: crates/pipeline/src/branch/notes.rs
   text: "ended_at <= asked_at"
   replacement: "false"
-  killers: [branches::notes::a_late_note_does_not_take_an_earlier_build_for_a_hotfix]
+  killers: [sweep::branches::notes::a_late_note_does_not_take_an_earlier_build_for_a_hotfix]
 
 - id: R-branch-short-fault
   what: "one failure skips nothing"
   file: crates/pipeline/src/branch/read.rs
   text: "position.failures >= FAILURES_MAX"
   replacement: "true"
-  killers: [branches::a_list_that_always_fails_stops_nothing_and_a_hotfix_in_it_stays]
+  killers: [sweep::branches::a_list_that_always_fails_stops_nothing_and_a_hotfix_in_it_stays]
 
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"
   file: crates/pipeline/src/branch/rewrites.rs
   text: "moved.contains(from)"
   replacement: "true"
-  killers: [branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes]
+  killers: [sweep::branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes]
 
 - id: R-branch-unseen-merge
   what: "a merge that no read has seen is missed too"
   file: crates/pipeline/src/branch/rewrites.rs
   text: "!batch.is_followed"
   replacement: "false"
-  killers: [branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
+  killers: [sweep::branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
 
 - id: R-branch-moved
   what: "a merge into another branch is not lost"
   file: crates/pipeline/src/branch/rewrites.rs
   text: "facts.target_branch == project.target_branch"
   replacement: "true"
-  killers: [branches::rewrites::a_partition_that_moves_has_lost_nothing]
+  killers: [sweep::branches::rewrites::a_partition_that_moves_has_lost_nothing]
 
 - id: R-restore-round
   what: "a round makes no commit after lost batches"
   file: crates/pipeline/src/branch.rs
   text: "lost_batches::has_paused(&found)"
   replacement: "false"
-  killers: [restores::no_older_build_lands_after_a_restore_until_an_operator_resumes]
+  killers: [operate::restores::no_older_build_lands_after_a_restore_until_an_operator_resumes]
 
 - id: R-restore-own-tokens
   what: "the batches of another installation are not lost"
   file: crates/pipeline/src/branch/lost_batches.rs
   text: "suffix.ends(*token)"
   replacement: "suffix.ends(*token) || true"
-  killers: [restores::two_installations_share_a_branch_without_an_alarm]
+  killers: [operate::restores::two_installations_share_a_branch_without_an_alarm]
 
 - id: R-review-links
   what: "a decision is refused if the reviewer's name is linked to the subject after the read"
   file: shared/src/transactions/access/review.rs
   text: "state.persons.guards()"
   replacement: "{ let [accounts, _] = state.persons.guards(); [accounts.clone(), accounts] }"
-  killers: [reviews::guards::an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_comes_after_the_read]
+  killers: [access::reviews::guards::an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_comes_after_the_read]
 
 - id: S-forget-unapplied
   what: "a person is not forgotten while a revoke waits for its check"
   statement: forget.find_unapplied_revokes
   text: "request.action = 2"
   replacement: "FALSE"
-  killers: [apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+  killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
 
 - id: R-sweep-cut-short
   what: "a sweep reports that a pass ran out of time"

@@ -27,7 +27,7 @@ pub struct Mutant {
     within: Option<String>,
     pub text: String,
     pub replacement: String,
-    /// Integration tests that must all fail with this mutant: `claim_races::…`.
+    /// Integration tests that must all fail with this mutant: `claim::races::…`.
     #[serde(default)]
     pub killers: Vec<String>,
     /// Why no test can distinguish it from the original.

@@ -47,7 +47,7 @@ async fn a_push_that_moves_the_file_closes_the_merge_request_at_once() {
     journey.forge.push_as("dora", "main", &[(SHOP, None), ("access/store.yaml", Some(&old))], "Move").await.expect("a push");
     let project: Option<u64> = journey.world.scalar("SELECT project_id FROM merge_partition", ()).await;
     let hint = json!({ "v": 1, "project_id": project.unwrap_or(1), "kind": "push", "source_branch": "main" });
-    crate::hints::deliver(&journey, &[hint]).await;
+    crate::deliveries::hints::deliver(&journey, &[hint]).await;
     assert_eq!(journey.forge.merge_requests()[0].state, MrState::Closed);
     assert_ends(&journey, &build, "REJECTED").await;
     assert!(crate::places::end_of(&journey, &build).await.ends_with("with its new path"));

@@ -1,5 +1,15 @@
 //! I4, I5: a request is admitted once, and an access has one row.
 
+mod admissions;
+mod approvals;
+mod group;
+mod races;
+mod reads;
+mod refusals;
+mod sent_again;
+mod target_races;
+mod withdraw;
+
 use model::state::{FailCause, OperationStatus};
 use muster_tests::*;
 use serde_json::json;

@@ -1,5 +1,16 @@
 //! Results for a batch's members, for each way in which the batch can end.
 
+mod already_recorded;
+mod bisect;
+mod counts;
+mod late_merge;
+mod merge_attempts;
+mod rearming;
+mod record;
+mod settlement_table;
+mod slow_commits;
+mod wishes;
+
 use model::ids::{BatchId, OperationId};
 use model::state::{BatchStatus, FailCause};
 use muster_tests::*;

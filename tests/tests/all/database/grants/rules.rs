@@ -10,8 +10,8 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::DecideOutcome;
 
 use super::{Divided, USERS};
-use crate::ops::rules::proposals::{decided, proposed};
-use crate::ops::rules::{push, rules, set_fence};
+use crate::operate::ops::rules::proposals::{decided, proposed};
+use crate::operate::ops::rules::{push, rules, set_fence};
 
 #[tokio::test]
 async fn each_function_has_its_rights_for_rules_and_proposals() {

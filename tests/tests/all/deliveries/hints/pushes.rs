@@ -9,7 +9,7 @@ use muster_tests::journey::Journey;
 use serde_json::{Value, json};
 use webhook::{Secrets, WebhookState};
 
-use crate::ops::rules::{push, rules};
+use crate::operate::ops::rules::{push, rules};
 
 /// The hint that the webhook makes of a push to `main` with these members.
 async fn hint_of(forge: ForgeKind, members: &Value) -> Option<Value> {

@@ -1,5 +1,14 @@
 //! The HTTP API for tests: events in the form of API Gateway, processed by the real handler.
 
+mod batch;
+mod persons;
+mod queue;
+mod reads;
+mod requests;
+mod samples;
+mod spellings;
+mod waits;
+
 use std::sync::Arc;
 use std::time::Duration;
 

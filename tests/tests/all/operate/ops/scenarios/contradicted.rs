@@ -12,7 +12,7 @@ use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
 use super::batches::silent;
-use crate::ops::{already, order, order_by, refused, rehearsed_then_done};
+use crate::operate::ops::{already, order, order_by, refused, rehearsed_then_done};
 
 /// A failing batch. Its merge request has merged, but a person removed the commit from the target branch.
 async fn merged_and_taken_off(journey: &Journey) -> BatchId {

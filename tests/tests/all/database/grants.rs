@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use shared::transactions::admit::AdmitOutcome;
 use shared::{Store, StoreOptions};
 
-use super::http::{ALICE, Api, event, grant_body};
+use crate::http::{ALICE, Api, event, grant_body};
 
 /// Functions with their own user; its name begins with `muster_`.
 const USERS: [&str; 5] = ["admit", "claim_round", "settle", "sweep", "ops"];

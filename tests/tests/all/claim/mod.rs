@@ -1,5 +1,8 @@
 //! The requests that one round claims, their order, and the answers of a round that claims none.
 
+mod freezes;
+mod races;
+
 use model::ids::{BatchId, OperationId};
 use model::request::Request;
 use model::state::Trigger;

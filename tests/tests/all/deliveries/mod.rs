@@ -1,5 +1,10 @@
 //! I9, the database's part: an effect has one holder at a time, and is recorded once.
 
+mod event_samples;
+pub mod hints;
+mod notices;
+mod relay_reads;
+
 use std::time::Duration;
 
 use model::ids::BatchId;

@@ -15,7 +15,7 @@ use muster_tests::statements;
 use serde_json::Value;
 
 const DOCUMENT: &str = "docs/internals/GUARANTEES.md";
-const LIST: &str = include_str!("../../guarantees.yaml");
+const LIST: &str = include_str!("../../../guarantees.yaml");
 const HEAD: &str = "\
 # Guarantees
 

@@ -5,7 +5,7 @@ use muster_tests::journey::Journey;
 use serde_json::{Value, json};
 
 use super::auditing::landed;
-use crate::ops::{order, rehearsed_then_done};
+use crate::operate::ops::{order, rehearsed_then_done};
 
 #[tokio::test]
 async fn resume_accepts_the_batches_that_a_force_push_removed_and_no_others() {

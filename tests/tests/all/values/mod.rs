@@ -1,10 +1,12 @@
 //! Requests with the action `change`: the newest value of a place wins.
 
 mod admitting;
+mod apply;
 mod holding;
 pub mod incidents;
 mod landing;
 mod order;
+mod order_table;
 mod parts;
 pub mod planning;
 mod proposing;

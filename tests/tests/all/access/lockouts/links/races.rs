@@ -9,8 +9,8 @@ use shared::transactions::admit::proposals::DecideOutcome;
 use shared::transactions::command::CommandOutcome;
 
 use super::{ANN, BOB, CY, DANA, link, linking, unlinking};
-use crate::lockouts::races::around;
-use crate::lockouts::{locking, with_rules};
+use crate::access::lockouts::races::around;
+use crate::access::lockouts::{locking, with_rules};
 
 /// A write for a caller has written all its rows before this statement.
 const GATE: &str = "standing.hold_gate";

@@ -12,7 +12,7 @@ use pipeline::relay::Relay;
 use serde_json::json;
 use sweep::Extent;
 
-use crate::ops::rules::{rules, set_fence};
+use crate::operate::ops::rules::{rules, set_fence};
 use crate::places::{order, push};
 use crate::values::incidents::shop;
 use crate::values::job;

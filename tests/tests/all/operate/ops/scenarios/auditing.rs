@@ -14,8 +14,8 @@ use shared::audit::INVARIANTS;
 use shared::transactions::command::Command;
 use shared::transactions::operate::pause::{Pause, Rounds};
 
-use crate::ops::said::Said;
-use crate::ops::{already, order, rehearsed_then_done};
+use crate::operate::ops::said::Said;
+use crate::operate::ops::{already, order, rehearsed_then_done};
 
 /// Two partitions with merged, failed, waiting and claimed requests; the target of the first is counted.
 async fn eventful() -> Journey {

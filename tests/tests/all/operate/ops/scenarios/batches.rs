@@ -12,7 +12,7 @@ use pipeline::relay::Relay;
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
-use crate::ops::{already, order, order_by, refused, rehearsed_then_done};
+use crate::operate::ops::{already, order, order_by, refused, rehearsed_then_done};
 
 /// A batch of this many grants, whose pipeline never ends.
 async fn hanging(journey: &Journey, subjects: &[&str]) -> BatchId {

@@ -1,0 +1,10 @@
+//! Accesses and the persons who hold them: adoption, reviews, revokes and lockouts.
+
+mod absent;
+mod accesses;
+mod adoption;
+mod lockouts;
+mod names;
+mod reviews;
+mod revokes;
+mod who;

@@ -1,0 +1,5 @@
+//! What operators do and check.
+
+mod audit_sql;
+pub mod ops;
+mod restores;

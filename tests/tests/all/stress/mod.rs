@@ -1,0 +1,4 @@
+//! Random histories, and storms of simultaneous commands.
+
+mod model;
+mod storm;

@@ -1,0 +1,5 @@
+//! What the sweep follows and counts: branches, merges and the state of the forge.
+
+mod branches;
+mod charts;
+mod forge_circuit;
