@@ -63,7 +63,7 @@ pub enum Cause {
     WhichDocument { count: usize, names: String },
     #[error("{found} documents of the file are {named:?}; {} with the number of one, counted from 0{names}", Advice::NameDocument)]
     NotOneDocument { named: String, found: usize, names: String },
-    /// The edit could be applied, but its result would be wrong. The text quotes no value.
+    /// The edit could be applied, but its result would be wrong. The text quotes no value, except the name of an option.
     #[error("{0}")]
     Mistake(String),
     #[error("{0}")]

@@ -15,6 +15,7 @@ pub struct UnfitValue {
     why: Unfit,
 }
 
+/// `model::secrets::stored` must know the words of each variant, to hide the value in a stored refusal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Unfit {
     LikePath { key: String },

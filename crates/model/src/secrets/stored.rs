@@ -6,11 +6,28 @@ use serde_json::{Map, Value};
 use super::{InFile, NOT_SHOWN, Origin, Patterns, is_secret};
 
 /// The words before, between and after the values that a rejection quotes. Releases up to 0.3.0 have stored them, so they stay.
-const REJECTIONS: [(&str, &str, &str); 3] = [
+const REJECTIONS: &[(&str, &str, &str)] = &[
     (": the value is ", ", not ", " as \"was\" says"),
     (": the list already has ", ", which differs from ", "; change its keys"),
-    (": this cannot be written there: ", " has no ", " has no "),
+    (": the value is ", ", not ", " as when the rollback was planned"),
+    (": the list already has ", ", so that item would be left out; add ", "=VALUE as one item"),
+    (": the value is a number, and ", " is a text; write KEY:=", ""),
+    one_value(": the value is a boolean, and ", " is a text; write KEY:=true"),
+    one_value(": there is no such key, and ", " looks like the path of a file"),
+    one_value(": a part of ", " is empty; check the variable"),
+    one_value(": this cannot be written there: ", " has no tag"),
+    one_value(": this cannot be written there: ", " has no ref"),
+    one_value(": this cannot be written there: ", " is not a text that can be a "),
+    one_value(": this cannot be written there: ", " is no entry that can stand"),
+    one_value(END_OF_PLACE, " would replace the whole image"),
 ];
+
+/// A value that directly follows its place has no colon.
+const END_OF_PLACE: &str = ": ";
+
+const fn one_value(before: &'static str, after: &'static str) -> (&'static str, &'static str, &'static str) {
+    (before, after, after)
+}
 
 /// The state of an audit record, or a row that an operator reads.
 pub fn record(stored: Value, patterns: &Patterns) -> Value {
@@ -46,21 +63,25 @@ pub fn changes(line: &str, patterns: &Patterns) -> String {
 
 /// A message such as `apps/shop.yaml: db.password: the value is x, not y as "was" says`.
 pub fn rejection(message: &str, patterns: &Patterns) -> String {
-    for (before, between, after) in REJECTIONS {
-        let Some((place, rest)) = message.split_once(before) else { continue };
-        let Some((values, end)) = rest.rsplit_once(after) else { continue };
-        let at = steps(place);
-        let file = patterns.in_file(place.rsplit(": ").nth(1).unwrap_or(place), Origin::Stored);
-        let shown = |value| if has_secret(&at, value, file) { NOT_SHOWN } else { value };
-        let values: Vec<&str> = values.split(between).map(shown).collect();
-        return [place, before, values.join(between).as_str(), after, end].concat();
-    }
-    message.to_owned()
+    // A value can contain the words of another sentence, so the first match is not enough.
+    REJECTIONS.iter().fold(message.to_owned(), |message, words| hidden(&message, *words, patterns).unwrap_or(message))
+}
+
+/// `None`: the message does not have these words.
+fn hidden(message: &str, (before, between, after): (&str, &str, &str), patterns: &Patterns) -> Option<String> {
+    let (start, end) = message.rsplit_once(after)?;
+    let (place, values) = if before == END_OF_PLACE { start.rsplit_once(before) } else { start.split_once(before) }?;
+    let at = steps(place);
+    let file = patterns.in_file(place.rsplit(": ").nth(1).unwrap_or(place), Origin::Stored);
+    let is_placeholder = |value: &str| after.is_empty() && value == "NUMBER";
+    let values: Vec<&str> =
+        values.split(between).map(|value| if !is_placeholder(value) && has_secret(&at, value, file) { NOT_SHOWN } else { value }).collect();
+    Some([place, before, values.join(between).as_str(), after, end].concat())
 }
 
 /// Whether [`rejection`] can change this message.
 pub fn quotes_value(message: &str) -> bool {
-    REJECTIONS.iter().any(|(before, ..)| message.contains(before))
+    REJECTIONS.iter().any(|(before, _, after)| message.contains(before) && message.contains(after))
 }
 
 fn has_secret(at: &[Step], words: &str, file: InFile<'_>) -> bool {

@@ -143,7 +143,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::secrets::stored::rejection;
+    use crate::secrets::stored::{quotes_value, rejection};
 
     fn refused(text: &str, edit: Value) -> (Refusal, Vec<Edit>) {
         let own: Vec<Edit> = vec![serde_json::from_value(edit).expect("an edit")];
@@ -170,15 +170,30 @@ mod tests {
     /// A pattern can be newer than a refusal. If a sentence gets other words, its reader must learn them too.
     #[test]
     fn a_secret_is_found_in_the_stored_sentences_of_this_release() {
-        let (found, expected) = ("hunter2x".to_owned(), "hunter3x".to_owned());
-        for cause in [
-            Cause::Changed { found: found.clone(), expected: expected.clone() },
-            Cause::OtherValues { found, expected },
-            refused("password: hunter2x", json!({ "at": ["password", "|tag"], "set": "v2" })).0.cause,
+        let set = |text: &str, at: &[&str], new: &str| refused(text, json!({ "at": at, "set": new })).0.cause;
+        let add = |item: &str| serde_json::from_value::<Edit>(json!({ "at": ["args"], "add": item })).expect("an edit");
+        let half_of_option = edits::mistakes("a.yaml", "args: [x]", &[&[add("-p4711"), add("x")]]).remove(0).expect("a refusal");
+        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], plain: Vec::new() };
+        for (cause, value) in [
+            (Cause::Changed { found: "4711".into(), expected: "47110".into() }, "4711"),
+            (Cause::ChangedSincePlan { found: "4711".into(), expected: "47110".into() }, "4711"),
+            (Cause::OtherValues { found: "4711".into(), expected: "47110".into() }, "4711"),
+            (half_of_option.cause, "4711"),
+            (set("port: 80", &["port"], "4711"), "4711"),
+            (set("open: true", &["open"], "off"), "off"),
+            (set("port: 80", &["apps/env"], "4711/v.yaml"), "4711"),
+            (set("image: shop:v1", &["image"], "shop4711:"), "4711"),
+            (set("image: shop:v1", &["image"], "v4711"), "4711"),
+            (set("image: shop4711", &["image", "|tag"], "v2"), "4711"),
+            (set("source: shop4711", &["source", "|ref"], "v2"), "4711"),
+            (set("image: shop:v1", &["image", "|tag"], "v 4711"), "4711"),
+            (refused("ann\n", json!({ "at": [], "format": "lines", "add": "4711\nben" })).0.cause, "4711"),
         ] {
-            let stored = Refusal { file: "a.yaml".into(), place: "password".into(), cause }.to_string();
-            let shown = rejection(&stored, &Patterns::default());
-            assert!(stored.contains("hunter") && !shown.contains("hunter"), "{shown}");
+            let stored = Refusal { file: "a.yaml".into(), place: "door".into(), cause }.to_string();
+            assert!(stored.contains(value) && quotes_value(&stored), "{stored}");
+            assert_eq!(rejection(&stored, Patterns::NONE), stored);
+            let shown = rejection(&stored, &patterns);
+            assert!(shown.starts_with("a.yaml: door: ") && !shown.contains(value), "{shown}");
         }
     }
 }
