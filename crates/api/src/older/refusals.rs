@@ -1,5 +1,9 @@
 //! Reads refusals whose cause has no code.
 
+/// Ends the refusal of a link between names that look like two persons.
+/// The command of 0.3.0 asks its user when it finds these words, and so does this release.
+pub const CONFIRM_ONE_PERSON: &str = "; if they are one person, confirm it with --yes, or with the member is_one_person";
+
 /// The functions of the releases up to 0.3.0 refuse the member `api_id` of an order.
 pub fn lacks_api_id(message: &str) -> bool {
     message.contains("api_id")

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::Changed;
 use super::obstacles::{Obstacles, Unlisted};
 use crate::apply::UnappliedRevoke;
+pub use crate::older::refusals::CONFIRM_ONE_PERSON;
 
 pub type OffboardAnswer = Changed<OffboardState, Offboarded>;
 
@@ -176,9 +177,6 @@ pub struct KeptEnd {
     /// `false`: the request for this end was refused.
     pub is_requested: bool,
 }
-
-/// Ends the refusal of a link between names that look like two persons.
-pub const CONFIRM_ONE_PERSON: &str = "; if they are one person, confirm it with --yes, or with the member is_one_person";
 
 pub type ForgetAnswer = Changed<Pseudonym, ForgottenRows>;
 

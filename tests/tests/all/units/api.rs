@@ -24,6 +24,20 @@ fn status(of_partition: Value, batch_status: &str, forge_state: &str) -> StatusV
 }
 
 #[test]
+fn the_words_by_which_release_0_3_0_decides_stay() {
+    use api::older::{pauses, refusals};
+
+    assert_eq!(model::request::OFFBOARD_REASON, "muster offboard");
+    assert_eq!(refusals::CONFIRM_ONE_PERSON, "; if they are one person, confirm it with --yes, or with the member is_one_person");
+    assert_eq!(pauses::AUDIT_REASON, "the audit found broken");
+    assert_eq!(
+        pauses::LOST_BATCHES_REASON,
+        "the target branch has batches that the database has lost, as after a restore; `muster doctor` lists them"
+    );
+    assert_eq!(pauses::LOST_MERGES_REASON, "a force-push has removed merged requests from the target branch; `muster doctor` lists them");
+}
+
+#[test]
 fn answers_of_the_first_release_are_read() {
     let partition = status(json!({}), "BLOCKED", "DOWN").partitions.remove(0);
     assert!(partition.revokes == Revokes::default() && partition.frozen.is_none());
