@@ -196,10 +196,11 @@ async fn a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers() {
     let staying = world.admitted(tag(&[STAGE], "v7")).await;
     let other = world.admitted(tag(&["apps/prod/bank.yaml"], "v1")).await;
     done(&journey, "set_partition", json!({ "partition": "default", "max_requests": 7 })).await;
-    done(&journey, "pause", json!({ "partition": "default" })).await;
+    done(&journey, "pause", json!({ "partition": "default", "reason": "the audit found broken links" })).await;
 
     let split = rehearsed_then_done(&journey, "split_partition", prod()).await;
     let after = &split["after"];
+    assert_eq!(after["paused"]["cause"], "operator", "{split}");
     assert_eq!(
         (&after["moved_requests"], &after["max_requests"], &after["paused"]["holds"]),
         (&json!(2), &json!(7), &json!(true)),

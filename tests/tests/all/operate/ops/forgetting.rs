@@ -110,7 +110,7 @@ async fn history(journey: &Journey) {
     let manager = json!({ "subject_id": "carol", "target_key": "db", "action": "grant", "attributes": { "manager": ZARA } });
     let carols = admitted(world, "hr@example.com", "for-carol", request(&manager)).await;
     let _ = world.run(&withdraw(&carols)).await;
-    let pause = json!({ "action": "pause", "partition": "idle", "actor": ZARA, "reason": "Zara.Quill@example.com is away" });
+    let pause = json!({ "action": "pause", "partition": "idle", "actor": ZARA, "reason": "the audit found broken links of Zara.Quill@example.com today" });
     assert_eq!(ask(journey, pause).await["outcome"], "done");
     world.sql("UPDATE outbox SET last_error = 'no address for zara.quill@example.com' LIMIT 1", ()).await;
     deliver_all(world).await;
@@ -163,6 +163,8 @@ async fn forget_removes_a_name_from_all_tables_and_changes_no_other_row() {
     assert_eq!(columns_with(world, RARE).await, Vec::<String>::new());
     let gone: Vec<String> = others_before.difference(&others(world.snapshot().await)).cloned().collect();
     assert_eq!(gone, Vec::<String>::new(), "rows of other persons changed");
+    let idle = shared::read::partitions::partition(&world.store(), &muster_tests::partition_key("idle")).await.expect("an answer");
+    assert!(!idle.and_then(|idle| idle.pause).expect("a pause").cause.is_fault(), "the pause has lost its cause");
 
     // The rows still belong together, and the record of the order names the pseudonym.
     let pseudonym = done["after"]["pseudonym"].as_str().expect("a pseudonym");
