@@ -119,7 +119,7 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
         AdmitOutcome::PartitionNotConfigured => Err(problems::partition_not_configured()),
         AdmitOutcome::ExpiresInThePast => Err(problems::invalid(vec![InputError::invalid("expires_at", "expires_at has passed already")])),
         AdmitOutcome::PathRefused { problems } => Err(problems::invalid(problems.into_iter().map(InputError::general).collect())),
-AdmitOutcome::FieldRefused { code, field, sentence } => Err(problems::invalid(vec![InputError::new(code, &field, sentence)])),
+        AdmitOutcome::FieldRefused { code, field, sentence } => Err(problems::invalid(vec![InputError::new(code, &field, sentence)])),
     }
 }
 
