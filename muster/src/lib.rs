@@ -13,7 +13,6 @@ mod interrupt;
 mod logs;
 mod moment;
 mod near;
-mod page;
 mod remote;
 mod screen;
 pub mod serve;

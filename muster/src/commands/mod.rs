@@ -1,66 +1,33 @@
 //! The command line and its subcommands.
 
-mod accesses;
-mod apply;
-mod ask;
-mod backup;
-mod branch;
+mod access;
+mod base;
 mod call;
-mod change;
-mod forget;
+mod deploy;
+mod follow;
 pub mod help;
-mod ids;
-mod import;
-mod init;
-mod link;
-mod lists;
-mod log;
-mod login;
-mod look;
-mod manual;
-mod migrate;
-mod offboard;
 mod operate;
-mod options;
-mod orders;
-mod outage;
-mod pace;
-mod paged;
-mod places_file;
-mod proposals;
-mod repository;
-mod review;
-mod rules;
-mod setup;
-mod spelling;
-mod status;
-mod token;
-mod trial;
-mod unapplied;
-mod watch;
-mod whoami;
-mod why;
-mod withdraw;
-mod wording;
+mod start;
 
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
 
 use crate::client::Connection;
-use crate::page::PageOptions;
 use crate::serve::ServeOptions;
-pub use accesses::access_table;
-pub use backup::backup;
 pub use call::call;
-pub use change::{get, set, submit};
-pub use init::init;
-pub use login::{login, logout};
-pub use manual::{completions, manual};
-pub use migrate::migrate;
-pub use rules::rules;
-pub use setup::setup;
-pub use token::token;
+pub use deploy::get::get;
+pub use deploy::set::set;
+pub use deploy::submit::submit;
+pub use operate::backup::backup;
+pub use operate::man::{completions, manual};
+pub use operate::migrate::migrate;
+pub use operate::rules::rules;
+pub use operate::token::token;
+pub use start::init::init;
+pub use start::login::{login, logout};
+use start::page::PageOptions;
+pub use start::setup::setup;
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -92,17 +59,17 @@ pub struct Cli {
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// Prepare Muster for the repository of this checkout
-    Setup(setup::Setup),
+    Setup(start::setup::Setup),
     /// Run the server, or a demo
     Serve(ServeOptions),
     /// Find the lists of people in this checkout
-    Init(init::Init),
+    Init(start::init::Init),
     /// Copy the data of `muster setup`, also while the server runs
-    Backup(backup::Backup),
+    Backup(operate::backup::Backup),
     /// Update a database to the schema of this version
-    Migrate(migrate::MigrateOptions),
+    Migrate(operate::migrate::MigrateOptions),
     /// Make an API token for a job or a program, or list them
-    Token(token::TokenOptions),
+    Token(operate::token::TokenOptions),
     /// Print the completion script for a shell
     Completions { shell: clap_complete::Shell },
     /// Write the manual, with one page for each command
@@ -111,18 +78,18 @@ pub enum Command {
         folder: PathBuf,
     },
     /// Sign in with your browser
-    Login(login::Login),
+    Login(start::login::Login),
     /// Delete the stored session
     Logout,
     /// Ask for new values in files, such as the tag of an image
-    Set(change::Set),
+    Set(deploy::set::Set),
     /// Print the value that a key has on the target branch
-    Get(change::Get),
+    Get(deploy::get::Get),
     /// Ask for the changes of the files in your Git working tree
-    Submit(change::Submit),
+    Submit(deploy::submit::Submit),
     /// Check, show and switch the rules for requests and approvals
     #[command(subcommand)]
-    Rules(rules::Rules),
+    Rules(operate::rules::Rules),
     #[command(flatten)]
     Client(ClientCommand),
 }
@@ -130,93 +97,93 @@ pub enum Command {
 #[derive(Debug, Subcommand)]
 pub enum ClientCommand {
     /// Ask for an access, or for another role or end
-    Grant(ask::Grant),
+    Grant(access::asking::Grant),
     /// Ask for the removal of an access
-    Revoke(ask::Revoke),
+    Revoke(access::asking::Revoke),
     /// Ask for the grants and revokes of a spreadsheet
-    Import(import::Import),
+    Import(access::import::Import),
     /// List the accesses at present, or at an earlier time
-    Accesses(accesses::Accesses),
+    Accesses(access::accesses::Accesses),
     /// List requests, newest first
-    List(look::List),
+    List(base::look::List),
     /// Show a request, a proposal or a batch
-    Show(look::Show),
+    Show(base::look::Show),
     /// Show the progress of a request or a proposal until it ends
-    Watch(watch::Watch),
+    Watch(base::waiting::Watch),
     /// Withdraw a request or a proposal
-    Withdraw(withdraw::Withdraw),
+    Withdraw(follow::withdraw::Withdraw),
     /// Show how the values of a file have changed
-    History(change::History),
+    History(deploy::history::History),
     /// Return to the earlier value, and hold it against jobs
-    Rollback(change::Rollback),
+    Rollback(deploy::rollback::Rollback),
     /// List the keys that `set --hold` holds against jobs
     Holds,
     /// End a hold, so that jobs can change its keys again
-    Release(change::Release),
+    Release(deploy::release::Release),
     /// List the proposals that wait for your decision
-    Inbox(proposals::Inbox),
+    Inbox(base::proposals::Inbox),
     /// Read a proposal, and approve it
-    Approve(proposals::Decide),
+    Approve(access::decide::Decide),
     /// Read a proposal, and deny it
-    Deny(proposals::Decide),
+    Deny(access::decide::Decide),
     /// Keep or remove the accesses that are due for your review
-    Review(review::Review),
+    Review(access::review::Review),
     /// Show waiting requests, active batches and delays
     Status,
     /// List batches, newest first
-    Batches(look::Batches),
+    Batches(base::look::Batches),
     /// Show who you are for the server
     Whoami,
     /// Open the web page, with your credentials
     Page(PageOptions),
     /// Operators: start a round now
-    Round(orders::Round),
+    Round(base::orders::Round),
     /// Operators: show what the next round would change
-    Plan(orders::Plan),
+    Plan(base::orders::Plan),
     /// Explain why a request waits, and what happens next
-    Why(why::Why),
+    Why(follow::why::Why),
     /// Operators: open no new merge requests; a running one can still merge
-    Pause(orders::Pause),
+    Pause(base::orders::Pause),
     /// Operators: end a pause
-    Resume(orders::Resume),
+    Resume(base::orders::Resume),
     /// Operators: continue a BLOCKED batch
-    Unblock(orders::OnBatch),
+    Unblock(base::orders::OnBatch),
     /// Operators: accept the target branch as it is, for a BLOCKED batch
-    Accept(orders::Accept),
+    Accept(base::orders::Accept),
     /// Operators: end a batch and reject its requests
-    Abort(orders::Ending),
+    Abort(base::orders::Ending),
     /// Operators: end a batch and let its requests wait again
-    Requeue(orders::Ending),
+    Requeue(base::orders::Ending),
     /// Operators: let the requests of a batch wait again after a rejection
-    Reopen(orders::OnBatch),
+    Reopen(base::orders::OnBatch),
     /// Operators: give a FAILED request a new state
-    Recover(orders::Recover),
+    Recover(base::orders::Recover),
     /// Operators: record the accesses that people gave or removed by hand
-    Adopt(branch::Adopt),
+    Adopt(access::adopt::Adopt),
     /// Operators: compare the accesses with the target branch
-    Drift(branch::WhichAccesses),
+    Drift(access::drift::WhichAccesses),
     /// Operators: lock a person out, and remove all their accesses
-    Offboard(offboard::Offboard),
+    Offboard(access::offboard::Offboard),
     /// Operators: let a person use Muster again after offboard
-    Unlock(orders::Unlock),
+    Unlock(base::orders::Unlock),
     /// Operators: change the sign-in account of a person
-    Bind(orders::Bind),
+    Bind(base::orders::Bind),
     /// Operators: give a person more names, such as a login
-    Link(link::Link),
+    Link(access::link::Link),
     /// Operators: take a linked name from its person
-    Unlink(link::Unlink),
+    Unlink(access::link::Unlink),
     /// Operators: replace the name of a person who has left by a pseudonym
-    Forget(forget::Forget),
+    Forget(access::forget::Forget),
     /// Operators: check the installation, and find stalled work
-    Doctor(trial::Trial),
+    Doctor(operate::doctor::Trial),
     /// Operators: check the invariants in the database, on the forge and in Git
-    Audit(orders::Audit),
+    Audit(base::orders::Audit),
     /// Operators: list or export the audit records, newest first
-    Log(log::Log),
+    Log(follow::log::Log),
     /// Operators: show and change partitions and their settings
     #[command(subcommand)]
-    Partition(orders::Partition),
+    Partition(base::orders::Partition),
     /// Operators: show and change targets and their settings
     #[command(subcommand)]
-    Target(orders::Target),
+    Target(base::orders::Target),
 }

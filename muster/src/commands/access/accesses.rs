@@ -1,0 +1,168 @@
+//! `muster accesses`: lists who has access to what.
+
+use admit::csv;
+use api::accesses::{Access, AccessPage};
+use clap::Args;
+use model::state::AccessStatus;
+use serde_json::Value;
+
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Call, Client};
+use crate::commands::base::options;
+use crate::commands::base::repository::Served;
+use crate::moment::from_now;
+use crate::screen::{Screen, put};
+
+/// The API's largest page.
+const PAGE: &str = "100";
+const HEADINGS_FOR_PROGRAMS: [&str; 11] =
+    ["SUBJECT", "TARGET", "STATUS", "ATTRIBUTES", "ASKED BY", "REFERENCE", "SINCE", "EXPIRES", "FIRST SINCE", "APPROVED BY", "REASON"];
+const HEADINGS: [&str; 7] = ["PERSON", "TARGET", "STATUS", "ROLE", "ENDS (UTC)", "APPROVED BY", "REASON"];
+
+#[derive(Debug, Args)]
+pub struct Accesses {
+    /// Only accesses of this person
+    #[arg(long, visible_alias = "person", value_name = "PERSON")]
+    subject: Option<String>,
+    /// Only accesses to this target
+    #[arg(long)]
+    target: Option<String>,
+    /// Only accesses in this partition
+    #[arg(long)]
+    partition: Option<String>,
+    /// Only accesses in this state: ACTIVE, REVOKING or FAILED (the revoke failed)
+    #[arg(long)]
+    status: Option<String>,
+    /// Show the accesses at this time: a day (its end, in UTC) or a time with its zone
+    #[arg(long, value_name = "WHEN")]
+    at: Option<String>,
+    /// Only accesses that end before this time: 30d from now, 2027-01-31 or a time with its zone
+    #[arg(long, value_name = "WHEN")]
+    expires_before: Option<String>,
+    /// Print CSV for a spreadsheet
+    #[arg(long, conflicts_with = "json")]
+    csv: bool,
+}
+
+pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Result<(), Failure> {
+    let end = wanted.expires_before.map(|when| from_now(&when)).transpose();
+    let end = end.map_err(|why| Failure::new(Kind::Usage, format!("--expires-before {why}")))?;
+    let filters = [
+        ("subject", wanted.subject),
+        ("target", wanted.target),
+        ("partition", wanted.partition),
+        ("status", wanted.status.map(|status| options::state(status, AccessStatus::IN_FORCE))),
+        ("at", wanted.at),
+        ("expires_before", end),
+    ];
+    if wanted.csv {
+        put(&access_table(client, &filters).await?);
+        return Ok(());
+    }
+    let mut found = all_pages(client, &filters).await?;
+    let served = Served::for_labels(client).await;
+    found.iter_mut().for_each(|access| served.add_label(access));
+    screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
+        if !screen.is_terminal() {
+            screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs));
+        } else if found.is_empty() {
+            screen.say("No accesses found. The list has only those that you may see.");
+        } else {
+            screen.table(&HEADINGS, found.iter().map(|access| row_for_people(access, &served)));
+        }
+    })
+}
+
+/// All accesses that fit the filters, as CSV.
+///
+/// # Errors
+/// If a call fails.
+pub async fn access_table(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<String, Failure> {
+    Ok(all_pages(client, filters).await?.iter().fold(csv::start(), |table, access| table + &csv::row(access)))
+}
+
+/// The accesses as the server wrote them.
+async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<Vec<Value>, Failure> {
+    let mut found = Vec::new();
+    let mut cursor = None;
+    loop {
+        let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
+        query.push(("limit", PAGE.to_owned()));
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let answer =
+            client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
+        let page: AccessPage<Value> = serde_json::from_value(answer)
+            .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
+        found.extend(page.accesses);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(found);
+        }
+    }
+}
+
+/// The role, and then the other attributes.
+pub(super) fn role(access: &Access) -> String {
+    let mut attributes = access.attributes.clone().unwrap_or_default();
+    let role = attributes.remove("role").map(|role| csv::words(&role));
+    let others = (!attributes.is_empty()).then(|| csv::words(&attributes.into()));
+    role.into_iter().chain(others).collect::<Vec<_>>().join(", ")
+}
+
+fn row_for_people(access: &Access, served: &Served) -> [String; 7] {
+    [
+        access.subject_id.clone(),
+        served.label(Some(&access.partition)).after(&access.target_key),
+        access.status.clone(),
+        role(access),
+        access.expires_at.as_deref().map_or_else(|| "never".to_owned(), minute),
+        approvers(access),
+        reasons(access),
+    ]
+}
+
+/// Scripts read these columns, so they keep their order.
+fn row_for_programs(access: &Access) -> [String; 11] {
+    [
+        access.subject_id.clone(),
+        access.target_key.clone(),
+        access.status.clone(),
+        csv::words(&access.attributes.clone().into()),
+        access.origin.requester.as_ref().unwrap_or(&access.requested_by).clone(),
+        access.approval_ref.clone().unwrap_or_default(),
+        minute(&access.since),
+        access.expires_at.as_deref().map(minute).unwrap_or_default(),
+        format!("{}{}", if access.adopted { "before " } else { "" }, minute(&access.first_since)),
+        approvers(access),
+        reasons(access),
+    ]
+}
+
+/// `2027-01-31 09:00`
+fn minute(time: &str) -> String {
+    time.chars().take(16).collect::<String>().replace('T', " ")
+}
+
+pub(super) fn approvers(access: &Access) -> String {
+    const BREAK_GLASS: &str = "BREAK-GLASS";
+    let present = if access.origin.break_glass { BREAK_GLASS.to_owned() } else { access.origin.approvers.join(", ") };
+    let mut earlier = access.earlier_approvers.clone();
+    if access.earlier_break_glass {
+        earlier.insert(0, BREAK_GLASS.to_owned());
+    }
+    with_earlier(&present, &earlier.join(", "))
+}
+
+pub(super) fn reasons(access: &Access) -> String {
+    let by_hand = access.by_hand.as_ref().map(|edit| format!("{edit}{}", if edit.confirmed { "" } else { ", not confirmed" }));
+    let present: Vec<String> = access.origin.reason.iter().cloned().chain(by_hand).collect();
+    with_earlier(&present.join("; "), &access.earlier_reasons.join(", "))
+}
+
+/// Such as `cy@example.com (earlier: bob@example.com)`.
+fn with_earlier(present: &str, earlier: &str) -> String {
+    if earlier.is_empty() || earlier == present {
+        return present.to_owned();
+    }
+    format!("{present} (earlier: {earlier})").trim_start().to_owned()
+}

@@ -1,0 +1,290 @@
+//! `muster adopt`: records the accesses of the target branch. If the branch lacks some recorded ones, a second pass ends them.
+
+use std::collections::BTreeMap;
+
+use api::ops::branch::{AccessName, AdoptAnswer, AdoptState, Adopted, Counted};
+use api::ops::{Outcome, orders};
+use clap::Args;
+
+use super::drift::{Unnamed, WhichAccesses, all_read, list};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
+use crate::commands::base::confirm::{can_ask, is_confirmed};
+use crate::commands::base::orders::Signed;
+use crate::commands::base::paged::{InParts, all_parts, join};
+use crate::commands::base::words::{counted, form, result, sentences};
+use crate::moment::at;
+use crate::screen::Screen;
+
+/// `adopt` ends so many accesses without a question.
+const FEW: usize = 10;
+
+#[derive(Debug, Args)]
+pub struct Adopt {
+    #[command(flatten)]
+    which: WhichAccesses,
+    #[command(flatten)]
+    signed: Signed,
+    /// Do not ask before accesses end, even if they are more than 10, a place matches nothing, or an end is lost
+    #[arg(long, short)]
+    yes: bool,
+    /// Keep this person's entries, although their access had ended or the person was offboarded; repeat the option for several persons
+    #[arg(long, value_name = "PERSON")]
+    take_back: Vec<String>,
+}
+
+pub async fn adopt(client: &Client, Adopt { which, signed, yes, take_back }: Adopt, screen: &Screen) -> Result<(), Failure> {
+    let (mut order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
+    label.tell(screen);
+    order.take_back = take_back;
+    let mut answered = adopt_all(client, &order, &signed, screen).await?;
+    let new_values = match &order.partition {
+        Some(partition) => crate::commands::base::branch_values::adopt_values(client, partition, &signed, screen).await?,
+        None => 0,
+    };
+    let absent = &answered.typed.more.absent;
+    // If a place matches nothing, its files may have moved with all their accesses.
+    let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty() && !loses_end(&answered.typed.more);
+    let ends = absent.count > 0 && !signed.dry_run && (yes || needs_no_question || may_end(&answered.typed.more, screen));
+    let take_back = if signed.dry_run { Vec::new() } else { taken_back(&answered.typed.more.returned, screen) };
+    if ends || !take_back.is_empty() {
+        // The limit keeps the accesses that vanish after the question from adding to their number.
+        let end_at_most = if ends { absent.count } else { 0 };
+        let second = adopt_all(client, &orders::Adopt { end_at_most, take_back, ..order }, &signed, screen).await?.typed;
+        answered.update(|answer| add_second_pass(answer, second));
+    }
+    if new_values > 0 {
+        answered.json["new_values"] = new_values.into();
+    }
+    label.add_to(&mut answered.json);
+    answered.print(screen, |answer, screen| show_adopted(answer, &signed, screen));
+    let left = answered.typed.more.absent.count;
+    if left > 0 && signed.dry_run && !yes && !needs_no_question {
+        let why = "these accesses end only after a confirmation; if the places are right, add --yes";
+        if !can_ask(screen) {
+            return Err(Failure::new(Kind::No, why).shown());
+        }
+        screen.say(&format!("Note: {why}."));
+    }
+    if left > 0 && !signed.dry_run {
+        let why = format!(
+            "{} {} not ended; if the places are right, run the command with --yes",
+            counted(left, "access"),
+            form(left, "was", "were")
+        );
+        return Err(Failure::new(Kind::No, why).shown());
+    }
+    adoption_verdict(&answered.typed)
+}
+
+/// Whether an absent access has an end, and may only have moved with its list.
+fn loses_end(found: &Adopted) -> bool {
+    found
+        .lost_ends
+        .iter()
+        .any(|end| found.absent.accesses.iter().any(|one| one.subject_id == end.subject_id && one.target_key == end.target_key))
+}
+
+/// Asks at the terminal about each person, and returns those whose entries stay.
+fn taken_back(returned: &[AccessName], screen: &Screen) -> Vec<String> {
+    let mut by_person: BTreeMap<String, Vec<AccessName>> = BTreeMap::new();
+    for one in returned.iter().filter(|_| can_ask(screen)) {
+        by_person.entry(one.subject_id.clone()).or_default().push(one.clone());
+    }
+    by_person.retain(|person, entries| {
+        screen.say(&format!("{person} was offboarded, or these accesses had ended. The branch has them again:"));
+        list(entries, screen);
+        is_confirmed(&format!("Let {person} keep {}", counted(entries.len(), "access")))
+    });
+    by_person.into_keys().collect()
+}
+
+fn show_lost_ends(found: &Adopted, screen: &Screen) {
+    if !found.lost_ends.is_empty() {
+        screen
+            .say("These ends will not happen, because the list is gone, or the entry has changed or moved. `muster grant` sets a new end:");
+        let rows = found
+            .lost_ends
+            .iter()
+            .map(|end| [end.subject_id.clone(), end.target_key.clone(), end.expires_at.as_deref().map(at).unwrap_or_default()]);
+        screen.table(&["PERSON", "TARGET", "END"], rows);
+    }
+}
+
+/// Asks the person at the terminal.
+fn may_end(found: &Adopted, screen: &Screen) -> bool {
+    let absent = &found.absent;
+    if !can_ask(screen) {
+        return false;
+    }
+    screen.say(&format!("The places find no entry for {}:", counted(absent.count, "recorded access")));
+    list_counted(absent, screen);
+    show_lost_ends(found, screen);
+    screen.say("If a file has moved, correct the places instead. Muster makes no commit.");
+    is_confirmed(&format!("Record the end of {}", counted(absent.count, "access")))
+}
+
+/// The second pass has ended accesses, and has seen the newer branch.
+fn add_second_pass(answer: &mut AdoptAnswer, mut second: AdoptAnswer) {
+    join(std::mem::take(&mut answer.more.lost_ends), &mut second.more.lost_ends);
+    let adopted = answer.adopted() + second.adopted();
+    answer.after = Some(AdoptState { adopted: Some(adopted), ended: second.more.ended.count, accesses: None });
+    if answer.outcome == Outcome::Already {
+        answer.outcome = second.outcome;
+    }
+    let first = &answer.more;
+    answer.more = Adopted {
+        held: first.held,
+        targets: first.targets + second.more.targets,
+        vanished: first.vanished + second.more.vanished,
+        ..second.more
+    };
+}
+
+/// Adopts all parts of the branch, and prints only its progress.
+///
+/// An older server sends no `next`. It adopts as many accesses as its time allows, so the order is repeated while it makes progress.
+pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, screen: &Screen) -> Result<Answer<AdoptAnswer>, Failure> {
+    let mut adopted = 0;
+    loop {
+        let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
+        let more = answered.typed.adopted();
+        let left = answered.typed.more.left;
+        adopted += more;
+        if more == 0 || left == 0 || signed.dry_run {
+            answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(adopted));
+            return Ok(answered);
+        }
+        screen.progress(&format!("{adopted} adopted, {left} left"));
+    }
+}
+
+impl InParts for orders::Adopt {
+    fn after(&mut self) -> &mut Option<String> {
+        &mut self.after
+    }
+
+    fn next(answer: &AdoptAnswer) -> Option<&String> {
+        answer.more.next.as_ref()
+    }
+
+    fn has_stored(answer: &AdoptAnswer) -> bool {
+        answer.adopted() > 0
+    }
+
+    fn add(answer: &mut AdoptAnswer, earlier: AdoptAnswer) {
+        answer.after.get_or_insert_default().adopted = Some(answer.adopted() + earlier.adopted());
+        if answer.outcome == Outcome::Already {
+            answer.outcome = earlier.outcome;
+        }
+        let sum = &mut answer.more;
+        let earlier = earlier.more;
+        sum.held += earlier.held;
+        sum.targets += earlier.targets;
+        sum.vanished += earlier.vanished;
+        for (earlier, sum) in [(earlier.ended, &mut sum.ended), (earlier.absent, &mut sum.absent)] {
+            sum.count += earlier.count;
+            join(earlier.accesses, &mut sum.accesses);
+        }
+        if let Some(accesses) = earlier.accesses {
+            join(accesses, sum.accesses.get_or_insert_default());
+        }
+        join(earlier.unreadable, &mut sum.unreadable);
+        join(earlier.unmatched, &mut sum.unmatched);
+        join(earlier.returned, &mut sum.returned);
+        join(earlier.lost_ends, &mut sum.lost_ends);
+        join(earlier.refused, &mut sum.refused);
+    }
+
+    fn progress(sum: &AdoptAnswer) -> String {
+        format!("So far {}, {} already recorded", counted(sum.adopted(), "new access"), sum.more.held)
+    }
+}
+
+fn show_adopted(answer: &AdoptAnswer, signed: &Signed, screen: &Screen) {
+    let found = &answer.more;
+    let mut new = counted(answer.adopted(), "access");
+    if found.targets > 0 {
+        new += &format!(" and {} without accesses", counted(found.targets, "target"));
+    }
+    let outcome = if answer.adopted() + found.targets == 0 { Outcome::Already } else { answer.outcome };
+    let result = result(outcome, format!("Adopted {new}."), format!("adopt {new}."), "There is nothing new to adopt.".to_owned());
+    match found.held {
+        0 => screen.say(&result),
+        held => screen.say(&format!("{result} {} {} already recorded.", counted(held, "access"), form(held, "is", "are"))),
+    }
+    list(found.accesses.as_deref().unwrap_or_default(), screen);
+    if found.ended.count > 0 {
+        screen.say(&format!("Ended {} that the branch does not have. Muster made no commit.", counted(found.ended.count, "access")));
+        list_counted(&found.ended, screen);
+    }
+    if found.absent.count > 0 {
+        let absent = format!("{} that the branch does not have", counted(found.absent.count, "access"));
+        screen.say(&if signed.dry_run {
+            format!("Nothing was changed. The command would end {absent}:")
+        } else if found.absent.accesses.iter().any(|one| one.by_hand.is_some()) {
+            format!("Nobody has confirmed the end of {absent}:")
+        } else {
+            format!("Muster still lists {absent}:")
+        });
+        list_counted(&found.absent, screen);
+    }
+    if found.vanished > found.ended.count + found.absent.count {
+        screen.say("Some accesses on the branch differ from their grants. `muster drift` lists them.");
+    }
+    show_unadopted(answer, screen);
+}
+
+pub fn show_unadopted(answer: &AdoptAnswer, screen: &Screen) {
+    let found = &answer.more;
+    show_lost_ends(found, screen);
+    sentences("not adopted", &found.refused, screen);
+    sentences("not read", &found.unreadable, screen);
+    sentences("no match", &found.unmatched, screen);
+}
+
+/// Fails unless all accesses of the branch are recorded now.
+pub fn adoption_verdict(answer: &AdoptAnswer) -> Result<(), Failure> {
+    let found = &answer.more;
+    let why = match found.left {
+        0 if found.refused.is_empty() => return all_read(&found.unreadable, &found.unmatched),
+        0 => "some accesses were not adopted".to_owned(),
+        left => format!("{} {} not adopted yet; run the command again", counted(left, "access"), form(left, "is", "are")),
+    };
+    Err(Failure::new(Kind::No, why).shown())
+}
+
+/// Lists the first accesses, and counts the others.
+fn list_counted(all: &Counted<AccessName>, screen: &Screen) {
+    const ROWS_MAX: usize = 20;
+    let shown = &all.accesses[..all.accesses.len().min(ROWS_MAX)];
+    list(shown, screen);
+    if all.count > shown.len() {
+        screen.say(&format!("and {} more", all.count - shown.len()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_answers_of_all_parts_are_added_up_and_unknown_members_stay() {
+        let documents = [
+            json!({ "outcome": "already", "after": null, "held": 1, "unreadable": ["a"], "next": "1" }),
+            json!({ "outcome": "done", "after": { "adopted": 2 }, "held": 2, "unreadable": ["a", "b"], "refused": ["r"], "next": "2" }),
+            json!({ "outcome": "already", "after": null, "held": 4, "unreadable": ["c"], "next": null, "newer": 1 }),
+        ];
+        let parts = documents.map(|document| Answer::<AdoptAnswer>::of(document).expect("an answer"));
+        let sum = parts.into_iter().reduce(|earlier, mut part| {
+            part.update(|answer| orders::Adopt::add(answer, earlier.typed));
+            part
+        });
+        let all = json!({
+            "outcome": "done", "after": { "adopted": 2 }, "held": 7, "unreadable": ["a", "b", "c"], "refused": ["r"], "next": null, "newer": 1,
+        });
+        assert_eq!(sum.map(|sum| sum.json), Some(all));
+    }
+}

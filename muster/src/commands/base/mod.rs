@@ -1,0 +1,24 @@
+//! What the commands of several groups share. Nothing here imports a command.
+
+pub mod apply;
+pub mod branch_values;
+pub mod checks;
+pub mod confirm;
+pub mod folders;
+pub mod ids;
+pub mod lists;
+pub mod look;
+pub mod options;
+pub mod orders;
+pub mod outage;
+mod pace;
+pub mod paged;
+pub mod places_file;
+pub mod proposals;
+pub mod repository;
+pub mod send;
+pub mod sign_in;
+pub mod survey;
+pub mod waiting;
+pub mod wording;
+pub mod words;

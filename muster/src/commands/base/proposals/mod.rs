@@ -1,0 +1,183 @@
+//! Proposals: requests that wait for the approval of owners. Commands that take the id of a request also take that of a proposal.
+
+mod show;
+
+use api::pace::Awaited;
+use api::proposals::ProposalAnswer;
+use api::requests::RequestAnswer;
+use clap::Args;
+use model::decide::order::HELD;
+use model::rules::{are_enough, group_name};
+use model::state::{Action, OwnerVerdict, ProposalStatus};
+use tokio::time::{Instant, sleep};
+
+use super::pace::Pace;
+use super::repository::{Label, label_all};
+use super::{lists, look, wording};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Call, Client};
+use crate::moment::{at, since};
+use crate::screen::Screen;
+pub use show::show;
+
+const WITHOUT_OWNERS: &str = "Withdraw it, or add an owner to the approvers of its rule.";
+
+#[derive(Debug, Args)]
+pub struct Inbox {
+    /// List the proposals that you sent, or that ask for an access for you
+    #[arg(long)]
+    mine: bool,
+    /// Show at most this number
+    #[arg(long, short = 'n', default_value_t = 100, value_name = "NUMBER")]
+    limit: usize,
+}
+
+/// What an id names. An approved proposal stands for its request.
+pub enum RequestOrProposal {
+    Request(Box<Answer<RequestAnswer>>),
+    Proposal(Box<Answer<ProposalAnswer>>),
+}
+
+pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<(), Failure> {
+    let view = if inbox.mine { "mine" } else { "inbox" };
+    let mut found = lists::proposals(client, &[("view", Some(view.to_owned()))], inbox.limit).await?;
+    label_all(client, &mut found).await;
+    screen.answer(&Answer::array(&found), |screen| {
+        screen.table(&["ID", "STATUS", "PROPOSAL", "ASKED BY", "APPROVALS", "ASKED"], found.iter().map(|one| row(one, screen)));
+        match (screen.is_terminal(), found.is_empty(), inbox.mine) {
+            (true, true, true) => screen.say("You have no proposals."),
+            (true, true, false) => screen.say("No proposal waits for your decision."),
+            (true, false, false) => screen.say("\nRead a proposal and decide: muster approve ID, or muster deny ID"),
+            _ => {}
+        }
+    });
+    if !inbox.mine && !screen.is_json() && crate::commands::access::review::is_any_due(client).await {
+        screen.progress("Accesses wait for your review. List them: muster review");
+    }
+    Ok(())
+}
+
+fn row(one: &Answer<ProposalAnswer>, screen: &Screen) -> Vec<String> {
+    let attributes = wording::attributes(&one.attributes);
+    let mut row = vec![screen.id(&one.proposal_id).to_owned(), one.status.to_string()];
+    if !screen.is_terminal() {
+        row.extend([one.action.to_string(), one.subject_id.clone(), one.target_key.clone(), attributes.unwrap_or_default()]);
+    } else if one.action == Action::Change && !one.changes.is_empty() {
+        row.push(Label::of(&one.json).after(&changes(one).join("; ")));
+    } else {
+        let attributes = attributes.map(|words| format!(" ({words})")).unwrap_or_default();
+        row.push(Label::of(&one.json).after(&(wording::what(&one.action, &one.subject_id, &one.target_key) + &attributes)));
+    }
+    row.extend([requester(one).to_owned(), approvals(one), since(&one.created_at)]);
+    row
+}
+
+pub fn path(id: &str) -> String {
+    format!("/proposals/{}", look::encoded(id))
+}
+
+pub async fn find(client: &Client, id: &str) -> Result<RequestOrProposal, Failure> {
+    let proposal = match look::request(client, id).await {
+        Ok(request) => return Ok(RequestOrProposal::Request(Box::new(request))),
+        Err(failure) => instead_of_request(client, id, failure).await?,
+    };
+    match &proposal.operation_id {
+        Some(id) => Ok(RequestOrProposal::Request(Box::new(look::request(client, id).await?))),
+        None => Ok(RequestOrProposal::Proposal(Box::new(proposal))),
+    }
+}
+
+/// The proposal with this id, if `failure` says that no request has it. An older server has no proposals, and `failure` then stays.
+pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> Result<Answer<ProposalAnswer>, Failure> {
+    if failure.kind() != Kind::NotFound {
+        return Err(failure);
+    }
+    client.read(Call::get(path(id))).await.map_err(|other| if other.kind() == Kind::Unavailable { other } else { failure })
+}
+
+/// Waits until the proposal has ended, and returns it.
+pub async fn wait(client: &Client, id: &str, until: Option<Instant>, screen: &Screen) -> Result<Answer<ProposalAnswer>, Failure> {
+    let mut shown = String::new();
+    let mut pace = Pace::until(until);
+    loop {
+        let read = || client.read::<ProposalAnswer>(Call::get(path(id)));
+        let proposal = super::outage::read_again(client, id, until, screen, read).await?;
+        if proposal.status != ProposalStatus::Open {
+            return Ok(proposal);
+        }
+        let id = screen.id(id);
+        let owners = who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers);
+        let now = format!("Proposal {id} has {} approvals. {owners}", approvals(&proposal));
+        if now != shown {
+            screen.progress(&now);
+            shown = now;
+            pace = Pace::until(until);
+        }
+        let Some(pause) = pace.pause(Awaited::People) else {
+            let outlook = if lacks_owners(&proposal) { "but too few owners can approve it" } else { "and the owners can still approve it" };
+            let message = format!("the proposal is still OPEN, {outlook}. Watch it again: muster watch {id}");
+            return Err(Failure::new(Kind::TimeOver, message).with(proposal.json));
+        };
+        sleep(pause).await;
+    }
+}
+
+/// The id of the request that an ended proposal became. The error says why it became none.
+pub fn request_id(proposal: &Answer<ProposalAnswer>) -> Result<String, Failure> {
+    proposal.operation_id.clone().ok_or_else(|| {
+        let why = why_ended(proposal).map(|why| format!(": {why}")).unwrap_or_default();
+        let kind = if proposal.code.as_deref() == Some(HELD) { Kind::Held } else { Kind::No };
+        Failure::new(kind, format!("the proposal is {}{why}", proposal.status)).with(proposal.json.clone())
+    })
+}
+
+/// The denial, or the reason for which Muster has ended the proposal.
+pub fn why_ended(proposal: &ProposalAnswer) -> Option<String> {
+    let denial = proposal.decisions.iter().find(|one| one.verdict == OwnerVerdict::Deny);
+    denial.map(show::decision).or_else(|| reason(proposal))
+}
+
+/// A link of names or a change of the rule can leave an open proposal with fewer owners than it needs.
+pub fn lacks_owners(proposal: &ProposalAnswer) -> bool {
+    proposal.status == ProposalStatus::Open && !are_enough(&proposal.approvers, proposal.needed)
+}
+
+pub fn who_must_approve(needed: u8, deadline: &str, approvers: &[String]) -> String {
+    match approvers {
+        [] => format!("No owner can approve it. {WITHOUT_OWNERS}"),
+        _ if !are_enough(approvers, needed) => {
+            format!("It needs {needed} approvals, but only {} can approve it. {WITHOUT_OWNERS}", approvers.join(", "))
+        }
+        [owner] => {
+            let who = match group_name(owner) {
+                Some(group) if needed > 1 => format!("{needed} members of {group}"),
+                Some(group) => format!("A member of {group}"),
+                None => owner.clone(),
+            };
+            format!("{who} must approve it before {}.", at(deadline))
+        }
+        _ => format!("{needed} of these owners must approve before {}: {}", at(deadline), approvers.join(", ")),
+    }
+}
+
+pub fn approvals(proposal: &ProposalAnswer) -> String {
+    format!("{} of {}", proposal.given, proposal.needed)
+}
+
+fn reason(proposal: &ProposalAnswer) -> Option<String> {
+    wording::cause(proposal.code.as_deref(), proposal.message.as_deref())
+}
+
+/// The person who sent it, or else its caller.
+fn requester(proposal: &ProposalAnswer) -> &str {
+    proposal.requester.as_ref().unwrap_or(&proposal.requested_by)
+}
+
+/// The server calls a key a place. Only its own last line is reworded, because the others quote values.
+fn changes(proposal: &ProposalAnswer) -> Vec<String> {
+    let line = |line: &String| match line.strip_prefix("and a hold of these places") {
+        Some(rest) => format!("and a hold of these keys{rest}"),
+        None => line.clone(),
+    };
+    proposal.changes.iter().map(line).collect()
+}

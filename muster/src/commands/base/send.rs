@@ -1,0 +1,36 @@
+//! Sends a typed order, and reads its answer.
+
+use api::ops::orders::Order;
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+
+use super::options;
+use super::orders::Signed;
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
+
+/// Sends an order that needs no reason.
+pub async fn ask<O: Order>(client: &Client, order: &O) -> Result<Answer<O::Answer>, Failure> {
+    send(client, order, None).await
+}
+
+/// Sends an order that writes.
+pub async fn order<O: Order>(client: &Client, order: &O, signed: &Signed) -> Result<Answer<O::Answer>, Failure> {
+    send(client, order, Some(signed)).await
+}
+
+pub async fn send<O: Order>(client: &Client, order: &O, signed: Option<&Signed>) -> Result<Answer<O::Answer>, Failure> {
+    let mut event = members(order);
+    event.extend(members(&signed));
+    event.insert("action".to_owned(), O::ACTION.into());
+    let document = match client.order(event).await {
+        Ok(document) => document,
+        Err(failure) if failure.kind() == Kind::Usage => return Err(options::named(&failure, &[])),
+        Err(failure) => return Err(failure),
+    };
+    Answer::of(document)
+}
+
+fn members(typed: &impl Serialize) -> Map<String, Value> {
+    if let Value::Object(members) = json!(typed) { members } else { Map::new() }
+}

@@ -1,0 +1,208 @@
+//! The sentences about requests and batches that several commands print.
+
+use api::Waits;
+use api::batches::BatchAnswer;
+use api::deploys::ChangedValue;
+use api::named::Named;
+use api::requests::RequestAnswer;
+use model::codes;
+use model::decide::route::is_no_target;
+use model::decide::settlement::{TARGET_RED, VALUE_REPLACED};
+use model::forge_words::ForgeWords;
+use model::state::{Action, OperationStatus};
+use serde_json::{Map, Value};
+
+use super::options;
+pub use super::words::counted;
+use crate::moment::{ago, at, plain_times, since};
+use crate::screen::Screen;
+
+/// Codes with which Muster itself withdraws a request of a batch.
+const WITHDRAWN_BY_MUSTER: [&str; 4] = ["revoked", "superseded", TARGET_RED, VALUE_REPLACED];
+
+/// `grant ann billing`, or `change apps/shop.yaml:image.tag`.
+pub fn what(action: &Named<Action>, subject: &str, target: &str) -> String {
+    match action.known() {
+        Some(Action::Change) if is_no_target(target) => format!("{action} {subject}"),
+        Some(Action::Change) => format!("{action} {subject} in {target}"),
+        _ => format!("{action} {subject} {target}"),
+    }
+}
+
+/// As [`what`], but a change names its first value: `apps/shop.yaml image.tag v41 → v42`.
+pub fn what_with_value(request: &RequestAnswer) -> String {
+    let Some(first) = request.values.iter().find(|value| value.new.is_some()) else {
+        return what(&request.action, &request.subject_id, &request.target_key);
+    };
+    let more = if request.values.len() > 1 { ", …" } else { "" };
+    let target = if is_no_target(&request.target_key) { String::new() } else { format!(" in {}", request.target_key) };
+    format!("{}{more}{target}", first.in_words())
+}
+
+/// `apps/shop.yaml image.tag v41 → v42 (v41 was merged 3 h ago)`
+pub fn changed_value(value: &ChangedValue) -> String {
+    let age = value.old.as_ref().zip(value.old_since.as_ref()).map(|(old, time)| format!(" ({old} was merged {})", since(time)));
+    value.in_words() + &age.unwrap_or_default()
+}
+
+/// `level: 3, role: reader`; `None` if there are none.
+pub fn attributes(attributes: &Map<String, Value>) -> Option<String> {
+    (!attributes.is_empty()).then(|| admit::csv::words(&Value::Object(attributes.clone())))
+}
+
+/// `None` for an empty list.
+pub fn joined(texts: &[String], between: &str) -> Option<String> {
+    (!texts.is_empty()).then(|| texts.join(between))
+}
+
+/// The sentence of a code, and the details of its message. A code is printed only if this version has no sentence for it.
+pub fn code_in_words(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    if codes::repeats_sentence(code, message) {
+        return message.map(str::to_owned);
+    }
+    let (Some(name), Some(sentence)) = (code, codes::sentence(code)) else { return codes::explained(code, message) };
+    // The API calls a key a place. This sentence is a constant, without any name.
+    let sentence = sentence.replace(" place", " key");
+    let details = message.filter(|message| *message != name).map(|message| message.strip_prefix(&format!("{name}: ")).unwrap_or(message));
+    Some(details.map_or_else(|| sentence.clone(), |details| format!("{sentence}: {details}")))
+}
+
+/// A code and its message, in the words and with the options of the command.
+pub fn cause(code: Option<&str>, message: Option<&str>) -> Option<String> {
+    Some(options::with_hints(&plain_times(&code_in_words(code, message)?)))
+}
+
+/// Why a request is in its state.
+pub fn reason(request: &RequestAnswer) -> Option<String> {
+    let code = request.code.as_deref();
+    match request.status.known() {
+        // Its message is only the address of its merge request.
+        Some(OperationStatus::Merged) if code.is_none() => None,
+        // Code and message are those of its batch, which may have failed because of another request.
+        Some(OperationStatus::Withdrawn) if request.batch_id.is_some() => {
+            if WITHDRAWN_BY_MUSTER.contains(&code?) {
+                cause(code, None)
+            } else {
+                None
+            }
+        }
+        _ => cause(code, request.message.as_deref()),
+    }
+}
+
+/// Why a batch is in its state.
+pub fn reason_of_batch(batch: &BatchAnswer) -> Option<String> {
+    code_in_words(Some(batch.cause()?), batch.message.as_deref())
+}
+
+/// What a requester can do after a request has ended without a merge.
+pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
+    let withdraw = format!("muster withdraw {}", screen.id(&request.operation_id));
+    Some(match (request.status.known()?, request.action.known()?) {
+        (OperationStatus::Failed, _) if request.withdraw_requested => {
+            "Muster closes it when Git confirms that its change is not on the target branch.".to_owned()
+        }
+        (OperationStatus::Failed, Action::Grant) => {
+            format!("Correct the problem, and run `muster grant` again. To give it up: {withdraw}")
+        }
+        (OperationStatus::Failed, Action::Change) => format!("Correct the problem, and send the change again. To give it up: {withdraw}"),
+        (OperationStatus::Failed, Action::Revoke) => {
+            format!("The access still exists, and Muster tries the revoke again. To keep the access: {withdraw}")
+        }
+        (OperationStatus::Closed, _) if request.may_return => {
+            format!("If the newer request does not land, Muster sends this value again. To prevent that: {withdraw}")
+        }
+        (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),
+        _ => return None,
+    })
+}
+
+/// Who has paused the partition, and why.
+pub fn pause(waits: &Waits, partition: &str) -> Option<String> {
+    let by = waits.paused_by.as_ref()?;
+    let reason = waits.pause_reason.as_ref()?;
+    let end = waits.paused_until.as_deref().map_or_else(|| "an operator resumes it".to_owned(), at);
+    Some(format!("{by} has paused `{partition}` until {end}: {reason}"))
+}
+
+/// What a request waits for.
+pub fn waiting_for(waits: &Waits, partition: &str) -> String {
+    with_warning(pause(waits, partition).unwrap_or_else(|| waits.reason.clone()), waits.warning.as_deref())
+}
+
+/// Adds why the server expects to reject the request.
+pub fn with_warning(words: String, warning: Option<&str>) -> String {
+    match warning {
+        Some(warning) => format!("{words}; {warning}"),
+        None => words,
+    }
+}
+
+/// The position and the server's estimate, to follow a sentence; empty if there is neither.
+pub fn outlook(waits: &Waits) -> String {
+    let position = waits.position.map(|position| format!("number {position} in the queue"));
+    let time = waits.about_s.map(|seconds| format!("merged in about {}", ago(seconds)));
+    let parts: Vec<String> = position.into_iter().chain(time).collect();
+    joined(&parts, ", ").map(|parts| format!(" ({parts})")).unwrap_or_default()
+}
+
+/// The words of the forge that has this merge request.
+pub fn forge(url: Option<&str>) -> ForgeWords {
+    ForgeWords::of_url(url.unwrap_or_default())
+}
+
+/// Explains the step of a batch, in the words of the page.
+pub fn step(step: &str, forge: ForgeWords) -> String {
+    let words = match step {
+        "claimed" => "its changes are being prepared",
+        "rendered" => "its commit is being made",
+        "merge_request_opened" => &format!("its {} is open", forge.merge_request),
+        "armed" => "it merges when its pipeline passes",
+        "branch_outdated" | "updating_branch" => "its branch is being brought up to date",
+        "head_accepted" => "its branch has a new commit, which needs a pipeline",
+        "failing" => "it is being withdrawn",
+        "unblocked" => "an operator has unblocked it",
+        "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),
+        "held_by_forge" => "its checks have passed, but the forge does not allow the merge",
+        "conflict_suspected" => "it may conflict with the target branch",
+        "merged" => "it is merged",
+        "closed" => &format!("its {} is closed", forge.merge_request),
+        "pipeline_absent" => "its pipeline has not started",
+        "pipeline_underway" => "its pipeline is running",
+        "pipeline_passed" => "its pipeline passed",
+        "pipeline_failed" => "its pipeline failed",
+        "pipeline_canceled" => "its pipeline was cancelled",
+        "pipeline_skipped" => "its pipeline was skipped",
+        "pipeline_manual" => "its pipeline waits for a manual job",
+        other => return other.replace('_', " "),
+    };
+    words.to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_warning_follows_the_reason_or_the_pause() {
+        let waits = Waits { warning: Some("it is late".to_owned()), ..Waits::new("frozen", "a freeze".to_owned(), None) };
+        assert_eq!(waiting_for(&waits, "default"), "a freeze; it is late");
+        let waits = Waits { paused_by: Some("olga".to_owned()), pause_reason: Some("a test".to_owned()), ..waits };
+        assert_eq!(waiting_for(&waits, "default"), "olga has paused `default` until an operator resumes it: a test; it is late");
+    }
+
+    #[test]
+    fn a_request_that_changed_nothing_says_so_once() {
+        let message = Some("nothing to change: the target branch already had these values");
+        assert_eq!(cause(Some("already_applied"), message).as_deref(), message);
+        assert_eq!(cause(Some("already_applied"), None).as_deref(), Some("the target branch already had the change"));
+    }
+
+    #[test]
+    fn a_step_is_explained_in_the_words_of_its_forge() {
+        let said = |name: &str, url: &str| step(name, forge(Some(url)));
+        assert_eq!(said("closed", "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
+        assert_eq!(said("closed", "http://forge/a/b/pulls/1"), "its pull request is closed");
+        assert_eq!(said("merging", "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
+    }
+}

@@ -1,0 +1,100 @@
+//! `--dry-run` of `set` and `submit`. It reads the checkout with the code of a round, and asks the server only for the repository.
+
+use std::path::Path;
+
+use api::admissions::NewRequest;
+use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
+use model::decide::words::{added, left_out};
+use model::ids::OperationId;
+use model::paths::folders_above;
+use model::request::{Change, Request};
+use model::secrets::Patterns;
+use serde_json::json;
+
+use super::location::Location;
+use super::{addressed, diff, show_dry_run, wrong};
+use crate::client::Connection;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::base::options;
+use crate::commands::base::repository::{Files, WhichBranch};
+use crate::screen::Screen;
+
+const NOT_ASKED: &str = "Not checked, because Muster was not asked: the target branch, your rights, holds, and newer changes.";
+const NOT_CHECKED: &str = "Not checked: the files on the target branch, your rights, holds, and newer changes.";
+
+pub(super) async fn show(
+    connection: &Connection,
+    which: &WhichBranch,
+    files: Files<'_>,
+    body: NewRequest,
+    asked: &str,
+    diff: Option<&str>,
+    screen: &Screen,
+) -> Result<(), Failure> {
+    let to = which.for_dry_run(connection, files, screen).await?;
+    let mut notes = vec![if to.is_some() { NOT_CHECKED } else { NOT_ASKED }.to_owned()];
+    let to = to.unwrap_or_else(|| which.unchecked());
+    if diff.is_some() && to.is_elsewhere {
+        notes.extend(to.label.words().map(|words| format!("Warning: the diff shows the local files, but the command changes {words}.")));
+    }
+    let body = addressed(body, &to);
+    let sent = serde_json::to_vec(&edits::AsWritten(&json!(body))).unwrap_or_default();
+    Request::parse_body(&sent).map_err(|problems| wrong(options::mistakes(&problems, options::OF_REQUEST)))?;
+    show_dry_run(&body, &to.label, asked, diff, &notes, screen);
+    Ok(())
+}
+
+/// The diff that a round would make of the working tree. `None`: one of the files is not there.
+pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) -> Result<Option<String>, Failure> {
+    let mut base = BaseFiles::new();
+    let mut found = change.clone();
+    for path in change.writes().paths() {
+        if let Some((name, file)) = read(&location.root, path).map_err(|why| wrong(format!("{path} cannot be read: {why}")))? {
+            base.insert(name.to_owned(), file);
+            continue;
+        }
+        found.writes_mut().edits.retain(|file| file.path != path);
+        screen.progress(&if location.is_checkout {
+            format!(
+                "{path} is not in the working tree, so there is no diff. If the target branch lacks it too, a new value needs --create."
+            )
+        } else {
+            format!("There is no diff, because the current folder is not in a Git checkout. To compare {path}, run the command in one.")
+        });
+    }
+    let is_whole = found == *change;
+    let rendered = render(&[(OperationId::new(), found)], &base, &[String::new()]);
+    if let Some(refused) = rendered.expelled.first() {
+        return Err(Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(&refused.reason))));
+    }
+    for key in rendered.learnt.iter().flat_map(|(_, change)| added(change)) {
+        screen.progress(&format!("This key is missing, and would be added: {key}"));
+    }
+    for item in rendered.learnt.iter().flat_map(|(_, change)| left_out(change, Patterns::NONE)) {
+        screen.progress(&format!("The list already has this item, so it would be left out: {item}"));
+    }
+    let mut diffs = String::new();
+    for (path, before) in base {
+        match rendered.files.iter().find(|file| file.path == path) {
+            Some(after) => diffs += &diff(&path, before.text.and_then(Result::ok).as_deref(), after.content.as_deref()),
+            None => screen.progress(&format!("{path} already has these values in the working tree.")),
+        }
+    }
+    Ok(is_whole.then_some(diffs))
+}
+
+/// The file, or the link or submodule on its path. Git follows no link.
+fn read<'p>(root: &Path, path: &'p str) -> std::io::Result<Option<(&'p str, BaseFile)>> {
+    let object = |kind, text| BaseFile { kind, blob_id: String::new(), sha256: None, text };
+    for name in folders_above(path).chain([path]) {
+        if root.join(name).is_symlink() {
+            return Ok(Some((name, object(FileKind::Link, None))));
+        }
+        if root.join(name).join(".git").exists() {
+            return Ok(Some((name, object(FileKind::Submodule, None))));
+        }
+    }
+    let file = root.join(path);
+    let text = file.try_exists()?.then(|| std::fs::read_to_string(file)).transpose()?;
+    Ok(text.map(|text| (path, object(FileKind::File, Some(Ok(text))))))
+}

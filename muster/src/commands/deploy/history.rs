@@ -1,0 +1,139 @@
+//! `muster history`: the merged changes of a file.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use api::apply::Apply;
+use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
+use clap::Args;
+use edits::Format;
+use model::state::ApplyStatus;
+
+use super::location::Location;
+use super::{assignment, wrong};
+use crate::client::failure::Failure;
+use crate::client::{Answer, Call, Client};
+use crate::commands::base::apply;
+use crate::commands::base::lists::PAGE;
+use crate::commands::base::repository::{Destination, Files, WhichBranch};
+use crate::moment::since;
+use crate::screen::Screen;
+
+/// Parameters of a query.
+pub(super) type Parameters = Vec<(&'static str, String)>;
+
+#[derive(Debug, Args)]
+pub struct History {
+    /// The file, as for `muster set`
+    file: String,
+    /// Show only this key [default: all keys of the file]
+    key: Option<String>,
+    #[command(flatten)]
+    which: WhichBranch,
+    /// Show at most this number
+    #[arg(long, short = 'n', default_value_t = 20, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..))]
+    limit: u16,
+}
+
+/// The query for FILE or FILE#DOCUMENT, and KEY, in the repository that the user means.
+pub(super) async fn file_and_key(
+    client: &Client,
+    file: &str,
+    key: Option<&str>,
+    which: &WhichBranch,
+    screen: &Screen,
+) -> Result<(Parameters, Destination), Failure> {
+    let of_document = file.rsplit_once('#').filter(|(file, _)| Format::of(file) == Some(Format::Yaml));
+    let typed = Path::new(of_document.map_or(file, |(file, _)| file));
+    let path = Location::current().and_then(|location| location.repository_path(typed)).map_err(wrong)?;
+    model::paths::check_path(&path).map_err(wrong)?;
+    let at = key.map(assignment::place).transpose().map_err(wrong)?;
+    let to = which.choose(client, Files(&[path.as_str()]), screen).await?;
+    let mut query = vec![("path", path), ("target", to.target.clone())];
+    query.extend(of_document.map(|(_, document)| ("document", document.to_owned())));
+    query.extend(at.map(|at| ("key", edits::place(&at))));
+    Ok((query, to))
+}
+
+pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
+    let (named, to) = file_and_key(client, &history.file, history.key.as_deref(), &history.which, screen).await?;
+    to.label.tell(screen);
+    let mut changes: Vec<Answer<HistoryEntry>> = Vec::new();
+    let mut cursor = None;
+    let present = loop {
+        let mut query = named.clone();
+        query.push(("limit", (usize::from(history.limit) - changes.len()).min(PAGE).to_string()));
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let page: HistoryPage<Answer<HistoryEntry>> = client.read(Call { query, ..Call::get("/values/history") }).await?.typed;
+        changes.extend(page.changes);
+        cursor = page.next_cursor;
+        if cursor.is_none() || changes.len() >= usize::from(history.limit) {
+            break page.present;
+        }
+    };
+    changes.iter_mut().for_each(|entry| to.label.add_to(&mut entry.json));
+    screen.answer(&Answer::array(&changes), |screen| {
+        if !screen.is_terminal() {
+            return screen.table(&[], changes.iter().map(|entry| for_programs(entry)));
+        }
+        let row = |entry: &Answer<HistoryEntry>| {
+            let key = if present.len() > 1 || history.key.is_none() { entry.value.key.clone() } else { String::new() };
+            let (time, id) = match (&entry.operation_id, &entry.merge_sha) {
+                (Some(id), _) => (since(&entry.at), screen.id(id).to_owned()),
+                (None, Some(commit)) => (since(&entry.at), format!("commit {commit:.8}")),
+                (None, None) => ("earlier".to_owned(), String::new()),
+            };
+            let by = entry.by.clone().unwrap_or_else(|| "another commit".to_owned());
+            let state = entry.apply.as_ref().map(state_in_words).unwrap_or_default();
+            [time, key, entry.value.arrow(), state, by, entry.reason.clone().unwrap_or_default(), id]
+        };
+        screen.table(&["MERGED", "KEY", "VALUE", "STATE", "BY", "REASON", "ID"], changes.iter().map(row));
+        screen.say("");
+        present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
+        screen.say(&format!("Go back: {}", rollback_command(&history, &to)));
+    });
+    Ok(())
+}
+
+fn rollback_command(history: &History, to: &Destination) -> String {
+    let mut words = vec![history.file.as_str()];
+    words.extend(history.key.as_deref());
+    words.extend(to.options());
+    format!("muster rollback {}", words.into_iter().map(for_shell).collect::<Vec<_>>().join(" "))
+}
+
+pub(super) fn for_shell(word: &str) -> String {
+    if word.chars().all(|c| c.is_alphanumeric() || "/._-:=".contains(c)) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+pub(super) fn state_in_words(apply: &Apply) -> String {
+    match apply.status.known() {
+        _ if apply.has_failed() => "failed to apply".to_owned(),
+        Some(ApplyStatus::Pending) => "not applied yet".to_owned(),
+        _ => apply.status.to_string().to_lowercase().replace('_', " "),
+    }
+}
+
+/// Only a change that a check applies has the last cell.
+fn for_programs(entry: &HistoryEntry) -> Vec<String> {
+    let HistoryEntry { value, operation_id, at, by, reason, sequence, merge_sha, apply, .. } = entry.clone();
+    let sequence = sequence.map(|number| number.to_string());
+    let cells = [Some(at), Some(value.key), value.old, value.new, by, reason, sequence, operation_id, merge_sha];
+    cells.into_iter().map(Option::unwrap_or_default).chain(apply.map(|apply| apply.status.to_string())).collect()
+}
+
+/// Who holds the key, and what waits for it.
+fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
+    let key = if present.key.is_empty() { &present.path } else { &present.key };
+    let holds: BTreeSet<String> = present.holds.iter().map(|hold| format!("{key} is held by {}.", hold.holder)).collect();
+    let waiting = present.waiting.iter().map(|one| {
+        let state = if one.is_proposal { "waits for approval" } else { "is not merged yet" };
+        format!("{key} → {} {state}: {} by {}.", one.value.as_deref().unwrap_or("a new value"), screen.id(&one.id), one.by)
+    });
+    let applied = present.apply.iter().map(|state| format!("{key}: {}.", apply::in_words(state)));
+    applied.chain(holds).chain(waiting).collect()
+}

@@ -1,0 +1,184 @@
+//! `muster holds` and `muster release`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use api::holds::{Hold, Holds, meets_keys};
+use api::ops::Outcome;
+use api::ops::orders::ResetSequence;
+use clap::Args;
+use model::ids::IdPart;
+use reqwest::Method;
+
+use super::location::Location;
+use super::{assignment, wrong};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Call, Client};
+use crate::commands::base::ids::{Candidate, check_length, only};
+use crate::commands::base::orders::Signed;
+use crate::commands::base::repository::{Files, Label, Served, WhichBranch, label_all};
+use crate::commands::base::send::order;
+use crate::commands::base::wording;
+use crate::moment::since;
+use crate::screen::Screen;
+
+#[derive(Debug, Args)]
+pub struct Release {
+    /// The held file, as for `muster set`; or the ID that `muster holds` shows
+    #[arg(value_name = "FILE")]
+    held: String,
+    /// Release only the holds of these keys [default: all holds of the file]
+    #[arg(value_name = "KEY")]
+    keys: Vec<String>,
+    /// The reason, for the audit
+    #[arg(long, short = 'm', value_name = "TEXT")]
+    reason: Option<String>,
+    /// End no hold, but forget the --sequence of these keys, so that lower numbers land again. Only for operators
+    #[arg(long, requires = "reason")]
+    reset_sequence: bool,
+    #[command(flatten)]
+    which: WhichBranch,
+    /// With --reset-sequence: change nothing, only show what the command would do
+    #[arg(long, requires = "reset_sequence")]
+    dry_run: bool,
+}
+
+async fn call(client: &Client, call: Call<'_>) -> Result<Vec<Answer<Hold>>, Failure> {
+    Ok(client.read::<Holds<Answer<Hold>>>(call).await?.typed.holds)
+}
+
+fn keys(hold: &Hold) -> String {
+    wording::joined(&hold.keys, ", ").unwrap_or_else(|| "the whole file".to_owned())
+}
+
+/// Whether the hold stops a change of one of these keys. Without keys: a change of any key of the document.
+fn covers(hold: &Hold, document: Option<&str>, wanted: &[String]) -> bool {
+    meets_keys(&hold.keys, document, wanted)
+}
+
+pub async fn holds(client: &Client, screen: &Screen) -> Result<(), Failure> {
+    let mut holds = call(client, Call::get("/holds")).await?;
+    label_all(client, &mut holds).await;
+    let has_one_partition = holds.iter().all(|hold| hold.partition == holds[0].partition);
+    let row = |hold: &Answer<Hold>| {
+        let time = if screen.is_terminal() { since(&hold.created_at) } else { hold.created_at.clone() };
+        let partition = if screen.is_terminal() && has_one_partition { String::new() } else { hold.partition.clone() };
+        let reason = hold.reason.clone().unwrap_or_default();
+        let file = if screen.is_terminal() { Label::of(&hold.json).after(&hold.path) } else { hold.path.clone() };
+        [file, keys(hold), hold.holder.clone(), reason, time, partition, screen.id(&hold.operation_id).to_owned()]
+    };
+    screen.answer(&Answer::array(&holds), |screen| {
+        screen.table(&["FILE", "KEYS", "HOLDER", "REASON", "SINCE", "PARTITION", "ID"], holds.iter().map(row));
+        if screen.is_terminal() {
+            screen.say(if holds.is_empty() { "Nothing is held." } else { "\nEnd a hold: muster release FILE" });
+        }
+    });
+    Ok(())
+}
+
+/// The request of one of these holds whose id begins or ends with `typed`.
+fn holder_by_id(holds: &[Answer<Hold>], typed: &str) -> Result<Option<String>, Failure> {
+    let Ok(part) = IdPart::parse(typed.to_lowercase()) else { return Ok(None) };
+    let matching = holds.iter().filter(|hold| part.matches(&hold.operation_id));
+    let mut found: Vec<Candidate> =
+        matching.map(|hold| Candidate { id: hold.operation_id.clone(), what: format!("holds {}", hold.path) }).collect();
+    found.sort_by(|a, b| a.id.cmp(&b.id));
+    found.dedup_by(|a, b| a.id == b.id);
+    if found.is_empty() {
+        return Ok(None);
+    }
+    check_length(typed)?;
+    only(&part, found).map(Some)
+}
+
+async fn reset(client: &Client, reset: &ResetSequence, label: &Label, signed: &Signed, screen: &Screen) -> Result<(), Failure> {
+    let place = label.after(format!("{} {}", reset.path, reset.keys.join(", ")).trim_end());
+    let mut answer = order(client, reset, signed).await?;
+    label.add_to(&mut answer.json);
+    if answer.outcome == Outcome::Already {
+        return Err(Failure::new(Kind::NotFound, format!("{place} has no sequence, so nothing was changed")));
+    }
+    let number = answer.before.as_ref().and_then(|before| before.sequence).map(|number| format!(" {number}")).unwrap_or_default();
+    screen.answer(&answer.json, |screen| {
+        if signed.dry_run {
+            return screen.say(&format!("Nothing was changed. The command would reset the sequence{number} of {place}."));
+        }
+        screen.say(&format!("Reset the sequence{number} of {place}. The next job lands with any number, so start the newest build now."));
+    });
+    Ok(())
+}
+
+pub async fn release(client: &Client, release: Release, screen: &Screen) -> Result<(), Failure> {
+    let Release { held, keys: wanted, reason, reset_sequence, which, dry_run } = release;
+    let (file, document) = held.rsplit_once('#').map_or((held.as_str(), None), |(file, document)| (file, Some(document)));
+    let repository_path = |file: &str| Location::current().and_then(|location| location.repository_path(Path::new(file))).map_err(wrong);
+    let path = repository_path(&held)?;
+    let without_document = repository_path(file)?;
+    let spelled = |key: &String| assignment::place(key).map(|at| edits::place(&at)).map_err(wrong);
+    let wanted = wanted.iter().map(spelled).collect::<Result<Vec<_>, _>>()?;
+    if reset_sequence {
+        let to = which.choose(client, Files(&[without_document.as_str()]), screen).await?;
+        let asked = ResetSequence { target_key: to.target, path: without_document, document: document.map(str::to_owned), keys: wanted };
+        return reset(client, &asked, &to.label, &Signed { reason: reason.unwrap_or_default(), dry_run }, screen).await;
+    }
+    let mut holds = call(client, Call::get("/holds")).await?;
+    let id = if holds.iter().any(|hold| hold.path == path) { None } else { holder_by_id(&holds, &held)? };
+    holds.retain(|hold| {
+        let is_named = hold.path == path || Some(&hold.operation_id) == id.as_ref();
+        is_named && covers(hold, None, &wanted) || hold.path == without_document && covers(hold, document, &wanted)
+    });
+    let served = Served::read(client, which.target.as_deref()).await?;
+    let held_path = if holds.iter().any(|hold| hold.path == path) { path.as_str() } else { without_document.as_str() };
+    let mut label = Label::default();
+    if id.is_some() {
+        holds.iter().try_for_each(|hold| which.repository.check(&served, "this hold", Some(&hold.partition)))?;
+    } else if let Some(meant) = which.partitions(&served, Files(&[held_path]))? {
+        holds.retain(|hold| meant.contains(&hold.partition));
+        label = served.label(meant.first().map(String::as_str));
+    }
+    if holds.is_empty() {
+        let place = label.after(&[&[path][..], &wanted[..]].concat().join(" "));
+        return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. List the holds: muster holds")));
+    } else if holds.iter().any(|hold| hold.partition != holds[0].partition) {
+        return Err(wrong(format!(
+            "{path} is held in several partitions; add --repo and --branch, or give the id of the request, which `muster holds` shows"
+        )));
+    }
+    let mut released = Vec::new();
+    // Each rollback of a key has its own hold.
+    let mut said = BTreeSet::new();
+    for id in holds.iter().map(|hold| &hold.operation_id).collect::<BTreeSet<_>>() {
+        let query = reason.iter().map(|reason| ("reason", reason.clone())).collect();
+        let mut ended = call(client, Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?;
+        for hold in &mut ended {
+            served.add_label(&mut hold.json);
+            let line = format!("Released {}: {}", Label::of(&hold.json).after(&hold.path), keys(hold));
+            if said.insert(line.clone()) {
+                screen.say(&line);
+            }
+        }
+        released.extend(ended);
+    }
+    screen.answer(&Answer::array(&released), |screen| screen.say("Jobs that the hold has stopped do not run again by themselves."));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_release_finds_each_hold_that_stops_a_change_of_its_key() {
+        let finds = |keys: &[&str], document, key: &str| {
+            covers(&Hold { keys: keys.iter().map(ToString::to_string).collect(), ..Hold::default() }, document, &[key.to_owned()])
+        };
+        let ledger = ["#Deployment/ledger image.|tag"];
+        assert!(
+            finds(&ledger, None, "image")
+                && finds(&ledger, Some("ledger"), "image.|tag")
+                && finds(&ledger, Some("Deployment/ledger"), "image")
+        );
+        assert!(!finds(&ledger, Some("Deployment/kiosk"), "image") && !finds(&ledger, None, "im"));
+        assert!(finds(&["image"], None, "image.tag") && finds(&[], None, "image.tag"));
+    }
+}

@@ -1,0 +1,186 @@
+//! `muster set`: gives keys of files new values, or removes them.
+
+use std::path::Path;
+
+use clap::Args;
+use edits::{Action, Edit, Format, Order, Step};
+use model::decide::words::asked;
+use model::invisible;
+use model::request::{Change, FileEdit, Writes, subject};
+use model::secrets::Patterns;
+use serde_json::{Value, json};
+
+use super::assignment::{Assignment, list_edit, place, text_value, written_text};
+use super::location::Location;
+use super::operands::Reading;
+use super::ordered::is_ordered;
+use super::{Options, dry_run, variables, wrong};
+use crate::client::Connection;
+use crate::client::failure::Failure;
+use crate::commands::base::repository::Files;
+use crate::screen::Screen;
+
+const FORMS: &str = r"Forms of FILE and KEY:
+  muster set shop.yaml image.tag=v2 replicas:=3 image.digest-
+  muster set shop.yaml cart.yaml image.tag=v2 prod.env TAG=v2 VERSION .=2.0
+  muster set 'all.yaml#Deployment/shop' \
+    'spec.template.spec.containers[name=shop].image.|tag=v2'
+  muster set kustomization.yaml 'resources[^=https://example.com/base].|ref=v2'
+  muster set kustomization.yaml 'resources[+]=pr-2' 'resources[-]=pr-1'
+  muster set application.yaml 'spec.source.helm.values.|yaml.image.tag=v2'";
+
+#[derive(Debug, Args)]
+#[command(after_help = FORMS)]
+pub struct Set {
+    /// The file: from the current folder in a Git checkout, else from the root of the repository
+    file: String,
+    /// KEY=TEXT sets a text, KEY:=JSON a number, a boolean or other JSON, and KEY- removes the key. [+] or [-] after KEY adds or removes
+    /// an item of its list. More files can follow, each before its keys; files in a row share their keys. Write ./ before a file with = in
+    /// its path. Muster changes all files or none
+    #[arg(required = true, value_name = "KEY=VALUE")]
+    words: Vec<String>,
+    /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
+    #[arg(long, value_name = "[KEY=]VALUE")]
+    was: Vec<String>,
+    /// Create a missing file and the parents of a key, and add a key that looks like a typing error, or that the file has deeper
+    #[arg(long)]
+    create: bool,
+    /// Also change a value with a YAML anchor, or inside one; its aliases then repeat the change
+    #[arg(long)]
+    anchors: bool,
+    #[command(flatten)]
+    reading: Reading,
+    #[command(flatten)]
+    options: Options,
+}
+
+pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
+    let location = Location::current().map_err(wrong)?;
+    let change = Change::of(model::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
+    change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
+    let body = set.options.body(&subject::of_edits(change.edits()), json!({ "edits": change.edits() }));
+    let asked = asked([&change], Patterns::NONE).join("; ");
+    let paths = change.writes().paths();
+    let files = Files(&paths);
+    if !set.options.dry_run {
+        let is_expected = |file: &&FileEdit| !set.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
+        let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
+        let (client, to) = set.options.connect(connection, files, screen).await?;
+        set.options.send(&client, &to, body, &asked, &expected, screen).await?;
+        if !set.options.sending.wait && change.edits().iter().any(|file| file.edit.order.is_some()) {
+            screen.progress("An item that its list already has will be left out. With --wait, the command names it.");
+        }
+        return Ok(());
+    }
+    let diff = dry_run::rendered(&location, &change, screen)?;
+    dry_run::show(connection, &set.options.which, files, body, &asked, diff.as_deref(), screen).await
+}
+
+/// The place and the action of a word. `None`: the word is a file.
+fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
+    if let Some(Ok(at)) = word.strip_suffix('-').map(place) {
+        return Ok(Some((at, Action::Unset)));
+    }
+    if !word.contains('=') || is_file(word) {
+        return Ok(None);
+    }
+    if let Some((at, text)) = written_text(word) {
+        variables::check(&at, text)?;
+    }
+    if let Some(edit) = list_edit(word) {
+        return edit.map(Some).map_err(|why| format!("{word}: {why}"));
+    }
+    Assignment::parse(word).map(|Assignment { at, value }| Some((at, Action::Set(value)))).map_err(|why| format!("{word}: {why}"))
+}
+
+/// Whether a word with `=` is a file, such as `env=prod/values.yaml`. The file may be new, or have a `#DOCUMENT`. If the command cannot see
+/// its folder, the word becomes a key, and [`edits::mistakes`] refuses that.
+fn is_file(word: &str) -> bool {
+    let file = word.rsplit_once('#').map_or(word, |(file, _)| file);
+    let folder_with_sign = Path::new(word).ancestors().skip(1).filter(|folder| folder.to_string_lossy().contains('=')).last();
+    word.starts_with("./")
+        || word.starts_with("../")
+        || Path::new(word).is_file()
+        || Path::new(file).is_file()
+        || folder_with_sign.is_some_and(Path::is_dir)
+}
+
+impl Set {
+    fn edits(&self, location: &Location) -> Result<Vec<FileEdit>, String> {
+        let mut edits = Vec::<FileEdit>::new();
+        let mut files = vec![&self.file];
+        let mut has_keys = false;
+        for word in &self.words {
+            let Some((at, action)) = operand(word)? else {
+                if has_keys {
+                    files.clear();
+                }
+                files.push(word);
+                has_keys = false;
+                continue;
+            };
+            has_keys = true;
+            for file in &files {
+                let FileEdit { path, edit } = self.reading.edit(location, file, at.clone(), action.clone())?;
+                // A value with a space, but without quotes, must not become a file.
+                if **file != self.file && edit.format.or_else(|| Format::of(&path)).is_none() {
+                    return Err(format!(
+                        "{file} is neither KEY=TEXT nor a file whose name shows its format; for such a file, add --format"
+                    ));
+                }
+                let is_same = |other: &Edit| (&other.at, other.document, &other.named) == (&edit.at, edit.document, &edit.named);
+                if edits.iter().any(|earlier| earlier.path == path && is_same(&earlier.edit) && edits::collide(&earlier.edit, &edit)) {
+                    return Err(format!("{} of {path} is set twice; set it once", edits::place(&at)));
+                }
+                let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
+                edits.push(FileEdit { path, edit });
+            }
+        }
+        if let [.., key, value] = files[..]
+            && !has_keys
+            && *key != self.file
+            && Format::of(key).is_none()
+        {
+            return Err(format!("a key and its value need = between them; write {key}={value}"));
+        }
+        if !has_keys && let Some(last) = files.last() {
+            return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));
+        }
+        for typed in &self.was {
+            expect(&mut edits, typed).map_err(|why| format!("--was {typed}: {why}"))?;
+        }
+        append_to_ordered_lists(&mut edits);
+        Ok(edits)
+    }
+}
+
+/// One item can show that the order of its list matters. Then all new items of that list go to its end.
+fn append_to_ordered_lists(edits: &mut [FileEdit]) {
+    let shows_order = |edit: &&Edit| matches!(&edit.action, Action::Add { value, .. } if is_ordered(&edit.at, value));
+    let lists: Vec<Vec<Step>> = edits.iter().map(|file| &file.edit).filter(shows_order).map(|edit| edit.at.clone()).collect();
+    for file in edits.iter_mut().filter(|file| matches!(file.edit.action, Action::Add { .. }) && lists.contains(&file.edit.at)) {
+        file.edit.order = Some(Order::Append);
+    }
+}
+
+/// Adds the condition of one `--was` to the edits of its key, in all files.
+fn expect(edits: &mut [FileEdit], typed: &str) -> Result<(), String> {
+    let Assignment { at, value } = match &*edits {
+        _ if typed.contains('=') => Assignment::parse(typed)?,
+        [first, others @ ..] if others.iter().all(|other| other.edit.at == first.edit.at) => {
+            Assignment { at: first.edit.at.clone(), value: text_value(typed)? }
+        }
+        _ => return Err("the command sets several keys; write --was KEY=VALUE".to_owned()),
+    };
+    let key = edits::place(&at);
+    if edits.iter().any(|file| file.edit.at == at && matches!(file.edit.action, Action::Add { .. } | Action::Remove { .. })) {
+        return Err(format!("an item of {key} cannot have a condition"));
+    }
+    let was = Some(value).filter(|value| *value != Value::Null);
+    let earlier: Vec<_> = edits.iter_mut().filter(|file| file.edit.at == at).map(|file| file.edit.was.replace(was.clone())).collect();
+    match earlier.first() {
+        None => Err(format!("the command does not set {key}; write --was KEY=VALUE with a key that it sets")),
+        Some(Some(_)) => Err(format!("{key} has two conditions; give one")),
+        Some(None) => Ok(()),
+    }
+}

@@ -1,0 +1,108 @@
+//! `muster withdraw`: withdraws a request or a proposal.
+
+use std::time::Duration;
+
+use api::proposals::ProposalAnswer;
+use api::requests::RequestAnswer;
+use clap::Args;
+use model::state::OperationStatus;
+use reqwest::Method;
+use serde::de::DeserializeOwned;
+use tokio::time::{Instant, sleep};
+
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Call, Client};
+use crate::commands::base::ids::id_to_change;
+use crate::commands::base::outage::{read_again, until_ctrl_c};
+use crate::commands::base::{look, proposals, repository};
+use crate::screen::Screen;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Args)]
+pub struct Withdraw {
+    /// Id of the request or the proposal; its last 8 characters are enough
+    id: String,
+    /// For a request in a batch: stop waiting for the result after this time
+    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", default_value = "5m")]
+    timeout: Duration,
+}
+
+pub async fn withdraw(client: &Client, withdraw: &Withdraw, screen: &Screen) -> Result<(), Failure> {
+    let id = &id_to_change(client, &withdraw.id).await?;
+    let proposal = match withdraw_request(client, id, withdraw.timeout, screen).await {
+        Ok(()) => return Ok(()),
+        Err(failure) => proposals::instead_of_request(client, id, failure).await?,
+    };
+    if let Some(request) = &proposal.operation_id {
+        return withdraw_request(client, request, withdraw.timeout, screen).await;
+    }
+    let mut proposal: Answer<ProposalAnswer> = delete(client, proposals::path(id)).await?;
+    repository::name_in(client, &mut proposal.json, screen).await;
+    screen.answer(&proposal.json, |screen| screen.say(&format!("Proposal {} is {}.", screen.id(id), proposal.status)));
+    Ok(())
+}
+
+async fn withdraw_request(client: &Client, id: &str, timeout: Duration, screen: &Screen) -> Result<(), Failure> {
+    let until = Instant::now() + timeout;
+    let mut request: Answer<RequestAnswer> = delete(client, format!("/requests/{}", look::encoded(id))).await?;
+    let id = screen.id(id);
+    if waits_for_batch(client, &request).await {
+        let batch = request.batch_id.as_deref().unwrap_or_default();
+        screen.progress(&format!("Request {id} is in batch {batch}. Muster makes that batch again without it."));
+        let stopped = format!("the command has stopped waiting. Your withdrawal is stored. See the result: muster watch {id}");
+        request = until_ctrl_c(&stopped, after_its_batch(client, request, until, screen)).await?;
+    }
+    repository::name_in(client, &mut request.json, screen).await;
+    let result = match request.status.known() {
+        Some(OperationStatus::Merged) => {
+            let message = format!(
+                "request {id} is MERGED: the merge came before Muster could stop the batch. To undo it, send a revoke or another change"
+            );
+            return Err(Failure::new(Kind::No, message).with(request.json));
+        }
+        Some(status @ (OperationStatus::Withdrawn | OperationStatus::Rejected)) => format!("Request {id} is {status}."),
+        Some(OperationStatus::Closed) => {
+            format!("Request {id} stays CLOSED. Muster does not send its value again, also if the newer request fails.")
+        }
+        Some(OperationStatus::InBatch) => {
+            format!("Muster has stored your withdrawal. Request {id} ends when an operator continues its BLOCKED batch.")
+        }
+        _ => format!("Muster has stored your withdrawal. Request {id} is still {}. See what happens next: muster why {id}", request.status),
+    };
+    screen.answer(&request.json, |screen| screen.say(&result));
+    Ok(())
+}
+
+/// The request when its batch has ended, or needs an operator.
+async fn after_its_batch(
+    client: &Client,
+    mut request: Answer<RequestAnswer>,
+    until: Instant,
+    screen: &Screen,
+) -> Result<Answer<RequestAnswer>, Failure> {
+    let id = &request.operation_id.clone();
+    while waits_for_batch(client, &request).await {
+        if Instant::now() + LOOK_EVERY >= until {
+            let id = screen.id(id);
+            let message = format!("the batch of request {id} has not ended. Your withdrawal is stored. See the result: muster watch {id}");
+            return Err(Failure::new(Kind::TimeOver, message).with(request.json));
+        }
+        sleep(LOOK_EVERY).await;
+        request = read_again(client, id, Some(until), screen, || look::request(client, id)).await?;
+    }
+    Ok(request)
+}
+
+/// Whether the request is in a batch that ends without an operator.
+async fn waits_for_batch(client: &Client, request: &RequestAnswer) -> bool {
+    if request.status != OperationStatus::InBatch {
+        return false;
+    }
+    let Some(number) = &request.batch_id else { return true };
+    !look::batch(client, number).await.is_ok_and(|batch| batch.needs_operator())
+}
+
+async fn delete<T: DeserializeOwned>(client: &Client, path: String) -> Result<Answer<T>, Failure> {
+    client.read(Call { method: Method::DELETE, ..Call::get(path) }).await
+}

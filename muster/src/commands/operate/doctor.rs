@@ -1,0 +1,69 @@
+//! `muster doctor --trial`: tries on scratch branches what Muster assumes of the forge.
+
+use api::ops::checks::Findings;
+use api::ops::orders;
+use clap::Args;
+use serde_json::json;
+
+use crate::client::Client;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::base::checks::{self, list_checks, show_problems};
+use crate::commands::base::confirm::agreed;
+use crate::commands::base::orders::Signed;
+use crate::commands::base::send::order;
+use crate::commands::base::words::counted;
+use crate::screen::Screen;
+
+#[derive(Debug, Args)]
+pub struct Trial {
+    /// Instead of the checks: commit, open, close and merge on scratch branches in the project of a partition
+    #[arg(long, value_name = "PARTITION", num_args = 0..=1)]
+    trial: Option<Option<String>>,
+    /// The partition of the trial [default: default]
+    #[arg(long, value_name = "NAME", requires = "trial")]
+    partition: Option<String>,
+    /// Do not ask for confirmation of the trial
+    #[arg(long, short, requires = "trial")]
+    yes: bool,
+}
+
+pub async fn doctor(client: &Client, options: Trial, screen: &Screen) -> Result<(), Failure> {
+    match (options.trial, options.partition) {
+        (None, _) => checks::doctor(client, screen).await,
+        (Some(Some(_)), Some(_)) => Err(Failure::new(Kind::Usage, "name the partition only once, with --partition")),
+        (Some(one), other) => {
+            trial(client, crate::commands::base::repository::partition(client, one.or(other).as_deref()).await?, options.yes, screen).await
+        }
+    }
+}
+
+async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -> Result<(), Failure> {
+    let signed = Signed { reason: "trial by an operator".to_owned(), dry_run: false };
+    let mut wanted = orders::Trial { partition, part: None };
+    if !yes {
+        let dry_run = Signed { reason: signed.reason.clone(), dry_run: true };
+        agreed("this writes to scratch branches on the forge", async || {
+            let scratch = order(client, &wanted, &dry_run).await?.typed.after.unwrap_or_default();
+            Ok(format!("Make, merge and delete branches {} in {}, which can start its pipelines", scratch.branches, scratch.project))
+        })
+        .await?;
+    }
+    let mut checks = Vec::new();
+    loop {
+        let part = order(client, &wanted, &signed).await?.typed.more;
+        checks.extend(part.checks);
+        wanted.part = part.next;
+        if wanted.part.is_none() {
+            break;
+        }
+    }
+    let mut found = Findings::of(checks);
+    found.healthy &= found.unseen == 0;
+    screen.answer(&json!({ "trial": found }), |screen| {
+        if screen.is_terminal() { show_problems(&found, screen) } else { list_checks(&found.checks, screen) }
+    });
+    if found.healthy {
+        return Ok(());
+    }
+    Err(Failure::new(Kind::No, format!("{} failed, and {} did not end", counted(found.wrong, "step"), found.unseen)).shown())
+}

@@ -1,0 +1,129 @@
+//! `muster pause` and `resume`.
+
+use api::ops::partitions::PauseView;
+use api::ops::{Outcome, orders, texts};
+
+use crate::client::Client;
+use crate::client::failure::{Failure, Kind};
+use crate::commands::base::confirm::Done;
+use crate::commands::base::orders::{Pause, Resume, Signed};
+use crate::commands::base::repository;
+use crate::commands::base::send::order;
+use crate::commands::base::words::{form, partition_option, quoted, result};
+use crate::moment::{at, until};
+use crate::screen::Screen;
+
+pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {
+    let until = pause.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
+    let outcome = if pause.all {
+        pause_all(client, &orders::PauseAll { all: true, until, except: pause.except }, &pause.signed, screen).await?
+    } else {
+        let partition = repository::partition(client, pause.which.given()).await?;
+        pause_one(client, &orders::Pause { partition, until, except: pause.except }, &pause.signed, screen).await?
+    };
+    if outcome == Outcome::Done && !screen.is_json() {
+        screen.progress("A batch that has begun can still merge. `muster status` shows it, and `muster requeue BATCH` stops it.");
+    }
+    Ok(())
+}
+
+async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, screen: &Screen) -> Result<Outcome, Failure> {
+    let mut answered = order(client, pause, signed).await?;
+    repository::name_in_order(client, &pause.partition, &mut answered.json, screen).await;
+    answered.print(screen, |answer, screen| {
+        let name = &pause.partition;
+        let present = answer.after.as_ref().and_then(|after| after.paused.as_ref());
+        let terms = terms(present);
+        let result = result(
+            answer.outcome,
+            format!("Paused `{name}`{terms}."),
+            format!("pause `{name}`{terms}."),
+            format!("`{name}` is already paused{terms}."),
+        );
+        let running = &answer.more.still_running;
+        let next = if !running.is_empty() {
+            format!(" {} still {}; `muster pause --all` stops all.", quoted(running), form(running.len(), "runs", "run"))
+        } else if answer.outcome == Outcome::DryRun {
+            String::new()
+        } else {
+            format!(" `muster resume{}` ends the pause.", partition_option(name))
+        };
+        screen.say(&(result + &next));
+        if let Some(pause) = present
+            && answer.outcome == Outcome::Already
+            && pause.reports_fault()
+        {
+            screen.say(&format!("That pause stays as it is, because Muster has found a fault: {}", pause.reason));
+        }
+    });
+    Ok(answered.typed.outcome)
+}
+
+async fn pause_all(client: &Client, pause: &orders::PauseAll, signed: &Signed, screen: &Screen) -> Result<Outcome, Failure> {
+    let answered = order(client, pause, signed).await?;
+    answered.print(screen, |answer, screen| {
+        let names = quoted(&answer.more.paused);
+        let terms = terms(answer.more.paused.first().and_then(|first| answer.after.as_ref()?.get(first)?.as_ref()));
+        screen.say(&result(
+            answer.outcome,
+            format!("Paused {names}{terms}. `muster resume --all` ends the pause."),
+            format!("pause {names}{terms}."),
+            "All partitions are already paused.".to_owned(),
+        ));
+    });
+    Ok(answered.typed.outcome)
+}
+
+/// ` until 2027-01-31 18:00 UTC, except for revokes`
+fn terms(pause: Option<&PauseView>) -> String {
+    let Some(PauseView { until, except, .. }) = pause else { return String::new() };
+    let until = until.as_ref().map(|until| format!(" until {}", at(until))).unwrap_or_default();
+    let except = except.as_ref().map(|except| format!(", except for {except}")).unwrap_or_default();
+    until + &except
+}
+
+pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
+    if resume.all {
+        return resume_all(client, &resume.signed, screen).await;
+    }
+    let name = repository::partition(client, resume.which.given()).await?;
+    let mut answered = order(client, &orders::Resume { partition: name.clone() }, &resume.signed).await?;
+    repository::name_in_order(client, &name, &mut answered.json, screen).await;
+    answered.print(screen, |answer, screen| {
+        screen.say(&result(
+            answer.outcome,
+            format!("Resumed `{name}`. The next round takes its waiting requests."),
+            format!("resume `{name}`."),
+            format!("`{name}` is not paused. `muster status` shows which partitions are."),
+        ));
+        for other in &answer.more.still_paused {
+            screen.say(&format!("`{other}` is still paused. `muster resume{}` ends that pause.", partition_option(other)));
+        }
+        let accepted = texts(&answer.more.accepted_batches);
+        if !accepted.is_empty() {
+            let accepts = if resume.signed.dry_run { "would accept" } else { "accepts" };
+            let batches = format!("{} {}", form(accepted.len(), "batch", "the batches"), accepted.join(", "));
+            screen.say(&format!("Muster {accepts} that the target branch has lost {batches}. `muster drift` shows the missing accesses."));
+        }
+    });
+    Ok(())
+}
+
+async fn resume_all(client: &Client, signed: &Signed, screen: &Screen) -> Done {
+    order(client, &orders::ResumeAll { all: true }, signed).await?.print(screen, |answer, screen| {
+        let names = quoted(&answer.more.resumed);
+        screen.say(&result(
+            answer.outcome,
+            format!("Resumed {names}. The next round takes the waiting requests."),
+            format!("resume {names}."),
+            "No partition is paused by an operator.".to_owned(),
+        ));
+        for (name, pause) in answer.after.iter().flatten() {
+            if let Some(PauseView { holds: true, reason, .. }) = pause {
+                screen.say(&format!("`{name}` stays paused, because Muster has found a fault: {reason}"));
+                screen.say(&format!("After the repair, run `muster resume --partition {name}`."));
+            }
+        }
+    });
+    Ok(())
+}
