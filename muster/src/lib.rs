@@ -23,13 +23,13 @@ use std::process::ExitCode;
 
 use adapters::address;
 use client::failure::Kind;
-use commands::Command;
+use commands::{Command, help};
 use screen::{Output, Screen};
 
 /// Runs one command line, and returns the exit code.
 #[tokio::main]
 pub async fn run(words: Vec<OsString>) -> ExitCode {
-    let cli = match typed::parse(words) {
+    let cli = match commands::parse(words) {
         Ok(cli) => cli,
         Err(error) => {
             let _ = error.print();
@@ -43,8 +43,8 @@ pub async fn run(words: Vec<OsString>) -> ExitCode {
         Command::Migrate(options) => return exit_code(commands::migrate(options, &screen).await),
         Command::Backup(options) => return exit_code(commands::backup(&options, &screen).await.map(|()| ExitCode::SUCCESS)),
         Command::Token(options) => return exit_code(commands::token(&options, &screen)),
-        Command::Completions { shell } => return exit_code(commands::completions(shell)),
-        Command::Man { folder } => return exit_code(commands::manual(&folder)),
+        Command::Completions { shell } => return exit_code(commands::completions(help::command(), shell)),
+        Command::Man { folder } => return exit_code(commands::manual(help::command(), &folder)),
         Command::Setup(options) => Box::pin(commands::setup(&cli.connection, &options, &screen)).await,
         Command::Init(options) => commands::init(&options, &screen),
         Command::Login(options) => Box::pin(commands::login(&cli.connection, options, &screen)).await,

@@ -7,6 +7,7 @@ mod deploy;
 mod follow;
 pub mod help;
 mod operate;
+mod parse;
 mod start;
 
 use std::path::PathBuf;
@@ -20,12 +21,15 @@ pub use deploy::get::get;
 pub use deploy::set::set;
 pub use deploy::submit::submit;
 pub use operate::backup::backup;
-pub use operate::man::{completions, manual};
+pub use operate::completions::completions;
+pub use operate::man::manual;
 pub use operate::migrate::migrate;
 pub use operate::rules::rules;
 pub use operate::token::token;
+pub use parse::parse;
 pub use start::init::init;
-pub use start::login::{login, logout};
+pub use start::login::login;
+pub use start::logout::logout;
 use start::page::PageOptions;
 pub use start::setup::setup;
 
@@ -97,19 +101,19 @@ pub enum Command {
 #[derive(Debug, Subcommand)]
 pub enum ClientCommand {
     /// Ask for an access, or for another role or end
-    Grant(access::asking::Grant),
+    Grant(access::grant::Grant),
     /// Ask for the removal of an access
-    Revoke(access::asking::Revoke),
+    Revoke(access::revoke::Revoke),
     /// Ask for the grants and revokes of a spreadsheet
     Import(access::import::Import),
     /// List the accesses at present, or at an earlier time
     Accesses(access::accesses::Accesses),
     /// List requests, newest first
-    List(base::look::List),
+    List(follow::list::List),
     /// Show a request, a proposal or a batch
-    Show(base::look::Show),
+    Show(follow::show::Show),
     /// Show the progress of a request or a proposal until it ends
-    Watch(base::waiting::Watch),
+    Watch(follow::watch::Watch),
     /// Withdraw a request or a proposal
     Withdraw(follow::withdraw::Withdraw),
     /// Show how the values of a file have changed
@@ -121,7 +125,7 @@ pub enum ClientCommand {
     /// End a hold, so that jobs can change its keys again
     Release(deploy::release::Release),
     /// List the proposals that wait for your decision
-    Inbox(base::proposals::Inbox),
+    Inbox(access::inbox::Inbox),
     /// Read a proposal, and approve it
     Approve(access::decide::Decide),
     /// Read a proposal, and deny it
@@ -131,59 +135,59 @@ pub enum ClientCommand {
     /// Show waiting requests, active batches and delays
     Status,
     /// List batches, newest first
-    Batches(base::look::Batches),
+    Batches(follow::batches::Batches),
     /// Show who you are for the server
     Whoami,
     /// Open the web page, with your credentials
     Page(PageOptions),
     /// Operators: start a round now
-    Round(base::orders::Round),
+    Round(operate::round::Round),
     /// Operators: show what the next round would change
-    Plan(base::orders::Plan),
+    Plan(operate::plan::Plan),
     /// Explain why a request waits, and what happens next
     Why(follow::why::Why),
     /// Operators: open no new merge requests; a running one can still merge
-    Pause(base::orders::Pause),
+    Pause(operate::pause::Pause),
     /// Operators: end a pause
-    Resume(base::orders::Resume),
+    Resume(operate::resume::Resume),
     /// Operators: continue a BLOCKED batch
     Unblock(base::orders::OnBatch),
     /// Operators: accept the target branch as it is, for a BLOCKED batch
-    Accept(base::orders::Accept),
+    Accept(operate::accept::Accept),
     /// Operators: end a batch and reject its requests
-    Abort(base::orders::Ending),
+    Abort(operate::ending::Ending),
     /// Operators: end a batch and let its requests wait again
-    Requeue(base::orders::Ending),
+    Requeue(operate::ending::Ending),
     /// Operators: let the requests of a batch wait again after a rejection
     Reopen(base::orders::OnBatch),
     /// Operators: give a FAILED request a new state
-    Recover(base::orders::Recover),
+    Recover(operate::recover::Recover),
     /// Operators: record the accesses that people gave or removed by hand
     Adopt(access::adopt::Adopt),
     /// Operators: compare the accesses with the target branch
-    Drift(access::drift::WhichAccesses),
+    Drift(access::which::WhichAccesses),
     /// Operators: lock a person out, and remove all their accesses
     Offboard(access::offboard::Offboard),
     /// Operators: let a person use Muster again after offboard
-    Unlock(base::orders::Unlock),
+    Unlock(access::unlock::Unlock),
     /// Operators: change the sign-in account of a person
-    Bind(base::orders::Bind),
+    Bind(access::bind::Bind),
     /// Operators: give a person more names, such as a login
     Link(access::link::Link),
     /// Operators: take a linked name from its person
-    Unlink(access::link::Unlink),
+    Unlink(access::unlink::Unlink),
     /// Operators: replace the name of a person who has left by a pseudonym
     Forget(access::forget::Forget),
     /// Operators: check the installation, and find stalled work
     Doctor(operate::doctor::Trial),
     /// Operators: check the invariants in the database, on the forge and in Git
-    Audit(base::orders::Audit),
+    Audit(operate::audit::Audit),
     /// Operators: list or export the audit records, newest first
     Log(follow::log::Log),
     /// Operators: show and change partitions and their settings
     #[command(subcommand)]
-    Partition(base::orders::Partition),
+    Partition(operate::partition::arguments::Partition),
     /// Operators: show and change targets and their settings
     #[command(subcommand)]
-    Target(base::orders::Target),
+    Target(operate::target::Target),
 }

@@ -29,15 +29,7 @@ pub struct Decide {
     hash: Option<String>,
 }
 
-pub async fn approve(client: &Client, options: Decide, screen: &Screen) -> Result<(), Failure> {
-    decide(client, OwnerVerdict::Approve, options, screen).await
-}
-
-pub async fn deny(client: &Client, options: Decide, screen: &Screen) -> Result<(), Failure> {
-    decide(client, OwnerVerdict::Deny, options, screen).await
-}
-
-async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: &Screen) -> Result<(), Failure> {
+pub async fn decide(client: &Client, verdict: OwnerVerdict, decide: Decide, screen: &Screen) -> Result<(), Failure> {
     let id = &id_to_change(client, &decide.id).await?;
     let mut proposal: Answer<ProposalAnswer> = client.read(Call::get(path(id))).await?;
     Served::for_labels(client).await.add_label(&mut proposal.json);

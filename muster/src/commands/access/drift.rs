@@ -1,62 +1,16 @@
-//! Commands that compare accesses with the target branch.
+//! `muster drift`: compares the accesses with the target branch.
 
-use api::ops::branch::{AccessName, Counted, DifferingAccess, DriftAnswer, DriftView};
+use api::ops::branch::{DriftAnswer, DriftView};
 use api::ops::orders;
-use clap::Args;
 use serde_json::{Value, json};
 
+use super::which::{Unnamed, WhichAccesses};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::orders::WhichPartition;
-use crate::commands::base::paged::{InParts, Retries, all_parts, join};
-use crate::commands::base::repository::{Label, Served, WhichRepository};
-use crate::commands::base::words::{counted, form, partition_option, sentences};
+use crate::commands::base::branch::{all_read, show_differing, show_unrecorded};
+use crate::commands::base::paged::{InParts, all_parts, join};
+use crate::commands::base::words::{counted, sentences};
 use crate::screen::Screen;
-
-#[derive(Debug, Args)]
-pub struct WhichAccesses {
-    #[command(flatten)]
-    which: WhichPartition,
-    #[command(flatten)]
-    repository: WhichRepository,
-    /// Check only this target
-    #[arg(long, conflicts_with_all = ["partition", "positional"])]
-    target: Option<String>,
-}
-
-/// The partitions that a command reads if its options name none.
-#[derive(Clone, Copy)]
-pub enum Unnamed {
-    All,
-    OfCheckout,
-}
-
-impl WhichAccesses {
-    /// One order for each partition. For [`Unnamed::OfCheckout`], there is exactly one.
-    pub async fn orders(self, client: &Client, unnamed: Unnamed, screen: &Screen) -> Result<Vec<(orders::Adopt, Label)>, Failure> {
-        if let Some(target) = self.target {
-            let label = self.repository.of_target(client, &target).await?;
-            return Ok(vec![(orders::Adopt { target_key: Some(target), ..orders::Adopt::default() }, label)]);
-        }
-        let mut retries = Retries::default();
-        let served = loop {
-            match Served::for_operator(client).await {
-                Ok(served) => break served,
-                Err(failure) => retries.after(failure, screen).await?,
-            }
-        };
-        let keys = match (self.which.given(), unnamed) {
-            (Some(key), _) => {
-                self.repository.check(&served, &format!("the partition {key}"), Some(key))?;
-                vec![key.to_owned()]
-            }
-            (None, Unnamed::All) => self.repository.with_accesses(&served)?,
-            (None, Unnamed::OfCheckout) => vec![self.repository.to_adopt(&served)?],
-        };
-        let order = |key: &String| orders::Adopt { partition: Some(key.clone()), ..orders::Adopt::default() };
-        Ok(keys.iter().map(|key| (order(key), served.label(Some(key)))).collect())
-    }
-}
 
 /// A partition that cannot be read does not hide the others.
 pub async fn drift(client: &Client, which: WhichAccesses, screen: &Screen) -> Result<(), Failure> {
@@ -147,56 +101,4 @@ impl InParts for orders::Drift {
     fn progress(sum: &DriftAnswer) -> String {
         format!("So far {} compared", counted(sum.drift.accesses, "access"))
     }
-}
-
-/// `listed` has the first of the `count` accesses that differ.
-pub fn show_differing(compared: usize, count: usize, listed: &[DifferingAccess], screen: &Screen) {
-    let start = format!("Compared {} with the target branch", counted(compared, "recorded access"));
-    if count == 0 {
-        return screen.say(&format!("{start}: none differs."));
-    }
-    screen.say(&format!("{start}: {count} {}.", form(count, "differs", "differ")));
-    let row = |one: &DifferingAccess| {
-        let edit = one.by_hand.as_ref().map(|edit| format!(" ({edit})")).unwrap_or_default();
-        [one.subject_id.clone(), one.target_key.clone(), format!("{}{edit}", one.reason)]
-    };
-    screen.table(&["PERSON", "TARGET", "REASON"], listed.iter().map(row));
-    if listed.iter().any(|one| !one.gone || one.by_hand.is_some()) {
-        screen.say("If the entries are right, `muster adopt` confirms them.");
-    }
-    if listed.iter().any(|one| one.gone && one.by_hand.is_none()) {
-        screen.say("`muster adopt` ends the accesses that are missing. After that, `muster grant` can write one again.");
-    }
-}
-
-pub fn show_unrecorded(partition: &str, Counted { count, accesses }: &Counted<AccessName>, screen: &Screen) {
-    if *count > 0 {
-        let which = format!("{} on the branch {}", counted(*count, "access"), form(*count, "is", "are"));
-        let verb = if accesses.iter().any(|one| one.by_hand.is_some()) { "confirm" } else { "record" };
-        screen.say(&format!("{which} not {verb}ed. `muster adopt{}` {verb}s {}:", partition_option(partition), form(*count, "it", "them")));
-        list(accesses, screen);
-        if accesses.iter().any(|one| one.by_hand.is_some()) {
-            screen.say("`muster revoke` removes a wrong entry. For an ended access or an offboarded person, `adopt` needs --take-back.");
-        }
-    }
-}
-
-pub fn list(accesses: &[AccessName], screen: &Screen) {
-    if screen.is_terminal() && accesses.iter().any(|one| one.by_hand.is_some()) {
-        let edit = |one: &AccessName| one.by_hand.as_ref().map(ToString::to_string).unwrap_or_default();
-        screen.table(&["PERSON", "TARGET", "EDIT"], accesses.iter().map(|one| [one.subject_id.clone(), one.target_key.clone(), edit(one)]));
-    } else if !accesses.is_empty() {
-        screen.table(&["PERSON", "TARGET"], accesses.iter().map(|one| [one.subject_id.clone(), one.target_key.clone()]));
-    }
-}
-
-pub fn all_read(unreadable: &[String], unmatched: &[String]) -> Result<(), Failure> {
-    let why = if !unreadable.is_empty() {
-        "some files or entries cannot be read, and they may contain accesses"
-    } else if !unmatched.is_empty() {
-        "a place matches nothing on the target branch; correct it with `muster partition set --places`"
-    } else {
-        return Ok(());
-    };
-    Err(Failure::new(Kind::No, why).shown())
 }

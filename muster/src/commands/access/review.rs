@@ -8,9 +8,9 @@ use model::state::ReviewVerdict;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use super::accesses::{approvers, reasons, role};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
+use crate::commands::base::access_list::{approvers, reasons, role};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::repository::Served;
 use crate::commands::base::words::beside_list;
@@ -104,12 +104,6 @@ async fn why_no_reviews(client: &Client) -> Option<String> {
         "Only owners, readers and operators see reviews."
     };
     (!me.has_reviews).then(|| cause.to_owned())
-}
-
-/// Whether an access waits for the caller's review. An older server has no reviews.
-pub async fn is_any_due(client: &Client) -> bool {
-    let first = client.read::<ReviewPage>(Call { query: vec![("limit", "1".to_owned())], ..Call::get("/reviews") }).await;
-    first.is_ok_and(|page| !page.reviews.is_empty())
 }
 
 fn page_query(target: Option<&str>, cursor: Option<String>) -> Vec<(&'static str, String)> {

@@ -1,13 +1,16 @@
 //! Splits the text of a spreadsheet into its headings and its rows.
 
 use super::headings::{Chosen, Column, columns};
-use crate::typed::trimmed;
+use crate::typed::{control_in, trimmed};
 
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 /// The headings are among the first rows that are not empty. The rows above them are a title.
 const TITLE_ROWS_MAX: usize = 20;
 /// A row that is added after the text. It is lost if a quote is still open there. No text contains this character.
 const END: &str = "\0";
+
+/// What people and exports write into a cell that has no value.
+pub const NO_VALUE: [&str; 8] = ["-", "–", "—", "n/a", "na", "null", "nan", "\\n"];
 
 #[derive(Debug)]
 pub struct Sheet {
@@ -86,4 +89,42 @@ fn cell(text: &str) -> String {
     let quoted = text.strip_prefix('=').unwrap_or(text).strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
     let marked = text.strip_prefix('\'').filter(|rest| rest.starts_with(|one: char| one.is_ascii_digit() || "=+-@".contains(one)));
     trimmed(quoted.or(marked).unwrap_or(text)).to_owned()
+}
+
+/// Says what was guessed or left out.
+pub(super) fn notes(sheet: &Sheet, is_guessed: bool) -> Vec<String> {
+    let mut notes = Vec::new();
+    if is_guessed {
+        notes.push("The file is not Unicode, so it is read as Windows-1252. Check the names with accents.".to_owned());
+    }
+    notes.extend(sheet.title.iter().map(|line| format!("Row {} is ignored, because it is above the headings.", line.number)));
+    for (at, heading) in sheet.headings.cells.iter().enumerate().filter(|(at, _)| sheet.columns[*at] == Column::Ignored) {
+        if sheet.lines.iter().any(|line| line.cells.get(at).is_some_and(|cell| !cell.is_empty())) {
+            notes.push(format!("Column {} ({heading:?}) is ignored. --column can give it a meaning.", at + 1));
+        }
+    }
+    notes
+}
+
+/// Finds a value that would be accepted, although no person has meant it.
+pub fn damage(column: &Column, cell: &str) -> Option<String> {
+    let is_rounded = cell.split_once("E+").is_some_and(|(digits, _)| digits.replace(',', ".").parse::<f64>().is_ok());
+    let why = if let Some(control) = control_in(cell) {
+        format!("contains {control}")
+    } else if is_rounded {
+        "is a number that the spreadsheet has rounded; format the column as text".to_owned()
+    } else if cell == "#N/A" || cell == "#NAME?" || cell.starts_with('#') && cell.ends_with('!') {
+        "is an error of a formula".to_owned()
+    } else if cell.contains('\u{fffd}') {
+        "has lost a letter in another program; type it again".to_owned()
+    } else if *column == Column::Person && cell.split([',', ';', ' ']).filter(|part| part.contains('@')).count() > 1 {
+        "names several persons; write one row for each".to_owned()
+    } else if *column == Column::Person && cell.contains('@') && cell.contains('<') && cell.ends_with('>') {
+        "has an address in angle brackets; write only the address".to_owned()
+    } else if *column == Column::Person && cell.contains('@') && cell.contains(['‘', '’', '–', '—']) {
+        "has a typographic apostrophe or dash; type ' or - instead".to_owned()
+    } else {
+        return None;
+    };
+    Some(format!("{cell:?} {why}"))
 }

@@ -1,14 +1,22 @@
-//! `muster unlock` and `bind`.
+//! `muster unlock`: lets a person use Muster again after `offboard`.
 
 use api::ops::orders;
-use api::ops::persons::{Accounts, BoundAccount};
+use clap::Args;
 
 use crate::client::Client;
-use crate::commands::base::confirm::Done;
-use crate::commands::base::orders::{Bind, Unlock};
-use crate::commands::base::send::order;
+use crate::commands::base::orders::Signed;
+use crate::commands::base::send::{Done, order};
 use crate::commands::base::words::result;
 use crate::screen::Screen;
+
+#[derive(Debug, Args)]
+pub struct Unlock {
+    /// The person who is locked out, in any spelling of the name
+    #[arg(value_name = "PERSON")]
+    pub subject: String,
+    #[command(flatten)]
+    pub signed: Signed,
+}
 
 pub async fn unlock(client: &Client, Unlock { subject, signed }: Unlock, screen: &Screen) -> Done {
     order(client, &orders::Unlock { subject_id: subject.clone() }, &signed).await?.print(screen, |answer, screen| {
@@ -18,25 +26,6 @@ pub async fn unlock(client: &Client, Unlock { subject, signed }: Unlock, screen:
             format!("let {subject} use Muster again."),
             format!("{subject} is not locked out."),
         ));
-    });
-    Ok(())
-}
-
-pub async fn bind(client: &Client, Bind { subject, issuer, sub, signed }: Bind, screen: &Screen) -> Done {
-    let account = format!("the account {sub} of {issuer}");
-    order(client, &orders::Bind { subject_id: subject.clone(), issuer, sub }, &signed).await?.print(screen, |answer, screen| {
-        screen.say(&result(
-            answer.outcome,
-            format!("{subject} now signs in with {account}."),
-            format!("let {subject} sign in with {account}."),
-            format!("{subject} already signs in with {account}."),
-        ));
-        if let Some(Accounts::Replaced { replaced }) = &answer.before {
-            let belongs = if signed.dry_run { "would no longer belong" } else { "no longer belongs" };
-            for BoundAccount { person, issuer, sub } in replaced {
-                screen.say(&format!("The account {sub} of {issuer} {belongs} to {person}."));
-            }
-        }
     });
     Ok(())
 }

@@ -2,9 +2,8 @@
 
 use std::io::{BufRead, IsTerminal, Write};
 
+use super::send::Done;
 use crate::client::failure::{Failure, Kind};
-
-pub type Done = Result<(), Failure>;
 
 /// Asks the person at the terminal, and waits for a yes.
 pub async fn agreed(what: &str, question: impl AsyncFnOnce() -> Result<String, Failure>) -> Done {

@@ -1,6 +1,9 @@
 //! What the commands of several groups share. Nothing here imports a command.
 
+pub mod access_list;
+pub mod adoption;
 pub mod apply;
+pub mod branch;
 pub mod branch_values;
 pub mod checks;
 pub mod confirm;
@@ -17,6 +20,8 @@ pub mod places_file;
 pub mod proposals;
 pub mod repository;
 pub mod send;
+pub mod sending;
+pub mod shell;
 pub mod sign_in;
 pub mod survey;
 pub mod waiting;

@@ -1,6 +1,7 @@
 //! Sends a typed order, and reads its answer.
 
-use api::ops::orders::Order;
+use api::ops::orders::{self, Order};
+use api::ops::partitions::SetPartitionAnswer;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
@@ -8,6 +9,8 @@ use super::options;
 use super::orders::Signed;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
+
+pub type Done = Result<(), Failure>;
 
 /// Sends an order that needs no reason.
 pub async fn ask<O: Order>(client: &Client, order: &O) -> Result<Answer<O::Answer>, Failure> {
@@ -33,4 +36,9 @@ pub async fn send<O: Order>(client: &Client, order: &O, signed: Option<&Signed>)
 
 fn members(typed: &impl Serialize) -> Map<String, Value> {
     if let Value::Object(members) = json!(typed) { members } else { Map::new() }
+}
+
+/// Creates or changes a partition, and prints nothing.
+pub async fn set_partition(client: &Client, wish: &orders::SetPartition, signed: &Signed) -> Result<Answer<SetPartitionAnswer>, Failure> {
+    order(client, wish, signed).await
 }

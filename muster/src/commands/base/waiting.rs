@@ -1,4 +1,4 @@
-//! `muster watch`: follows a request until it has ended, with an estimate from earlier batches of the partition.
+//! Follows a request until it has ended, with an estimate from earlier batches of the partition.
 //!
 //! It follows a proposal to its request, and a superseded request to the newer one. If that one does not land, it waits until Muster
 //! has sent the replaced value again.
@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use api::pace::Awaited;
 use api::requests::RequestAnswer;
-use clap::Args;
 use model::decide::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use model::state::{Action, OperationStatus};
 use serde::Serialize;
@@ -18,7 +17,6 @@ use serde_json::{Value, json};
 use shared::read::admit::rewritten::MERGE_LOST;
 use tokio::time::{Instant, sleep};
 
-use super::ids::whole_id;
 use super::outage::{read_again, until_ctrl_c};
 use super::pace::Pace;
 use super::proposals::{self, RequestOrProposal};
@@ -28,18 +26,6 @@ use crate::client::{Answer, Client};
 use crate::moment::{ago, between};
 use crate::screen::Screen;
 use progress::{estimate, state};
-
-#[derive(Debug, Args)]
-pub struct Watch {
-    /// Id of the request or the proposal; its beginning or end is enough
-    id: String,
-    /// Also wait until the check that applies the files has passed; exit 9 if it fails
-    #[arg(long)]
-    applied: bool,
-    /// Stop watching after this time: 90s, 30m or 8h
-    #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION")]
-    timeout: Option<Duration>,
-}
 
 /// What a command waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,10 +52,6 @@ struct Watched<'w> {
     /// Only of a merged change; `null` if it needed no commit.
     #[serde(skip_serializing_if = "Option::is_none")]
     merge_sha: Option<Option<String>>,
-}
-
-pub async fn watch(client: &Client, watch: &Watch, screen: &Screen) -> Result<(), Failure> {
-    follow(client, &whole_id(client, &watch.id).await?, Goal::of(watch.applied), watch.timeout, screen).await
 }
 
 pub async fn follow(client: &Client, id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {

@@ -5,7 +5,7 @@ use api::values::FoundValue;
 use model::request::FileEdit;
 use model::state::ApplyStatus;
 
-use super::history::state_in_words;
+use super::past::state_in_words;
 use super::wrong;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};

@@ -1,26 +1,18 @@
 //! `muster history`: the merged changes of a file.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
-use api::apply::Apply;
 use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
 use clap::Args;
-use edits::Format;
-use model::state::ApplyStatus;
 
-use super::location::Location;
-use super::{assignment, wrong};
+use super::past::{file_and_key, for_shell, state_in_words};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::apply;
 use crate::commands::base::lists::PAGE;
-use crate::commands::base::repository::{Destination, Files, WhichBranch};
+use crate::commands::base::repository::{Destination, WhichBranch};
 use crate::moment::since;
 use crate::screen::Screen;
-
-/// Parameters of a query.
-pub(super) type Parameters = Vec<(&'static str, String)>;
 
 #[derive(Debug, Args)]
 pub struct History {
@@ -33,26 +25,6 @@ pub struct History {
     /// Show at most this number
     #[arg(long, short = 'n', default_value_t = 20, value_name = "NUMBER", value_parser = clap::value_parser!(u16).range(1..))]
     limit: u16,
-}
-
-/// The query for FILE or FILE#DOCUMENT, and KEY, in the repository that the user means.
-pub(super) async fn file_and_key(
-    client: &Client,
-    file: &str,
-    key: Option<&str>,
-    which: &WhichBranch,
-    screen: &Screen,
-) -> Result<(Parameters, Destination), Failure> {
-    let of_document = file.rsplit_once('#').filter(|(file, _)| Format::of(file) == Some(Format::Yaml));
-    let typed = Path::new(of_document.map_or(file, |(file, _)| file));
-    let path = Location::current().and_then(|location| location.repository_path(typed)).map_err(wrong)?;
-    model::paths::check_path(&path).map_err(wrong)?;
-    let at = key.map(assignment::place).transpose().map_err(wrong)?;
-    let to = which.choose(client, Files(&[path.as_str()]), screen).await?;
-    let mut query = vec![("path", path), ("target", to.target.clone())];
-    query.extend(of_document.map(|(_, document)| ("document", document.to_owned())));
-    query.extend(at.map(|at| ("key", edits::place(&at))));
-    Ok((query, to))
 }
 
 pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
@@ -100,22 +72,6 @@ fn rollback_command(history: &History, to: &Destination) -> String {
     words.extend(history.key.as_deref());
     words.extend(to.options());
     format!("muster rollback {}", words.into_iter().map(for_shell).collect::<Vec<_>>().join(" "))
-}
-
-pub(super) fn for_shell(word: &str) -> String {
-    if word.chars().all(|c| c.is_alphanumeric() || "/._-:=".contains(c)) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
-}
-
-pub(super) fn state_in_words(apply: &Apply) -> String {
-    match apply.status.known() {
-        _ if apply.has_failed() => "failed to apply".to_owned(),
-        Some(ApplyStatus::Pending) => "not applied yet".to_owned(),
-        _ => apply.status.to_string().to_lowercase().replace('_', " "),
-    }
 }
 
 /// Only a change that a check applies has the last cell.

@@ -7,10 +7,14 @@ mod assignment;
 mod dry_run;
 mod echo;
 pub mod get;
+mod held;
 pub mod history;
+pub mod holds;
 mod location;
 mod operands;
 mod ordered;
+mod past;
+mod present;
 pub mod release;
 pub mod rollback;
 pub mod set;
@@ -26,9 +30,9 @@ use model::request::subject::shortened;
 use model::state::Action;
 use serde_json::{Value, json};
 
-use super::access::asking::Sending;
 use super::base::options;
 use super::base::repository::{Destination, Files, Label, WhichBranch};
+use super::base::sending::Sending;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
 use crate::screen::{Screen, put_json};
@@ -101,7 +105,7 @@ impl Options {
         }
         // With --wait, the result names a wrong key. A job with --sequence would spend calls of the forge on the same keys in each build.
         if !self.sending.wait && self.sequence.is_none() && !screen.is_json() {
-            let missing = get::first_missing(client, &to.target, expected).await;
+            let missing = present::first_missing(client, &to.target, expected).await;
             notes.extend(missing.map(|why| format!("Warning: {why}. Check the file and the key, because Muster may reject the request.")));
         }
         let shown = echo::by_server(client, &body, &admitted.typed, screen).await;

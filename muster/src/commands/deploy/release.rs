@@ -1,25 +1,24 @@
-//! `muster holds` and `muster release`.
+//! `muster release`: ends a hold, or resets a sequence.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use api::holds::{Hold, Holds, meets_keys};
+use api::holds::{Hold, meets_keys};
 use api::ops::Outcome;
 use api::ops::orders::ResetSequence;
 use clap::Args;
 use model::ids::IdPart;
 use reqwest::Method;
 
+use super::held::{call, keys};
 use super::location::Location;
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::ids::{Candidate, check_length, only};
 use crate::commands::base::orders::Signed;
-use crate::commands::base::repository::{Files, Label, Served, WhichBranch, label_all};
+use crate::commands::base::repository::{Files, Label, Served, WhichBranch};
 use crate::commands::base::send::order;
-use crate::commands::base::wording;
-use crate::moment::since;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -43,37 +42,9 @@ pub struct Release {
     dry_run: bool,
 }
 
-async fn call(client: &Client, call: Call<'_>) -> Result<Vec<Answer<Hold>>, Failure> {
-    Ok(client.read::<Holds<Answer<Hold>>>(call).await?.typed.holds)
-}
-
-fn keys(hold: &Hold) -> String {
-    wording::joined(&hold.keys, ", ").unwrap_or_else(|| "the whole file".to_owned())
-}
-
 /// Whether the hold stops a change of one of these keys. Without keys: a change of any key of the document.
 fn covers(hold: &Hold, document: Option<&str>, wanted: &[String]) -> bool {
     meets_keys(&hold.keys, document, wanted)
-}
-
-pub async fn holds(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    let mut holds = call(client, Call::get("/holds")).await?;
-    label_all(client, &mut holds).await;
-    let has_one_partition = holds.iter().all(|hold| hold.partition == holds[0].partition);
-    let row = |hold: &Answer<Hold>| {
-        let time = if screen.is_terminal() { since(&hold.created_at) } else { hold.created_at.clone() };
-        let partition = if screen.is_terminal() && has_one_partition { String::new() } else { hold.partition.clone() };
-        let reason = hold.reason.clone().unwrap_or_default();
-        let file = if screen.is_terminal() { Label::of(&hold.json).after(&hold.path) } else { hold.path.clone() };
-        [file, keys(hold), hold.holder.clone(), reason, time, partition, screen.id(&hold.operation_id).to_owned()]
-    };
-    screen.answer(&Answer::array(&holds), |screen| {
-        screen.table(&["FILE", "KEYS", "HOLDER", "REASON", "SINCE", "PARTITION", "ID"], holds.iter().map(row));
-        if screen.is_terminal() {
-            screen.say(if holds.is_empty() { "Nothing is held." } else { "\nEnd a hold: muster release FILE" });
-        }
-    });
-    Ok(())
 }
 
 /// The request of one of these holds whose id begins or ends with `typed`.

@@ -13,16 +13,16 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::history::{Parameters, file_and_key, for_shell};
 use super::location::Location;
 use super::operands::Reading;
+use super::past::{Parameters, file_and_key, for_shell};
 use super::{Options, addressed, assignment, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
-use crate::commands::access::asking::Sending;
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::ids::id_to_change;
 use crate::commands::base::repository::{Destination, WhichBranch};
+use crate::commands::base::sending::Sending;
 use crate::commands::base::{options, wording};
 use crate::screen::Screen;
 

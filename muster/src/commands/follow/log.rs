@@ -13,6 +13,7 @@ use shared::read::operate::audit_log::PAGE_MAX;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
+use crate::commands::base::ids;
 use crate::commands::base::send::ask;
 use crate::commands::base::wording::code_in_words;
 use crate::commands::base::words::counted;
@@ -98,7 +99,7 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
         screen.progress(&format!("This lists what {name} did, as --actor does. For the records about this person, use --subject."));
     }
     let operation_id = match &wanted.request {
-        Some(typed) => Some(crate::commands::base::ids::whole_id(client, typed).await?),
+        Some(typed) => Some(ids::whole_id(client, typed).await?),
         None => None,
     };
     let (of_action, of_request) = match wanted.action {

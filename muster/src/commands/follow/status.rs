@@ -6,6 +6,7 @@ use model::state::ForgeState;
 
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
+use crate::commands::base::apply;
 use crate::commands::base::wording::{self, code_in_words};
 use crate::moment::{ago, at};
 use crate::screen::Screen;
@@ -80,7 +81,7 @@ fn notes(one: &PartitionStatus) -> String {
         _ => None,
     });
     let failed = |age_s| format!("FAILED revokes: {}, the oldest from {} ago; their accesses still exist", one.revokes.failed, ago(age_s));
-    let not_applied = one.not_applied.as_ref().map(crate::commands::base::apply::backlog_in_words);
+    let not_applied = one.not_applied.as_ref().map(apply::backlog_in_words);
     let notes = [paused.or(closed), frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
     notes.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }

@@ -1,4 +1,4 @@
-//! `muster doctor --trial`: tries on scratch branches what Muster assumes of the forge.
+//! `muster doctor`: checks the installation. With `--trial`, it tries on scratch branches what Muster assumes of the forge.
 
 use api::ops::checks::Findings;
 use api::ops::orders;
@@ -7,11 +7,12 @@ use serde_json::json;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::checks::{self, list_checks, show_problems};
+use crate::commands::base::checks::{examine, list_checks, show_problems};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::order;
+use crate::commands::base::send::{Done, order};
 use crate::commands::base::words::counted;
+use crate::commands::base::{repository, sign_in};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -29,11 +30,9 @@ pub struct Trial {
 
 pub async fn doctor(client: &Client, options: Trial, screen: &Screen) -> Result<(), Failure> {
     match (options.trial, options.partition) {
-        (None, _) => checks::doctor(client, screen).await,
+        (None, _) => run_checks(client, screen).await,
         (Some(Some(_)), Some(_)) => Err(Failure::new(Kind::Usage, "name the partition only once, with --partition")),
-        (Some(one), other) => {
-            trial(client, crate::commands::base::repository::partition(client, one.or(other).as_deref()).await?, options.yes, screen).await
-        }
+        (Some(one), other) => trial(client, repository::partition(client, one.or(other).as_deref()).await?, options.yes, screen).await,
     }
 }
 
@@ -66,4 +65,22 @@ async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -
         return Ok(());
     }
     Err(Failure::new(Kind::No, format!("{} failed, and {} did not end", counted(found.wrong, "step"), found.unseen)).shown())
+}
+
+async fn run_checks(client: &Client, screen: &Screen) -> Done {
+    let mut answered = examine(client).await?;
+    let of_sign_in = sign_in::examine(client).await;
+    if !of_sign_in.is_empty() {
+        let mut checks = [answered.typed.doctor.checks.clone(), of_sign_in].concat();
+        checks.sort_by_key(|check| (!check.is_wrong(), check.ok, check.problem.is_none()));
+        answered.update(|answer| answer.doctor = Findings::of(checks));
+    }
+    answered.print(screen, |answer, screen| {
+        if screen.is_terminal() { show_problems(&answer.doctor, screen) } else { list_checks(&answer.doctor.checks, screen) }
+    });
+    let found = &answered.typed.doctor;
+    if found.healthy {
+        return Ok(());
+    }
+    Err(Failure::new(Kind::No, format!("{} found a problem", counted(found.wrong, "check"))).shown())
 }

@@ -1,45 +1,32 @@
-//! Commands on a batch, and `muster recover`. Those that end a batch ask for confirmation first.
+//! Ends a batch after a confirmation.
 
-use api::ops::batches::{BatchAnswer, Reopened, ReopenedRequest, WAITS_AGAIN};
-use api::ops::{Outcome, orders};
-use clap::ValueEnum;
-use model::state::{BatchStatus, OperationStatus};
+use api::ops::batches::BatchAnswer;
+use api::ops::orders;
+use clap::Args;
+use model::state::BatchStatus;
 use serde::Deserialize;
 
 use crate::client::{Call, Client};
-use crate::commands::base::confirm::{Done, agreed};
-use crate::commands::base::ids::id_to_change;
+use crate::commands::base::confirm::agreed;
 use crate::commands::base::look::encoded;
-use crate::commands::base::orders::{Accept, Ending, OnBatch, Recover, To};
-use crate::commands::base::send::order;
-use crate::commands::base::words::{beside_list, counted, form, result};
+use crate::commands::base::orders::Signed;
+use crate::commands::base::send::{Done, order};
+use crate::commands::base::words::{counted, result};
 use crate::screen::Screen;
 
-pub async fn unblock(client: &Client, on: OnBatch, screen: &Screen) -> Done {
-    let id = &on.batch_id;
-    order(client, &orders::Unblock { batch_id: id.clone() }, &on.signed).await?.print(screen, |answer, screen| {
-        screen.say(&result(
-            answer.outcome,
-            format!("Batch {id} continues. `muster show {id}` shows its state."),
-            format!("let batch {id} continue."),
-            format!("Batch {id} is not blocked. `muster why {id}` says what it waits for."),
-        ));
-    });
-    Ok(())
-}
-
-pub async fn accept(client: &Client, Accept { on, yes }: Accept, screen: &Screen) -> Done {
-    let id = &on.batch_id;
-    confirm(client, id, "Accept the target branch as it is, and end", yes || on.signed.dry_run).await?;
-    order(client, &orders::Accept { batch_id: id.clone() }, &on.signed).await?.print(screen, |answer, screen| {
-        screen.say(&result(
-            answer.outcome,
-            format!("Accepted batch {id} as it is on the target branch. `muster show {id}` shows which of its requests are merged."),
-            format!("accept batch {id} as it is on the target branch."),
-            format!("Batch {id} is already accepted."),
-        ));
-    });
-    Ok(())
+#[derive(Debug, Args)]
+pub struct Ending {
+    /// Number of the batch
+    #[arg(value_name = "BATCH")]
+    pub batch_id: String,
+    #[command(flatten)]
+    pub signed: Signed,
+    /// Confirm that the batch's change is not on the target branch; also ends a batch on which forge and Git disagree
+    #[arg(long)]
+    pub confirm_not_merged: bool,
+    /// Do not ask for confirmation
+    #[arg(long, short)]
+    pub yes: bool,
 }
 
 /// `abort` and `requeue`.
@@ -87,7 +74,7 @@ struct Address {
 }
 
 /// Shows the batch that would end, and waits for a yes.
-async fn confirm(client: &Client, batch_id: &str, question: &str, is_sure: bool) -> Done {
+pub async fn confirm(client: &Client, batch_id: &str, question: &str, is_sure: bool) -> Done {
     if is_sure {
         return Ok(());
     }
@@ -97,58 +84,4 @@ async fn confirm(client: &Client, batch_id: &str, question: &str, is_sure: bool)
         Ok(format!("{question} batch {batch_id} ({}, {}, {url})", batch.status, counted(batch.member_count, "request")))
     })
     .await
-}
-
-pub async fn reopen(client: &Client, on: OnBatch, screen: &Screen) -> Done {
-    let answered = order(client, &orders::Reopen { batch_id: on.batch_id.clone() }, &on.signed).await?;
-    answered.print(screen, |answer, screen| show_reopened(answer, &on.batch_id, screen));
-    Ok(())
-}
-
-fn show_reopened(Reopened { outcome, requests }: &Reopened, batch: &str, screen: &Screen) {
-    let counts = |one: &&ReopenedRequest| match one {
-        ReopenedRequest::Tried { outcome, .. } | ReopenedRequest::Rehearsed { outcome, .. } => outcome == WAITS_AGAIN,
-        ReopenedRequest::Listed(request) => request.status == OperationStatus::Rejected.name(),
-    };
-    let count = requests.iter().filter(counts).count();
-    let which = format!("{} of batch {batch}", counted(count, "request"));
-    let done = format!("{which} {} for the next round.", form(count, "waits", "wait"));
-    beside_list(&result(*outcome, done, format!("reopen {which}."), format!("No request of batch {batch} was reopened.")), screen);
-    if screen.is_terminal() {
-        let row = |one: &ReopenedRequest| match one {
-            ReopenedRequest::Tried { rejected, outcome, .. } => [screen.id(rejected).to_owned(), outcome.clone()],
-            ReopenedRequest::Rehearsed { operation_id, outcome, .. } => [screen.id(operation_id).to_owned(), outcome.clone()],
-            ReopenedRequest::Listed(request) => [screen.id(&request.operation_id).to_owned(), request.status.clone()],
-        };
-        return screen.table(&["REQUEST", "STATE"], requests.iter().map(row));
-    }
-    let row = |one: &ReopenedRequest| match one {
-        ReopenedRequest::Tried { rejected, operation_id, outcome } => {
-            [operation_id.clone().unwrap_or_default(), String::new(), outcome.clone(), rejected.clone()]
-        }
-        ReopenedRequest::Rehearsed { operation_id, status, outcome } => {
-            [operation_id.clone(), status.clone(), outcome.clone(), String::new()]
-        }
-        ReopenedRequest::Listed(request) => [request.operation_id.clone(), request.status.clone(), String::new(), String::new()],
-    };
-    screen.table(&["REQUEST", "", "", "REJECTED AS"], requests.iter().map(row));
-}
-
-pub async fn recover(client: &Client, recover: Recover, screen: &Screen) -> Done {
-    let to = recover.to.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default();
-    let answered =
-        order(client, &orders::Recover { operation_id: id_to_change(client, &recover.operation_id).await?, to }, &recover.signed).await?;
-    answered.print(screen, |answer, screen| {
-        let id = screen.id(answer.after.as_ref().map_or(&recover.operation_id, |after| &after.operation_id));
-        let (state, would) = match recover.to {
-            To::Waiting => ("waits for the next round", format!("let request {id} wait again.")),
-            To::Closed => ("is closed", format!("close request {id}.")),
-            To::Merged => ("counts as merged", format!("count request {id} as merged.")),
-        };
-        let waits = matches!(recover.to, To::Waiting) && answer.outcome != Outcome::DryRun;
-        let next = if waits { format!(" `muster watch {id}` follows it.") } else { String::new() };
-        let result = result(answer.outcome, format!("Request {id} {state}."), would, format!("Nothing to do: request {id} {state}."));
-        screen.say(&(result + &next));
-    });
-    Ok(())
 }

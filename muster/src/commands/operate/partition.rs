@@ -1,5 +1,6 @@
 //! `muster partition list`, `set` and `split`.
 
+pub mod arguments;
 mod removal;
 mod settings;
 
@@ -7,16 +8,15 @@ use api::ops::orders;
 use api::ops::partitions::{Advice, PartitionView, SetPartitionAnswer};
 use serde_json::Map;
 
+use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::client::{Answer, Client};
-use crate::commands::base::confirm::Done;
-use crate::commands::base::orders::{Partition, SetPartition, Signed, SplitPartition};
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::repository;
-use crate::commands::base::send::{ask, order};
+use crate::commands::base::send::{Done, ask, order, set_partition};
 use crate::commands::base::words::{counted, form, result, sentences};
 use crate::screen::Screen;
 use crate::typed;
+use arguments::{Partition, SetPartition, SplitPartition};
 
 pub async fn partition(client: &Client, partition: Partition, screen: &Screen) -> Done {
     match partition {
@@ -65,11 +65,6 @@ fn show_list(partitions: &[PartitionView], screen: &Screen) {
         row
     };
     screen.table(&["PARTITION", "PROJECT", "BRANCH", "MAY CHANGE", ""], partitions.iter().map(row));
-}
-
-/// Creates or changes a partition, and prints nothing.
-pub async fn set_partition(client: &Client, wish: &orders::SetPartition, signed: &Signed) -> Result<Answer<SetPartitionAnswer>, Failure> {
-    order(client, wish, signed).await
 }
 
 fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {

@@ -1,17 +1,34 @@
-//! `muster pause` and `resume`.
+//! `muster pause`: stops new merge requests.
 
 use api::ops::partitions::PauseView;
-use api::ops::{Outcome, orders, texts};
+use api::ops::{Outcome, orders};
+use clap::Args;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::confirm::Done;
-use crate::commands::base::orders::{Pause, Resume, Signed};
+use crate::commands::base::orders::{Signed, WhichPartition};
 use crate::commands::base::repository;
-use crate::commands::base::send::order;
+use crate::commands::base::send::{Done, order};
 use crate::commands::base::words::{form, partition_option, quoted, result};
 use crate::moment::{at, until};
 use crate::screen::Screen;
+
+#[derive(Debug, Args)]
+pub struct Pause {
+    #[command(flatten)]
+    pub which: WhichPartition,
+    /// Pause all partitions, of all repositories and branches
+    #[arg(long, conflicts_with_all = ["partition", "positional"])]
+    pub all: bool,
+    #[command(flatten)]
+    pub signed: Signed,
+    /// End of the pause: 8h, 2027-01-31 or a time with its zone [default: `muster resume` ends it]
+    #[arg(long, value_name = "WHEN")]
+    pub until: Option<String>,
+    /// Rounds still take these requests during the pause
+    #[arg(long, value_parser = ["revokes"])]
+    pub except: Option<String>,
+}
 
 pub async fn pause(client: &Client, pause: Pause, screen: &Screen) -> Done {
     let until = pause.until.as_deref().map(until).transpose().map_err(|why| Failure::new(Kind::Usage, format!("--until {why}")))?;
@@ -80,50 +97,4 @@ fn terms(pause: Option<&PauseView>) -> String {
     let until = until.as_ref().map(|until| format!(" until {}", at(until))).unwrap_or_default();
     let except = except.as_ref().map(|except| format!(", except for {except}")).unwrap_or_default();
     until + &except
-}
-
-pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
-    if resume.all {
-        return resume_all(client, &resume.signed, screen).await;
-    }
-    let name = repository::partition(client, resume.which.given()).await?;
-    let mut answered = order(client, &orders::Resume { partition: name.clone() }, &resume.signed).await?;
-    repository::name_in_order(client, &name, &mut answered.json, screen).await;
-    answered.print(screen, |answer, screen| {
-        screen.say(&result(
-            answer.outcome,
-            format!("Resumed `{name}`. The next round takes its waiting requests."),
-            format!("resume `{name}`."),
-            format!("`{name}` is not paused. `muster status` shows which partitions are."),
-        ));
-        for other in &answer.more.still_paused {
-            screen.say(&format!("`{other}` is still paused. `muster resume{}` ends that pause.", partition_option(other)));
-        }
-        let accepted = texts(&answer.more.accepted_batches);
-        if !accepted.is_empty() {
-            let accepts = if resume.signed.dry_run { "would accept" } else { "accepts" };
-            let batches = format!("{} {}", form(accepted.len(), "batch", "the batches"), accepted.join(", "));
-            screen.say(&format!("Muster {accepts} that the target branch has lost {batches}. `muster drift` shows the missing accesses."));
-        }
-    });
-    Ok(())
-}
-
-async fn resume_all(client: &Client, signed: &Signed, screen: &Screen) -> Done {
-    order(client, &orders::ResumeAll { all: true }, signed).await?.print(screen, |answer, screen| {
-        let names = quoted(&answer.more.resumed);
-        screen.say(&result(
-            answer.outcome,
-            format!("Resumed {names}. The next round takes the waiting requests."),
-            format!("resume {names}."),
-            "No partition is paused by an operator.".to_owned(),
-        ));
-        for (name, pause) in answer.after.iter().flatten() {
-            if let Some(PauseView { holds: true, reason, .. }) = pause {
-                screen.say(&format!("`{name}` stays paused, because Muster has found a fault: {reason}"));
-                screen.say(&format!("After the repair, run `muster resume --partition {name}`."));
-            }
-        }
-    });
-    Ok(())
 }

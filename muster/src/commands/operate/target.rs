@@ -2,15 +2,44 @@
 
 use api::ops::orders;
 use api::ops::partitions::TargetView;
+use clap::{Args, Subcommand};
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::confirm::Done;
-use crate::commands::base::orders::{SetTarget, Target};
+use crate::commands::base::orders::Signed;
 use crate::commands::base::repository;
-use crate::commands::base::send::{ask, order};
+use crate::commands::base::send::{Done, ask, order};
 use crate::commands::base::words::{counted, ended_proposals, result};
 use crate::screen::Screen;
+
+#[derive(Debug, Subcommand)]
+pub enum Target {
+    /// Show targets and their settings
+    List {
+        /// Only targets of this partition
+        #[arg(long, value_name = "NAME")]
+        partition: Option<String>,
+    },
+    /// Create or change a target; omitted settings do not change
+    Set(SetTarget),
+}
+
+#[derive(Debug, Args)]
+pub struct SetTarget {
+    /// Name of the target
+    pub target: String,
+    /// Partition of the target
+    #[arg(long, value_name = "NAME")]
+    pub partition: Option<String>,
+    /// Largest number of accesses, or `none` for no limit
+    #[arg(long, value_name = "NUMBER")]
+    pub capacity: Option<String>,
+    /// Accept no new grants (true), or accept them again (false)
+    #[arg(long)]
+    pub closed: Option<bool>,
+    #[command(flatten)]
+    pub signed: Signed,
+}
 
 pub async fn target(client: &Client, target: Target, screen: &Screen) -> Done {
     match target {

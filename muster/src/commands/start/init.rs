@@ -7,19 +7,17 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use model::ids::SubjectId;
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::confirm::is_confirmed;
+use crate::commands::base::folders;
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::choice::{Asking, Choice};
 use crate::commands::base::survey::first_rules::{FirstRules, RulesFor};
+use crate::commands::base::survey::{PLACES_FILE, prefixes};
 use crate::input;
 use crate::screen::Screen;
-
-/// The file that the command writes, unless `--output` names another one.
-pub const PLACES_FILE: &str = "muster-places.yaml";
 
 #[derive(Debug, Args)]
 pub struct Init {
@@ -50,7 +48,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
         let rules = FirstRules::new(&RulesFor {
             checkout: &init.folder,
             places,
-            allowed: &crate::commands::base::folders::deploy_folders(&init.folder),
+            allowed: &folders::deploy_folders(&init.folder),
             approvers: &api::ops::texts(&init.approvers),
             jobs: &[],
             on_call: &[],
@@ -110,35 +108,12 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The paths of a place.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Paths {
-    path: Option<String>,
-    leavers: Option<Box<Paths>>,
-    record: Option<Box<Paths>>,
-}
-
-/// The prefixes that a partition with these places must allow. An empty one is the whole repository.
-pub fn prefixes(places: &[Value]) -> Vec<String> {
-    let prefix = |path: String| {
-        path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
-    };
-    let mut all = BTreeSet::new();
-    for Paths { path, leavers, record } in places.iter().filter_map(|place| Paths::deserialize(place).ok()) {
-        all.extend(leavers.into_iter().chain(record).filter_map(|beside| beside.path).chain(path).map(prefix));
-    }
-    let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
-    all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner))).cloned().collect()
-}
-
 /// `setup` finds the usual file by itself. With another one, it must be told all folders.
 fn setup_command(places: &[Value], init: &Init) -> String {
     if init.output.canonicalize().ok() == init.folder.join(PLACES_FILE).canonicalize().ok() {
         return "muster setup".to_owned();
     }
-    let folders: BTreeSet<String> =
-        prefixes(places).into_iter().chain(crate::commands::base::folders::deploy_folders(&init.folder)).collect();
+    let folders: BTreeSet<String> = prefixes(places).into_iter().chain(folders::deploy_folders(&init.folder)).collect();
     let allowed: String = folders.iter().map(|prefix| format!(" --allow {}", quoted(prefix))).collect();
     format!("muster setup --places {}{allowed}", quoted(&init.output.display().to_string()))
 }

@@ -2,6 +2,7 @@
 
 pub mod init;
 pub mod login;
+pub mod logout;
 pub mod page;
 pub mod setup;
 pub mod whoami;

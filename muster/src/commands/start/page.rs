@@ -15,7 +15,7 @@ use tokio::sync::RwLock;
 
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client, Connection};
-use crate::commands::access::accesses::access_table;
+use crate::commands::base::access_list::access_table;
 use crate::interrupt::Interrupts;
 use crate::screen::tell;
 use crate::serve::http::{json as answer, refusal};

@@ -1,7 +1,7 @@
 //! `muster import`: requests the grants and revokes of a spreadsheet.
 
 mod dates;
-pub mod rows;
+mod rows;
 mod send;
 
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use serde_json::json;
 use tokio::time::Instant;
 
 use super::headings::{self, Chosen, Column};
-use super::sheet::{self, Sheet};
+use super::sheet::{self, notes};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::outage::until_ctrl_c;
@@ -126,21 +126,6 @@ async fn find_repositories(client: &Client, which: &WhichRepository, rows: &mut 
     }
     counts.iter().for_each(|(words, count)| screen.progress(&format!("Repository: {words}, for {}", wording::counted(*count, "row"))));
     Ok(())
-}
-
-/// Says what was guessed or left out.
-pub(super) fn notes(sheet: &Sheet, is_guessed: bool) -> Vec<String> {
-    let mut notes = Vec::new();
-    if is_guessed {
-        notes.push("The file is not Unicode, so it is read as Windows-1252. Check the names with accents.".to_owned());
-    }
-    notes.extend(sheet.title.iter().map(|line| format!("Row {} is ignored, because it is above the headings.", line.number)));
-    for (at, heading) in sheet.headings.cells.iter().enumerate().filter(|(at, _)| sheet.columns[*at] == Column::Ignored) {
-        if sheet.lines.iter().any(|line| line.cells.get(at).is_some_and(|cell| !cell.is_empty())) {
-            notes.push(format!("Column {} ({heading:?}) is ignored. --column can give it a meaning.", at + 1));
-        }
-    }
-    notes
 }
 
 async fn wait(client: &Client, rows: &mut [Row], timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {

@@ -13,12 +13,9 @@ use serde_json::{Map, Value, json};
 
 use super::dates::{self, DefaultZone, Order};
 use crate::commands::access::headings::Column;
-use crate::commands::access::sheet::{Line, Sheet};
+use crate::commands::access::sheet::{Line, NO_VALUE, Sheet, damage};
 use crate::commands::base::options;
-use crate::typed::{control_in, trimmed};
-
-/// What people and exports write into a cell that has no value.
-pub const NO_VALUE: [&str; 8] = ["-", "–", "—", "n/a", "na", "null", "nan", "\\n"];
+use crate::typed::trimmed;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -166,29 +163,6 @@ fn take(row: &mut Row, column: &Column, heading: &str, cell: &str, order: Option
         }
     }
     damage(column, cell).map_or(Ok(()), Err)
-}
-
-/// Finds a value that would be accepted, although no person has meant it.
-pub fn damage(column: &Column, cell: &str) -> Option<String> {
-    let is_rounded = cell.split_once("E+").is_some_and(|(digits, _)| digits.replace(',', ".").parse::<f64>().is_ok());
-    let why = if let Some(control) = control_in(cell) {
-        format!("contains {control}")
-    } else if is_rounded {
-        "is a number that the spreadsheet has rounded; format the column as text".to_owned()
-    } else if cell == "#N/A" || cell == "#NAME?" || cell.starts_with('#') && cell.ends_with('!') {
-        "is an error of a formula".to_owned()
-    } else if cell.contains('\u{fffd}') {
-        "has lost a letter in another program; type it again".to_owned()
-    } else if *column == Column::Person && cell.split([',', ';', ' ']).filter(|part| part.contains('@')).count() > 1 {
-        "names several persons; write one row for each".to_owned()
-    } else if *column == Column::Person && cell.contains('@') && cell.contains('<') && cell.ends_with('>') {
-        "has an address in angle brackets; write only the address".to_owned()
-    } else if *column == Column::Person && cell.contains('@') && cell.contains(['‘', '’', '–', '—']) {
-        "has a typographic apostrophe or dash; type ' or - instead".to_owned()
-    } else {
-        return None;
-    };
-    Some(format!("{cell:?} {why}"))
 }
 
 fn action_of(cell: &str) -> Option<Action> {

@@ -6,9 +6,7 @@ use model::decide::typed_name::{meant, possible_logins};
 use model::ids::SubjectId;
 
 use crate::commands::access::headings::{Chosen, Column, is_same, plain};
-use crate::commands::access::import::notes;
-use crate::commands::access::import::rows::{NO_VALUE, damage};
-use crate::commands::access::sheet::{Line, Sheet, read_by};
+use crate::commands::access::sheet::{Line, NO_VALUE, Sheet, damage, notes, read_by};
 use crate::input::Text;
 use crate::typed::pair;
 

@@ -1,4 +1,4 @@
-//! `muster link` and `unlink`: the names of a person.
+//! `muster link`: gives a person more names.
 
 mod file;
 
@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::headings::Chosen;
+use super::names::other_names;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::{can_ask, is_confirmed};
@@ -40,15 +41,6 @@ pub struct Link {
     /// Do not ask before linking names that look like two persons
     #[arg(long, short)]
     yes: bool,
-    #[command(flatten)]
-    signed: Signed,
-}
-
-#[derive(Debug, Args)]
-pub struct Unlink {
-    /// The name that does not belong to its person
-    #[arg(value_name = "NAME")]
-    name: String,
     #[command(flatten)]
     signed: Signed,
 }
@@ -133,23 +125,6 @@ fn show_consequences(person: &str, linked: &Linked, screen: &Screen) {
     if linked.is_locked_out {
         screen.say(&format!("The lock-out of {person} covers each linked name. `muster offboard {person}` removes their entries."));
     }
-}
-
-pub async fn unlink(client: &Client, Unlink { name, signed }: Unlink, screen: &Screen) -> Result<(), Failure> {
-    order(client, &orders::Unlink { subject_id: name.clone() }, &signed).await?.print(screen, |answer, screen| {
-        let others = other_names(answer.before.as_ref());
-        screen.say(&result(
-            answer.outcome,
-            format!("{name} is no longer linked to {others}. Each name keeps its accesses."),
-            format!("unlink {name} from {others}."),
-            format!("{name} is not linked to another name."),
-        ));
-    });
-    Ok(())
-}
-
-fn other_names(state: Option<&PersonNames>) -> String {
-    state.map(|names| names.other_names.join(", ")).unwrap_or_default()
 }
 
 /// A refused row does not stop the others. A company's list usually has one: that of the operator.

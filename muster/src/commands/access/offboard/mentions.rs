@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::ops::persons::{Mention, Offboarded, ProbableEntry};
 
 use super::{section, without_default};
-use crate::commands::start::setup::quoted;
+use crate::commands::base::shell::quoted;
 use crate::screen::Screen;
 
 /// The lines that are printed of a list that does not change the exit code.

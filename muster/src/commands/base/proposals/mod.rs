@@ -5,71 +5,25 @@ mod show;
 use api::pace::Awaited;
 use api::proposals::ProposalAnswer;
 use api::requests::RequestAnswer;
-use clap::Args;
 use model::decide::order::HELD;
 use model::rules::{are_enough, group_name};
-use model::state::{Action, OwnerVerdict, ProposalStatus};
+use model::state::{OwnerVerdict, ProposalStatus};
 use tokio::time::{Instant, sleep};
 
 use super::pace::Pace;
-use super::repository::{Label, label_all};
-use super::{lists, look, wording};
+use super::{look, wording};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
-use crate::moment::{at, since};
+use crate::moment::at;
 use crate::screen::Screen;
 pub use show::show;
 
 const WITHOUT_OWNERS: &str = "Withdraw it, or add an owner to the approvers of its rule.";
 
-#[derive(Debug, Args)]
-pub struct Inbox {
-    /// List the proposals that you sent, or that ask for an access for you
-    #[arg(long)]
-    mine: bool,
-    /// Show at most this number
-    #[arg(long, short = 'n', default_value_t = 100, value_name = "NUMBER")]
-    limit: usize,
-}
-
 /// What an id names. An approved proposal stands for its request.
 pub enum RequestOrProposal {
     Request(Box<Answer<RequestAnswer>>),
     Proposal(Box<Answer<ProposalAnswer>>),
-}
-
-pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<(), Failure> {
-    let view = if inbox.mine { "mine" } else { "inbox" };
-    let mut found = lists::proposals(client, &[("view", Some(view.to_owned()))], inbox.limit).await?;
-    label_all(client, &mut found).await;
-    screen.answer(&Answer::array(&found), |screen| {
-        screen.table(&["ID", "STATUS", "PROPOSAL", "ASKED BY", "APPROVALS", "ASKED"], found.iter().map(|one| row(one, screen)));
-        match (screen.is_terminal(), found.is_empty(), inbox.mine) {
-            (true, true, true) => screen.say("You have no proposals."),
-            (true, true, false) => screen.say("No proposal waits for your decision."),
-            (true, false, false) => screen.say("\nRead a proposal and decide: muster approve ID, or muster deny ID"),
-            _ => {}
-        }
-    });
-    if !inbox.mine && !screen.is_json() && crate::commands::access::review::is_any_due(client).await {
-        screen.progress("Accesses wait for your review. List them: muster review");
-    }
-    Ok(())
-}
-
-fn row(one: &Answer<ProposalAnswer>, screen: &Screen) -> Vec<String> {
-    let attributes = wording::attributes(&one.attributes);
-    let mut row = vec![screen.id(&one.proposal_id).to_owned(), one.status.to_string()];
-    if !screen.is_terminal() {
-        row.extend([one.action.to_string(), one.subject_id.clone(), one.target_key.clone(), attributes.unwrap_or_default()]);
-    } else if one.action == Action::Change && !one.changes.is_empty() {
-        row.push(Label::of(&one.json).after(&changes(one).join("; ")));
-    } else {
-        let attributes = attributes.map(|words| format!(" ({words})")).unwrap_or_default();
-        row.push(Label::of(&one.json).after(&(wording::what(&one.action, &one.subject_id, &one.target_key) + &attributes)));
-    }
-    row.extend([requester(one).to_owned(), approvals(one), since(&one.created_at)]);
-    row
 }
 
 pub fn path(id: &str) -> String {
@@ -169,12 +123,12 @@ fn reason(proposal: &ProposalAnswer) -> Option<String> {
 }
 
 /// The person who sent it, or else its caller.
-fn requester(proposal: &ProposalAnswer) -> &str {
+pub fn requester(proposal: &ProposalAnswer) -> &str {
     proposal.requester.as_ref().unwrap_or(&proposal.requested_by)
 }
 
 /// The server calls a key a place. Only its own last line is reworded, because the others quote values.
-fn changes(proposal: &ProposalAnswer) -> Vec<String> {
+pub fn changes(proposal: &ProposalAnswer) -> Vec<String> {
     let line = |line: &String| match line.strip_prefix("and a hold of these places") {
         Some(rest) => format!("and a hold of these keys{rest}"),
         None => line.clone(),

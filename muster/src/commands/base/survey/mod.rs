@@ -13,3 +13,33 @@ mod notes;
 mod propose;
 mod tables;
 mod words;
+
+use std::collections::BTreeSet;
+
+use serde::Deserialize;
+use serde_json::Value;
+
+/// The file that `muster init` writes, unless `--output` names another one.
+pub const PLACES_FILE: &str = "muster-places.yaml";
+
+/// The paths of a place.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Paths {
+    path: Option<String>,
+    leavers: Option<Box<Paths>>,
+    record: Option<Box<Paths>>,
+}
+
+/// The prefixes that a partition with these places must allow. An empty one is the whole repository.
+pub fn prefixes(places: &[Value]) -> Vec<String> {
+    let prefix = |path: String| {
+        path.find(['{', '*']).map_or(path.clone(), |at| path[..path[..at].rfind('/').map_or(0, |slash| slash + 1)].to_owned())
+    };
+    let mut all = BTreeSet::new();
+    for Paths { path, leavers, record } in places.iter().filter_map(|place| Paths::deserialize(place).ok()) {
+        all.extend(leavers.into_iter().chain(record).filter_map(|beside| beside.path).chain(path).map(prefix));
+    }
+    let covers = |outer: &String, inner: &String| outer != inner && inner.starts_with(outer) && (outer.is_empty() || outer.ends_with('/'));
+    all.iter().filter(|inner| !all.iter().any(|outer| covers(outer, inner))).cloned().collect()
+}

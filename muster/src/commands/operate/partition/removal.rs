@@ -6,11 +6,12 @@ use std::time::Duration;
 use api::ops::partitions::{LostEnd, PartitionView, Removal};
 use api::ops::{Outcome, orders};
 
+use super::arguments::RemovePartition;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::confirm::{Done, agreed};
-use crate::commands::base::orders::{RemovePartition, Signed};
-use crate::commands::base::send::order;
+use crate::commands::base::confirm::agreed;
+use crate::commands::base::orders::Signed;
+use crate::commands::base::send::{Done, order};
 use crate::commands::base::words::counted;
 use crate::moment::at;
 use crate::screen::Screen;

@@ -14,9 +14,9 @@ use super::example::{Example, Imagined};
 use super::warnings::warnings;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::places_file::PlacesFile;
+use crate::commands::base::survey::PLACES_FILE;
 use crate::commands::base::survey::choice::Choice;
 use crate::commands::base::words::{counted, form};
-use crate::commands::start::init::PLACES_FILE;
 use crate::input;
 use crate::screen::Screen;
 

@@ -1,10 +1,9 @@
-//! `muster login` and `muster logout`.
+//! `muster login`: signs in, and stores the session.
 
 mod browser;
 
 use adapters::config::Secret;
 use api::caller::{Me, SignInSettings};
-use serde_json::json;
 
 use crate::client::credentials::Credentials;
 use crate::client::failure::{Failure, Kind};
@@ -47,24 +46,6 @@ pub async fn login(connection: &Connection, login: Login, screen: &Screen) -> Re
     if variable("MUSTER_TOKEN").is_some() || client.profile().token_command.is_some() {
         screen.progress("warning: commands do not use this session while MUSTER_TOKEN or the profile's token_command is set");
     }
-    Ok(())
-}
-
-pub async fn logout(connection: &Connection, screen: &Screen) -> Result<(), Failure> {
-    let client = Client::without_credentials(connection)?;
-    let file = client.profile().session()?;
-    let url = &client.profile().url;
-    let had_session = file.exists();
-    if had_session
-        && let Some(Session { settings, tokens }) = file.remove().await?
-        && let Some(refresh) = tokens.refresh
-        && let Err(failure) = async { Provider::discover(&settings).await?.revoke(&refresh).await }.await
-    {
-        screen.progress(&format!("warning: the refresh token is deleted here, but not revoked: {}", failure.message()));
-    }
-    screen.answer(&json!({ "url": url, "had_session": had_session }), |screen| {
-        screen.say(&if had_session { format!("You are signed out of {url}.") } else { format!("You were not signed in to {url}.") });
-    });
     Ok(())
 }
 

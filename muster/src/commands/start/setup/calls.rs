@@ -7,16 +7,15 @@ use places::Places;
 use serde_json::{Map, Value, json};
 
 use super::partition::{Layout, Plan};
-use super::quoted;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::access::adopt::{adopt_all, adoption_verdict, show_unadopted};
+use crate::commands::base::adoption::{adopt_all, adoption_verdict, show_unadopted};
 use crate::commands::base::branch_values::adopt_values;
 use crate::commands::base::checks;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::ask;
+use crate::commands::base::send::{ask, set_partition};
+use crate::commands::base::shell::quoted;
 use crate::commands::base::words::counted;
-use crate::commands::operate::partition::set_partition;
 use crate::screen::Screen;
 
 pub const PARTITION: &str = "default";

@@ -23,6 +23,7 @@ use serde_json::json;
 use crate::client::credentials::Credentials;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
+use crate::commands::base::shell::quoted;
 use crate::commands::base::survey::choice::Asking;
 use crate::installation::{CONFIGURATION, Installation};
 use crate::remote::Remote;
@@ -259,12 +260,6 @@ fn next_steps(commands: &[String]) -> String {
          To let other people sign in, run `muster setup --team`.",
         commands.join("\n  ")
     )
-}
-
-/// A word as a shell needs it.
-pub fn quoted(word: &str) -> String {
-    let is_plain = word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-@".contains(c));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
 }
 
 /// The stored settings, by the names of their variables. A new installation has none.

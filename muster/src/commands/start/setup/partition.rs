@@ -18,8 +18,8 @@ use crate::client::failure::Failure;
 use crate::commands::base::folders::Checkout;
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::choice::{Asking, Choice};
+use crate::commands::base::survey::{self, PLACES_FILE};
 use crate::commands::base::words::{counted, partition_option};
-use crate::commands::start::init::{self, PLACES_FILE};
 use crate::remote::Remote;
 use crate::screen::Screen;
 
@@ -256,7 +256,7 @@ fn places(options: &Options, remote: &Remote, asking: Asking<'_>, screen: &Scree
 fn layout(options: &Options, remote: &Remote, places: Vec<Value>, allowed: &mut BTreeSet<String>) -> (Layout, String) {
     if !places.is_empty() {
         if options.places.is_none() {
-            allowed.extend(init::prefixes(&places));
+            allowed.extend(survey::prefixes(&places));
         }
         let file = options.places.as_ref().map_or_else(|| PLACES_FILE.to_owned(), |file| file.display().to_string());
         let words = format!("in {} of {file}; Muster records the existing ones", counted(places.len(), "place"));

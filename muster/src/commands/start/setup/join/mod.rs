@@ -16,6 +16,7 @@ use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::send::ask;
+use crate::commands::base::shell;
 use crate::commands::base::words::sentences;
 use crate::remote::Remote;
 use crate::screen::Screen;
@@ -148,7 +149,7 @@ impl Join<'_> {
             ));
             if !self.remote.root.join(FILE).exists() {
                 let command = match (&self.options.stack, self.forge) {
-                    (Some(stack), _) => format!("muster setup --team --stack {}", super::quoted(stack)),
+                    (Some(stack), _) => format!("muster setup --team --stack {}", shell::quoted(stack)),
                     (None, Some(_)) => "muster setup --team".to_owned(),
                     // `--team` needs the settings of the server.
                     (None, None) => "muster init --approver NAME".to_owned(),

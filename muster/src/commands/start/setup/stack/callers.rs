@@ -9,7 +9,8 @@ use admit::bearer::{Entries, Mistakes};
 use super::aws::Account;
 use super::deployed::Stack;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::start::setup::{DRY_RUN, Setup, confirm, quoted, wrong};
+use crate::commands::base::shell::quoted;
+use crate::commands::start::setup::{DRY_RUN, Setup, confirm, wrong};
 use crate::input;
 use crate::screen::Screen;
 

@@ -1,6 +1,6 @@
 //! Writes a `sam deploy` command that needs no samconfig.toml.
 
-use crate::commands::start::setup::quoted;
+use crate::commands::base::shell::quoted;
 
 /// SAM keeps the stack's value of each parameter that the command does not name.
 pub fn deploy(stack: &str, region: &str, parameters: impl IntoIterator<Item = (impl AsRef<str>, impl AsRef<str>)>) -> String {

@@ -7,8 +7,9 @@ use super::deployed::Stack;
 use super::{callers, sam};
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
+use crate::commands::base::shell::quoted;
 use crate::commands::start::setup::team::{Before, TeamPlan, say_steps};
-use crate::commands::start::setup::{Changes, DRY_RUN, Setup, quoted, wrong};
+use crate::commands::start::setup::{Changes, DRY_RUN, Setup, wrong};
 use crate::remote::Remote;
 use crate::screen::Screen;
 

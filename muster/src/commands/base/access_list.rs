@@ -1,0 +1,72 @@
+//! Reads the list of accesses, and words its cells.
+
+use admit::csv;
+use api::accesses::{Access, AccessPage};
+use serde_json::Value;
+
+use super::options;
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Call, Client};
+
+/// The API's largest page.
+const PAGE: &str = "100";
+
+/// All accesses that fit the filters, as CSV.
+///
+/// # Errors
+/// If a call fails.
+pub async fn access_table(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<String, Failure> {
+    Ok(all_pages(client, filters).await?.iter().fold(csv::start(), |table, access| table + &csv::row(access)))
+}
+
+/// The accesses as the server wrote them.
+pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<Vec<Value>, Failure> {
+    let mut found = Vec::new();
+    let mut cursor = None;
+    loop {
+        let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
+        query.push(("limit", PAGE.to_owned()));
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let answer =
+            client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
+        let page: AccessPage<Value> = serde_json::from_value(answer)
+            .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
+        found.extend(page.accesses);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            return Ok(found);
+        }
+    }
+}
+
+/// The role, and then the other attributes.
+pub fn role(access: &Access) -> String {
+    let mut attributes = access.attributes.clone().unwrap_or_default();
+    let role = attributes.remove("role").map(|role| csv::words(&role));
+    let others = (!attributes.is_empty()).then(|| csv::words(&attributes.into()));
+    role.into_iter().chain(others).collect::<Vec<_>>().join(", ")
+}
+
+pub fn approvers(access: &Access) -> String {
+    const BREAK_GLASS: &str = "BREAK-GLASS";
+    let present = if access.origin.break_glass { BREAK_GLASS.to_owned() } else { access.origin.approvers.join(", ") };
+    let mut earlier = access.earlier_approvers.clone();
+    if access.earlier_break_glass {
+        earlier.insert(0, BREAK_GLASS.to_owned());
+    }
+    with_earlier(&present, &earlier.join(", "))
+}
+
+pub fn reasons(access: &Access) -> String {
+    let by_hand = access.by_hand.as_ref().map(|edit| format!("{edit}{}", if edit.confirmed { "" } else { ", not confirmed" }));
+    let present: Vec<String> = access.origin.reason.iter().cloned().chain(by_hand).collect();
+    with_earlier(&present.join("; "), &access.earlier_reasons.join(", "))
+}
+
+/// Such as `cy@example.com (earlier: bob@example.com)`.
+fn with_earlier(present: &str, earlier: &str) -> String {
+    if earlier.is_empty() || earlier == present {
+        return present.to_owned();
+    }
+    format!("{present} (earlier: {earlier})").trim_start().to_owned()
+}
