@@ -49,7 +49,12 @@ pub fn all() -> Vec<Statement> {
 
 /// Every source of `shared` by its path from the checkout's root.
 pub fn sources() -> Vec<(String, String)> {
-    let mut files = files_below(Path::new(ROOT).join(SOURCES).as_path());
+    sources_in(SOURCES)
+}
+
+/// As [`sources`], for any folder of the checkout.
+pub fn sources_in(folder: &str) -> Vec<(String, String)> {
+    let mut files = files_below(Path::new(ROOT).join(folder).as_path());
     files.sort();
     files
         .into_iter()

@@ -1,6 +1,6 @@
-//! No module of `shared` depends on one above it. Between crates, the compiler checks that.
+//! No module of `shared` or of the commands depends on one above it. Between crates, the compiler checks that.
 
-use muster_tests::statements::sources;
+use muster_tests::statements::{sources, sources_in};
 
 /// From the lowest to the highest. A module belongs to the longest entry with which its path begins.
 const LAYERS: [&str; 21] = [
@@ -27,13 +27,30 @@ const LAYERS: [&str; 21] = [
     "transactions::operate",
 ];
 
-fn layer(path: &str) -> Option<usize> {
-    LAYERS.iter().rposition(|modules| modules.split(' ').any(|module| format!("{path}::").starts_with(&format!("{module}::"))))
+/// The modules of `muster` that lie above the commands.
+const ABOVE_COMMANDS: [&str; 5] = ["lib", "commands", "commands::call", "commands::help", "commands::parse"];
+
+fn is_within(path: &str, module: &str) -> bool {
+    format!("{path}::").starts_with(&format!("{module}::"))
 }
 
-/// The paths of higher layers that this source names. Comments and the re-exports of released paths do not count.
+fn module_of(file: &str) -> String {
+    let (_, below) = file.split_once("/src/").expect("a source of a crate");
+    below.trim_end_matches(".rs").trim_end_matches("/mod").replace('/', "::")
+}
+
+fn layer(path: &str) -> Option<usize> {
+    LAYERS.iter().rposition(|modules| modules.split(' ').any(|module| is_within(path, module)))
+}
+
+/// The paths of higher layers that this source names.
 fn upward(module: &str, source: &str) -> Vec<String> {
     let own = layer(module).unwrap_or_else(|| panic!("add {module} to LAYERS"));
+    written_paths(source).iter().filter_map(|path| from_root(module, path)).filter(|path| layer(path) > Some(own)).collect()
+}
+
+/// Comments, tests and the re-exports of released paths do not count.
+fn written_paths(source: &str) -> Vec<String> {
     let product = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or(source).replace("#[doc(hidden)]\npub use", "//");
     let code: Vec<&str> = product.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
     let mut paths = Vec::new();
@@ -45,7 +62,7 @@ fn upward(module: &str, source: &str) -> Vec<String> {
             paths.extend(words(list).iter().map(|name| format!("{parent}::{name}")));
         }
     }
-    paths.iter().filter_map(|path| from_root(module, path)).filter(|path| layer(path) > Some(own)).collect()
+    paths
 }
 
 fn from_root(module: &str, path: &str) -> Option<String> {
@@ -58,7 +75,7 @@ fn from_root(module: &str, path: &str) -> Option<String> {
 fn no_module_depends_on_one_above_it() {
     let mut found = Vec::new();
     for (file, source) in sources().iter().filter(|(file, _)| !file.ends_with("/lib.rs")) {
-        let module = file.trim_start_matches("shared/src/").trim_end_matches(".rs").trim_end_matches("/mod").replace('/', "::");
+        let module = module_of(file);
         found.extend(upward(&module, source).iter().map(|path| format!("{file}: {path}")));
     }
     assert!(found.is_empty(), "{found:#?}");
@@ -68,5 +85,67 @@ fn no_module_depends_on_one_above_it() {
 fn each_form_of_a_path_upwards_is_found() {
     for source in ["use crate::transactions::Claim;", "use crate::read::{view, operate};", "super::super::admit::find()"] {
         assert_eq!(upward("read::claim::plan", source).len(), 1, "{source}");
+    }
+}
+
+/// `commands::<group>::<name>` for each command of the help.
+fn command_modules() -> Vec<String> {
+    let (_, help) = sources_in("muster/src").into_iter().find(|(file, _)| module_of(file) == "commands::help").expect("the help");
+    let (groups, _) = help.split_once("const GROUPS").and_then(|(_, rest)| rest.split_once("\n];")).expect("the groups of the help");
+    let mut texts = groups.split('"').skip(1).step_by(2);
+    let mut modules = Vec::new();
+    while let (Some(group), Some(names)) = (texts.next(), texts.next()) {
+        modules.extend(names.replace('\\', "").split_whitespace().map(|name| format!("commands::{}::{name}", group.to_lowercase())));
+    }
+    modules
+}
+
+/// The paths that this source of `muster` must not name. All commands may use `base`, and the shared parts of their own group.
+fn forbidden(module: &str, source: &str, commands: &[String]) -> Vec<String> {
+    let is_allowed = |path: &str| match path.strip_prefix("commands::").and_then(|rest| rest.split("::").next()) {
+        None => path != "commands",
+        Some("base") => is_within(module, "commands"),
+        Some(group) => {
+            let command = commands.iter().find(|command| is_within(path, command));
+            is_within(module, &format!("commands::{group}")) && command.is_none_or(|command| is_within(module, command))
+        }
+    };
+    let paths = written_paths(source).into_iter().filter(|path| path.contains("::") && !path.ends_with("::"));
+    paths.map(|path| from_root(module, &path).unwrap_or_else(|| format!("{module}::{path}"))).filter(|path| !is_allowed(path)).collect()
+}
+
+#[test]
+fn each_command_has_a_module_of_its_name_in_its_group() {
+    let modules: Vec<String> = sources_in("muster/src").iter().map(|(file, _)| module_of(file)).collect();
+    let elsewhere: Vec<String> = command_modules().into_iter().filter(|command| !modules.contains(command)).collect();
+    // The server is the public module `muster::serve`.
+    assert_eq!(elsewhere, ["commands::start::serve"]);
+}
+
+#[test]
+fn only_the_command_line_imports_a_command() {
+    let commands = command_modules();
+    let mut found = Vec::new();
+    for (file, source) in sources_in("muster/src") {
+        let module = module_of(&file);
+        if !ABOVE_COMMANDS.contains(&module.as_str()) {
+            found.extend(forbidden(&module, &source, &commands).iter().map(|path| format!("{file}: {path}")));
+        }
+    }
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn each_forbidden_import_among_the_commands_is_found() {
+    let commands = command_modules();
+    for (module, source) in [
+        ("commands::base::ids", "use crate::commands::follow::show::Show;"),
+        ("commands::access::revoke", "use super::{asking, grant};"),
+        ("commands::follow::list", "use crate::commands::access::asking;"),
+        ("commands::deploy", "get::get()"),
+        ("commands::operate::man", "use crate::commands::{base, help};"),
+        ("client", "use crate::commands::base::ids;"),
+    ] {
+        assert_eq!(forbidden(module, source, &commands).len(), 1, "{module}: {source}");
     }
 }
