@@ -52,7 +52,7 @@ test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves ou
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges)' --no-tests=fail $(ARGS)
 
-# ARGS='storm faults' runs these parts.
+# ARGS='storm faults' runs these parts. SINCE=COMMIT shortens the longest parts: see local/python/proof_changes.py.
 proof: ## Run all long checks that have not passed on this code, and record their counts in tests/proof.json; hours
 	@python3 local/python/proof.py $(ARGS)
 
@@ -125,6 +125,7 @@ storm: ## Run 64 triggers x 500 rounds, admissions and settlements at once, and 
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^stress::storm::.*at_full_size$$/)'
 	@cat .muster/storm.txt
 
+# COMMANDS='Claim Pause' runs only these commands, and the pairs with one of them.
 SWEEPS ?= fault_sweep|killed|interleavings
 sweeps: ## Inject a fault, a crash and each other command at every statement of every command; an hour or more
 	@$(MUSTER) tools nextest
@@ -146,7 +147,7 @@ histories: ## Let a random team use the real program, and judge it by the manual
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^database::plans::/)'
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^database::plans::/)' $(ARGS)
 
 # This takes half an hour, with one build of a copy. ARGS='S-claim' runs only the mutants whose ids begin with S-claim.
 mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check that tests fail

@@ -3,20 +3,22 @@
 usage: proof.py           runs each part that has not passed on the present code
        proof.py PART...   runs these parts
 
+With SINCE=COMMIT, the longest parts run only what proof_changes.py chooses. The record also keeps their last whole run.
 A stopped run goes on with the part that it did not finish. A failed part does not stop the others.
 Several runs with different parts can share a checkout. Give each run two cores: with less, long tests can reach their time limit.
 """
 
 import fcntl
 import json
-import pathlib
+import os
 import re
 import subprocess
 import sys
 import time
 from typing import TypedDict
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+from proof_changes import CHECKOUT, CHOICES
+
 RECORD = CHECKOUT / "tests/proof.json"
 # A change of the results of the proof or of a benchmark, or of a picture, is no change of the code.
 CODE = [
@@ -29,10 +31,11 @@ CODE = [
 ]
 # `make proof ARGS=PART` would pass its ARGS on to the parts.
 MAKE = ["make", "--no-print-directory", "ARGS="]
-# The arguments of `make` for each part, the short parts first.
+# The arguments of `make` for each part, the short parts first. tests/tests/all/project/guarantees/proof.rs describes each part.
 PARTS = {
     "close-races": ["close-races"],
     "tutorial": ["test-tutorial"],
+    "jobs": ["test-jobs"],
     "oldest-mysql": ["test-oldest-mysql"],
     "local": ["test-local"],
     "stack-update": ["stack-install", "stack-update"],
@@ -42,11 +45,14 @@ PARTS = {
     "faults": ["sweeps", "SWEEPS=fault_sweep"],
     "soak": ["soak"],
     "histories": ["histories"],
+    "histories-gitea": ["histories", "FORGE=gitea", f"SEED={os.environ.get('SEED', '0..11')}"],
+    "growth": ["bench-growth", "ARGS=--counts"],
     "crowd": ["crowd"],
     "failover": ["failover"],
     "release": ["test-release"],
     "mariadb": ["test-mariadb"],
     "mutants": ["mutants"],
+    "package": ["package"],
     "plans": ["plans"],
     "review-races": ["review-races"],
     "gitea-races": ["gitea-races"],
@@ -57,12 +63,23 @@ PARTS = {
 COUNT = re.compile(
     rf"\s*(?:counted: )?((?:{'|'.join(PARTS)}|locks|incidents|stack-install): .*\d.*)|\s*Summary \[.*\] (\d+ tests? run: \d+ passed)"
 )
+# These replacements make such a line into the words of the record.
+WORDING = [
+    (r"^\d+ tests? run: (\d+) passed", r"\1 tests passed"),
+    (r"^mutants: (\d+), killed (\d+), equivalent (\d+)", r"\2 of \1 mutants fail a test, and \3 are equivalent"),
+    (r"^histories: (\d+) with", r"\1 histories with"),
+    (r"\. Plans that differ from .*", ""),
+    (r"^[a-z-]+: ", ""),
+]
+# Ends the key of a run with SINCE.
+PARTLY = ", partly"
 
 
 class Run(TypedDict):
     commit: str
     passed: bool
     counts: list[str]
+    scope: str
 
 
 def main(wanted: list[str]) -> int:
@@ -71,29 +88,45 @@ def main(wanted: list[str]) -> int:
     if changed := git("status", "--short", "--", *CODE).stdout:
         sys.exit(f"the proof records a commit, so commit these changes first:\n{changed}")
     commit = git("rev-parse", "--short=8", "HEAD").stdout.strip()
+    since = os.environ.get("SINCE", "")
+    if since and not (since := git("rev-parse", "--verify", "--short=8", f"{since}^{{commit}}").stdout.strip()):
+        sys.exit("SINCE must name a commit of this repository")
     record = read()
     results = {}
+    failures = 0
     for part in wanted or PARTS:
-        if not wanted and record[part]["passed"] and is_present_code(record[part]["commit"]):
-            results[part] = f"passed before, on {record[part]['commit']}"
+        key = part
+        arguments = PARTS[part]
+        scope = f"seeds {os.environ['SEED']}" if "histories" in arguments and "SEED" in os.environ else ""
+        if since and part in CHOICES:
+            choice = CHOICES[part](since)
+            if not choice.values:
+                results[part] = f"not run: no change since {since}"
+                continue
+            key = part + PARTLY
+            arguments = [*arguments, f"{choice.variable}={' '.join(choice.values)}"]
+            scope = choice.scope
+        last = record.get(key)
+        if not wanted and last and last["passed"] and last["scope"] == scope and is_present_code(last["commit"]):
+            results[key] = f"passed before, on {last['commit']}"
             continue
+        print(f"\n=== {key}", flush=True)
         started = time.monotonic()
-        counts = run(part)
+        counts = run(arguments)
         if not is_present_code(commit):
             sys.exit(f"the code changed while {part} ran, so its result is not recorded")
-        record[part] = Run(commit=commit, passed=counts is not None, counts=counts or [])
-        write(part, record[part])
-        results[part] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
+        write(key, Run(commit=commit, passed=counts is not None, counts=counts or [], scope=scope))
+        failures += counts is None
+        results[key] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
     print()
-    for part, result in results.items():
-        print(f"{part:15} {result}")
-    return 0 if all(record[part]["passed"] for part in results) else 1
+    for key, result in results.items():
+        print(f"{key:22} {result}")
+    return 1 if failures else 0
 
 
-def run(part: str) -> list[str] | None:
-    """Shows the output of a part. Returns its lines with results, or None if it failed."""
-    print(f"\n=== {part}", flush=True)
-    command = [*MAKE, *PARTS[part]]
+def run(arguments: list[str]) -> list[str] | None:
+    """Shows the output of a part. Returns its results, or None if it failed."""
+    command = [*MAKE, *arguments]
     own: list[str] = []
     summaries: list[str] = []
     with subprocess.Popen(command, cwd=CHECKOUT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as process:
@@ -101,7 +134,13 @@ def run(part: str) -> list[str] | None:
             print(line, end="", flush=True)
             if found := COUNT.match(line):
                 (own if found[1] else summaries).append(found[1] or found[2])
-    return list(dict.fromkeys(own or summaries)) if process.returncode == 0 else None
+    return [worded(line) for line in dict.fromkeys(own or summaries)] if process.returncode == 0 else None
+
+
+def worded(line: str) -> str:
+    for pattern, replacement in WORDING:
+        line = re.sub(pattern, replacement, line)
+    return line
 
 
 def is_present_code(commit: str) -> bool:
@@ -114,16 +153,18 @@ def git(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 def read() -> dict[str, Run]:
     stored: dict[str, Run] = json.loads(RECORD.read_text())
-    return {part: stored.get(part, Run(commit="", passed=False, counts=[])) for part in PARTS}
+    return stored
 
 
-def write(part: str, result: Run) -> None:
+def write(key: str, result: Run) -> None:
     """Writes the result into the record, and the page that shows the record. A test compares the two."""
     unfinished = CHECKOUT / ".muster/proof.json"
     unfinished.parent.mkdir(exist_ok=True)
     with unfinished.with_suffix(".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        unfinished.write_text(json.dumps(read() | {part: result}, indent=2, sort_keys=True) + "\n")
+        record = read() | {key: result}
+        record.pop(key + PARTLY, None)
+        unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
         unfinished.replace(RECORD)
         subprocess.run([*MAKE, "accept-guarantees"], cwd=CHECKOUT, check=True)
 

@@ -58,27 +58,29 @@ pub fn tell_verdict(name: &str, verdict: &str) {
     std::fs::write(path, format!("{name}: {verdict}\n")).expect("a line can be written");
 }
 
-/// Number of tries at all points of all commands.
+/// Number of tries at all points of some commands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Totals {
     pub statements: u32,
     pub faults: u32,
     pub faults_of_refusals: u32,
     pub deaths: u32,
-    /// For each ordered pair of commands: the second runs before each statement and before the COMMIT of the first.
+    /// For each ordered pair with one of these commands: the second runs before each statement and before the COMMIT of the first.
     pub interleavings: u32,
 }
 
-pub fn totals() -> Totals {
-    let all: Vec<Points> = Command::ALL.iter().copied().filter_map(points).collect();
+pub fn totals(chosen: &[Command]) -> Totals {
+    let all: Vec<Points> = chosen.iter().copied().filter_map(points).collect();
     let statements = all.iter().map(|one| one.statements).sum::<u32>();
     let refusals = all.iter().map(|one| one.refusal).sum::<u32>();
     let commands = all.len() as u32;
+    let others = Command::ALL.iter().copied().filter(|one| !chosen.contains(one));
+    let stops_of_others = others.filter_map(points).map(|one| one.statements + 1).sum::<u32>();
     Totals {
         statements,
         faults: FAULTS_AT_A_STATEMENT * statements + FAULTS_BESIDES * commands,
         faults_of_refusals: FAULTS_AT_A_REFUSAL * refusals,
         deaths: statements + DEATHS_BESIDES * commands,
-        interleavings: (statements + commands) * commands,
+        interleavings: (statements + commands) * Command::ALL.len() as u32 + stops_of_others * commands,
     }
 }

@@ -170,18 +170,28 @@ impl Command {
         *Self::ALL.iter().find(is_it).unwrap_or_else(|| panic!("no command is called {name}"))
     }
 
+    /// The commands that the variable `COMMANDS` names, or all.
+    ///
+    /// # Panics
+    /// If it has an unknown name.
+    pub fn chosen() -> Vec<Self> {
+        let names = local::environment::variable("COMMANDS").unwrap_or_default();
+        let wanted: Vec<Self> = names.split_whitespace().map(Self::named).collect();
+        Self::ALL.iter().copied().filter(|one| wanted.is_empty() || wanted.contains(one)).collect()
+    }
+
     /// Whether it skips rows that another transaction has locked, instead of waiting for them.
     pub fn skips_what_is_locked(self) -> bool {
         matches!(self, Self::Claim | Self::LeaseDeliveries)
     }
 }
 
-/// Runs `run` for every command, and returns the sum of the results. Four run at a time, because the server does the work.
+/// Runs `run` for each of the commands, and returns the sum of the results. Four run at a time, because the server does the work.
 ///
 /// # Panics
 /// If `run` has panicked for a command. The other commands still run, so one long run finds all that fail.
-pub async fn on_each(run: impl AsyncFn(Command) -> u32) -> u32 {
-    let left = Mutex::new(Command::ALL.iter().copied());
+pub async fn on_each(commands: &[Command], run: impl AsyncFn(Command) -> u32) -> u32 {
+    let left = Mutex::new(commands.iter().copied());
     let failed = Mutex::new(Vec::<Command>::new());
     let work = async || {
         let mut sum = 0;

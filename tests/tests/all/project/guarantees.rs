@@ -2,7 +2,9 @@
 //!
 //! The document is made from `tests/guarantees.yaml` and `tests/mutants.yaml`; every name in them must exist in the code.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod proof;
+
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use local::mutants::{self, Mutant};
@@ -99,7 +101,7 @@ fn counts(mutants: &[Mutant]) -> String {
     let equivalent = mutants.iter().filter(|one| one.equivalent.is_some()).count();
     let of_rust = mutants.iter().filter(|one| one.id.starts_with('R')).count();
     let commands = Command::ALL.len();
-    let Totals { statements, faults, faults_of_refusals, deaths, interleavings } = totals();
+    let Totals { statements, faults, faults_of_refusals, deaths, interleavings } = totals(Command::ALL);
     let mut text = String::from("\n## How much is tried\n\n| what | count |\n|---|---|\n");
     for (what, count) in [
         ("commands, each tested in the state in which it does the most work", commands as u32),
@@ -119,34 +121,8 @@ fn counts(mutants: &[Mutant]) -> String {
     let killed = mutants.len() - equivalent;
     let _ = writeln!(text, "| mutants that must fail a test, and equivalent mutants | {killed} and {equivalent} |");
     text += "\n`make test` runs a fixed sample of the faults, kills and interleavings. The sample covers each command. `make proof` runs all of them.\n";
-    text += &proof(&[
-        ("mutants", mutants.len() as u32),
-        ("faults", faults + faults_of_refusals),
-        ("deaths", deaths),
-        ("interleavings", interleavings),
-    ]);
-    text += "\nThe result of the last `make crash-matrix` is in [CRASH_MATRIX.md](CRASH_MATRIX.md).\n";
-    text
-}
-
-/// The last run of each part of `make proof`. `today` has the counts that a part would reach on the present code.
-fn proof(today: &[(&str, u32)]) -> String {
-    let parts: BTreeMap<String, Value> = serde_json::from_str(&reviewed("tests/proof.json")).expect("the record of make proof");
-    let mut text = String::from("\n| part of `make proof` | last result | commit | same count on the present code |\n|---|---|---|---|\n");
-    for (name, run) in parts {
-        let counts: Vec<&str> = run["counts"].as_array().expect("counts").iter().filter_map(Value::as_str).collect();
-        let commit = run["commit"].as_str().expect("a commit");
-        let counts = match run["passed"].as_bool() {
-            _ if commit.is_empty() => "no run is recorded".to_owned(),
-            Some(true) if counts.is_empty() => "passed".to_owned(),
-            Some(true) => counts.join("<br>"),
-            _ => "**failed**".to_owned(),
-        };
-        let counted = counts.split(|one: char| !one.is_ascii_digit()).find_map(|digits| digits.parse().ok());
-        let same =
-            today.iter().find(|(part, _)| *part == name).map_or("", |(_, count)| if counted == Some(*count) { "yes" } else { "**no**" });
-        let _ = writeln!(text, "| {name} | {counts} | {commit} | {same} |");
-    }
+    text += &proof::table(&reviewed("tests/proof.json"));
+    text += "\nThe result of the last whole `make crash-matrix` is in [CRASH_MATRIX.md](CRASH_MATRIX.md).\n";
     text
 }
 

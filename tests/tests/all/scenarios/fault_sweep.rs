@@ -157,11 +157,12 @@ async fn sweep_one_of(command: Command, one_of: usize) -> u32 {
 #[tokio::test]
 #[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
-    let faults = on_each(async |command| sweep_one_of(command, 1).await).await;
-    assert_eq!(faults, totals().faults + totals().faults_of_refusals);
+    let chosen = Command::chosen();
+    let faults = on_each(&chosen, async |command| sweep_one_of(command, 1).await).await;
+    assert_eq!(faults, totals(&chosen).faults + totals(&chosen).faults_of_refusals);
     tell_verdict(
         "faults",
-        &format!("{faults} faults injected into {} commands; each command took effect once or not at all", Command::ALL.len()),
+        &format!("{faults} faults injected into {} commands; each command took effect once or not at all", chosen.len()),
     );
 }
 

@@ -107,16 +107,18 @@ async fn a_progress_note_during_the_last_expulsion_causes_no_corruption() {
 }
 
 /// A second command takes all points in a row, so that its statements stay prepared.
-async fn interleave_whole(first: Command) -> u32 {
+async fn interleave_whole(first: Command, chosen: &[Command]) -> u32 {
     let stops = stops(first);
-    let others = Command::ALL.iter().flat_map(|&second| stops.iter().map(move |&at| (at, second)));
+    let seconds = if chosen.contains(&first) { Command::ALL } else { chosen };
+    let others = seconds.iter().flat_map(|&second| stops.iter().map(move |&at| (at, second)));
     interleave_all(first, others).await
 }
 
 #[tokio::test]
 #[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
-    let count = on_each(interleave_whole).await;
-    assert_eq!(count, totals().interleavings);
-    tell_verdict("interleavings", &format!("{count} interleavings of {} commands; no error, and no broken invariant", Command::ALL.len()));
+    let chosen = Command::chosen();
+    let count = on_each(Command::ALL, async |first| interleave_whole(first, &chosen).await).await;
+    assert_eq!(count, totals(&chosen).interleavings);
+    tell_verdict("interleavings", &format!("{count} interleavings of {} commands; no error, and no broken invariant", chosen.len()));
 }

@@ -75,11 +75,12 @@ async fn sweep_whole(command: Command) -> u32 {
 #[tokio::test]
 #[ignore = "long: `make sweeps`"]
 async fn at_every_point() {
-    let deaths = on_each(sweep_whole).await;
-    assert_eq!(deaths, totals().deaths);
+    let chosen = Command::chosen();
+    let deaths = on_each(&chosen, sweep_whole).await;
+    assert_eq!(deaths, totals(&chosen).deaths);
     tell_verdict(
         "deaths",
-        &format!("{deaths} processes killed during {} commands; each command took effect completely or not at all", Command::ALL.len()),
+        &format!("{deaths} processes killed during {} commands; each command took effect completely or not at all", chosen.len()),
     );
 }
 
