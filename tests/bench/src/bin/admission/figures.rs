@@ -1,4 +1,4 @@
-//! The comparisons of a run. The page shows their results, and the JSON file also has their goals.
+//! The comparisons of a run.
 
 use muster_bench::numbers::{Spread, rounded, short};
 use muster_bench::report::Table;
@@ -15,7 +15,6 @@ pub struct Landing {
     name: String,
     median_s: f64,
     pipeline_s: f64,
-    goal_s: f64,
 }
 
 /// A value of a cell, and how it is compared with that of the baseline.
@@ -44,7 +43,6 @@ struct Figure {
     /// Modes, delays and numbers of callers.
     cells: (&'static [Mode], &'static [u64], &'static [usize]),
     baseline: Mode,
-    goal: Option<f64>,
 }
 
 const FIGURES: [Figure; 9] = [
@@ -53,63 +51,39 @@ const FIGURES: [Figure; 9] = [
         measure: SERVER,
         cells: (&[One], &[0], &[1]),
         baseline: Plain,
-        goal: None,
     },
     Figure {
         name: "grants/s at 1 ms a trip, one request a process, 1 to 20 callers, against the release",
         measure: RATE,
         cells: (&[Each], &[1], &[1, 2, 8, 20]),
         baseline: Release,
-        goal: None,
     },
     Figure {
         name: "grants/s, one request a process, any number of callers, against plain",
         measure: RATE,
         cells: (&[Each], &DELAYS, &CALLERS),
         baseline: Plain,
-        goal: None,
     },
     Figure {
         name: "grants/s, shared processes or one call, any number of callers, against plain",
         measure: RATE,
         cells: (&[One, Four, Batch], &DELAYS, &CALLERS),
         baseline: Plain,
-        goal: None,
     },
-    Figure {
-        name: "grants/s, one process, 128 callers, against plain",
-        measure: RATE,
-        cells: (&[One], &[0], &[128]),
-        baseline: Plain,
-        goal: Some(9.0),
-    },
-    Figure {
-        name: "P95 in ms, one process, 128 callers, against plain",
-        measure: P95,
-        cells: (&[One], &[0], &[128]),
-        baseline: Plain,
-        goal: None,
-    },
-    Figure {
-        name: "grants/s, four processes, 128 callers, against plain",
-        measure: RATE,
-        cells: (&[Four], &[0], &[128]),
-        baseline: Plain,
-        goal: None,
-    },
+    Figure { name: "grants/s, one process, 128 callers, against plain", measure: RATE, cells: (&[One], &[0], &[128]), baseline: Plain },
+    Figure { name: "P95 in ms, one process, 128 callers, against plain", measure: P95, cells: (&[One], &[0], &[128]), baseline: Plain },
+    Figure { name: "grants/s, four processes, 128 callers, against plain", measure: RATE, cells: (&[Four], &[0], &[128]), baseline: Plain },
     Figure {
         name: "grants/s, one process, 128 callers, against one request a process",
         measure: RATE,
         cells: (&[One], &[0], &[128]),
         baseline: Each,
-        goal: None,
     },
     Figure {
         name: "grants/s, one process, 128 callers at 1 ms a trip, against plain",
         measure: RATE,
         cells: (&[One], &[1], &[128]),
         baseline: Plain,
-        goal: None,
     },
 ];
 
@@ -137,25 +111,24 @@ impl Figure {
     }
 }
 
-/// The table for the page, and one JSON entry for each figure. Without a goal, `goal` and `met` are null.
+/// The table for the page, and one JSON entry for each figure.
 pub fn of(results: &Results, landings: &[Landing]) -> (Table, Value) {
     let mut table = Table::new(["figure", "factor", "value", "baseline"]);
     let mut list = Vec::new();
-    let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64), goal: Option<f64>, better: Better| {
+    let mut entry = |name: &str, (value, baseline, ratio): (f64, f64, f64)| {
         let value = rounded(value);
         let baseline = rounded(baseline);
         let ratio = rounded(ratio);
-        let met = goal.map(|goal| if better == Better::Lower { ratio <= goal } else { ratio >= goal });
-        list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio, "goal": goal, "met": met }));
+        list.push(json!({ "name": name, "value": value, "baseline": baseline, "ratio": ratio }));
     };
     for figure in &FIGURES {
         let Some((value, baseline, ratios)) = figure.worst(results) else { continue };
         table.row([figure.name, &ratios.text(), &short(value), &short(baseline)]);
-        entry(figure.name, (value, baseline, ratios.median), figure.goal, figure.measure.better);
+        entry(figure.name, (value, baseline, ratios.median));
     }
-    for Landing { name, median_s, pipeline_s, goal_s } in landings {
+    for Landing { name, median_s, pipeline_s } in landings {
         table.row([name, &short(median_s / pipeline_s), &short(*median_s), &short(*pipeline_s)]);
-        entry(name, (*median_s, *pipeline_s, median_s / pipeline_s), Some(goal_s / pipeline_s), Better::Lower);
+        entry(name, (*median_s, *pipeline_s, median_s / pipeline_s));
     }
     (table, Value::from(list))
 }

@@ -1,51 +1,40 @@
-//! The comparisons of a run. The page shows their results, and the JSON file also has their goals.
+//! The comparisons of a run.
 
-use muster_bench::numbers::{Spread, count, rounded};
+use muster_bench::numbers::{Spread, count};
 use muster_bench::report::Table;
-use serde_json::{Value, json};
 
 use crate::mode::Mode::{self, FourProcesses, OneEach, OneProcess, Packet, Trips};
 use crate::results::{Results, less_waiting, more_tps};
 
-/// A name, the least factor to reach, and the measured factors.
-type Figure = (String, Option<f64>, Spread);
+/// A name, and the measured factors.
+type Figure = (String, Spread);
 
 fn figures(results: &Results) -> Vec<Figure> {
     let tps = |mode, clients| results.ratio(mode, Trips, clients, more_tps);
-    // The goals are the factors that TXSQL's document gives for its engine.
     let merged = [
-        ("one process, 128 clients: TPS against 4 trips", Some(24.1), tps(OneProcess, 128)),
-        ("one process, 128 clients: P95 lower than 4 trips", Some(21.4), results.ratio(OneProcess, Trips, 128, less_waiting)),
-        ("one process, 1,024 clients: TPS against 4 trips", None, tps(OneProcess, 1_024)),
-        ("4 processes, 128 clients: TPS against 4 trips", None, tps(FourProcesses, 128)),
+        ("one process, 128 clients: TPS against 4 trips", tps(OneProcess, 128)),
+        ("one process, 128 clients: P95 lower than 4 trips", results.ratio(OneProcess, Trips, 128, less_waiting)),
+        ("one process, 1,024 clients: TPS against 4 trips", tps(OneProcess, 1_024)),
+        ("4 processes, 128 clients: TPS against 4 trips", tps(FourProcesses, 128)),
     ];
-    let mut figures: Vec<Figure> = merged.into_iter().filter_map(|(name, goal, ratio)| Some((name.to_owned(), goal, ratio?))).collect();
+    let mut figures: Vec<Figure> = merged.into_iter().filter_map(|(name, ratio)| Some((name.to_owned(), ratio?))).collect();
     // Operations of different processes are not merged, so the slowest mode shows the cost without the gain.
     for clients in results.clients() {
         let measured = Mode::MERGED.into_iter().filter_map(|mode| Some((mode, tps(mode, clients)?)));
         let Some((mode, ratio)) = measured.min_by(|(_, one), (_, other)| one.median.total_cmp(&other.median)) else { continue };
-        figures.push((format!("{} at once, slowest mode ({}): TPS against 4 trips", count(clients), mode.name()), None, ratio));
+        figures.push((format!("{} at once, slowest mode ({}): TPS against 4 trips", count(clients), mode.name()), ratio));
     }
     for (mode, clients) in [(OneProcess, 128), (OneProcess, 1_024), (FourProcesses, 128), (OneEach, 128)] {
         let name = format!("{}, {} clients: TPS against 1 packet", mode.name(), count(clients));
-        figures.extend(results.ratio(mode, Packet, clients, more_tps).map(|ratio| (name, None, ratio)));
+        figures.extend(results.ratio(mode, Packet, clients, more_tps).map(|ratio| (name, ratio)));
     }
     figures
 }
 
 pub fn table(results: &Results) -> Table {
     let mut table = Table::new(["figure", "factor (min–max)"]);
-    for (name, _, ratio) in figures(results) {
+    for (name, ratio) in figures(results) {
         table.row([name, ratio.text()]);
     }
     table
-}
-
-pub fn goals(results: &Results) -> Value {
-    let entry = |(name, goal, ratio): Figure| {
-        let goal = goal?;
-        let ratio = rounded(ratio.median);
-        Some(json!({ "name": name, "ratio": ratio, "goal": goal, "met": ratio >= goal }))
-    };
-    figures(results).into_iter().filter_map(entry).collect()
 }

@@ -119,7 +119,7 @@ async fn benchmark() -> Result<()> {
     if is_whole {
         report::write("hot-row.md", &page)?;
         report::write("hot-row.svg", &chart::svg(&results))?;
-        report::write("hot-row.json", &format!("{:#}\n", json!({ "goals": figures::goals(&results), "cells": results.json() })))?;
+        report::write("hot-row.json", &format!("{:#}\n", json!({ "cells": results.json() })))?;
     }
     Ok(())
 }

@@ -13,9 +13,6 @@ use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
 use sandboxes::{AT_ONCE, Callers, Cell, Sandboxes};
 
-/// One process should admit this many times the grants of plain sandboxes.
-const GOAL: f64 = 5.0;
-
 const INTRODUCTION: &str = "\
 # Grants of one popular target on Lambda
 
@@ -107,11 +104,5 @@ fn section(callers: Callers, rounds: &[Round]) -> Option<String> {
     row("the same: `admit`", |cell| cell.admit_ms)?;
     row("the same: Runtime API", |cell| cell.driver_ms)?;
     let factor = Spread::of(rounds.iter().map(|round| round.merged.rate / round.plain.rate))?;
-    let verdict = if factor.median >= GOAL { "reaches" } else { "misses" };
-    Some(format!(
-        "## Grants by {}\n\nOne process admits **{} times** as many grants. This {verdict} the goal of {GOAL} times.\n\n{}\n",
-        callers.name(),
-        factor.text(),
-        table.text()
-    ))
+    Some(format!("## Grants by {}\n\nOne process admits **{} times** as many grants.\n\n{}\n", callers.name(), factor.text(), table.text()))
 }
