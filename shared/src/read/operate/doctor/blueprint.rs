@@ -53,7 +53,7 @@ pub const MIGRATIONS: &[&str] = &[
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 50;
+pub const VERSION: i64 = 52;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
