@@ -72,6 +72,13 @@ macro_rules! rows_of {
     };
 }
 
+const REWRITE_PARTITION: &str = sql!(
+    "/* forget.rewrite_partition */ \
+    UPDATE merge_partition SET pause_cause = IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL), \
+        pause_by = ?, pause_reason = ?, pause_checksum = {PAUSE_CHECKSUM}, version = version + 1 \
+    WHERE partition_key = ? AND version = ?"
+);
+
 pub(super) const TABLES: [Table; 15] = [
     Table {
         name: "operation",
@@ -150,12 +157,7 @@ pub(super) const TABLES: [Table; 15] = [
         first: "",
         window: window_of!("merge_partition", "partition_key"),
         find: rows_of!("merge_partition", "pause_by, pause_reason", "partition_key, version", "partition_key"),
-        rewrite: sql!(
-            "/* forget.rewrite_partition */ \
-            UPDATE merge_partition SET pause_cause = IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL), \
-                pause_by = ?, pause_reason = ?, pause_checksum = {PAUSE_CHECKSUM}, version = version + 1 \
-            WHERE partition_key = ? AND version = ?"
-        ),
+        rewrite: REWRITE_PARTITION,
     },
     Table {
         name: "binding_history",

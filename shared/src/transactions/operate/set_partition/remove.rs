@@ -76,7 +76,7 @@ const LIST_OPEN_EDITS: &str = "/* remove_partition.list_open_edits */ \
     WHERE edit.is_confirmed = 0 AND target.partition_key = ?";
 
 const LIST_COMPARISONS: &str = "/* remove_partition.list_comparisons */ \
-    SELECT operation_id FROM due_comparison FORCE INDEX (PRIMARY) WHERE operation_id > '' AND partition_key = ?";
+    SELECT operation_id FROM due_comparison FORCE INDEX (PRIMARY) WHERE partition_key = ?";
 
 const DELETE_COMPARISONS: &str =
     "/* remove_partition.delete_comparisons */ DELETE FROM due_comparison WHERE operation_id = ? AND partition_key = ?";
