@@ -101,6 +101,8 @@ async fn an_ended_access_that_was_manually_granted_again_is_adopted() {
     journey.world.admitted(revoke("cat", "core")).await;
     landed(&journey).await;
     pushed(&journey, &[(TEAM, Some("members: [cat]\n"))]).await;
+    // Otherwise the dry run would store the new commit.
+    pipeline::branch::follow_all(&journey.relay).await;
     let done = rehearsed_then_done(&journey, "adopt", json!({ "target_key": "core", "take_back": ["cat"] })).await;
     assert_eq!(done["after"], json!({ "adopted": 1 }), "{done}");
     journey.world.assert_invariants().await;
