@@ -15,6 +15,7 @@ pub mod values;
 pub mod called;
 pub mod command;
 pub mod deliveries;
+mod gates;
 mod outdated_values;
 pub mod seats;
 

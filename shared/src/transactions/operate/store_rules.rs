@@ -13,7 +13,7 @@ use crate::compat::rules_for_0_2_0;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::transactions::operate::set_partition::lock_branch;
+use crate::transactions::gates::lock_branch;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 /// Width of `rule_set.problem`, in characters.

@@ -19,7 +19,7 @@ use crate::read::partitions::Partition;
 use crate::read::recorded::READ_RECORDED_COMMAND;
 use crate::read::values::current::{CurrentRow, RowId};
 use crate::sql::sql;
-use crate::transactions::operate::set_partition::lock_branch;
+use crate::transactions::gates::lock_branch;
 use crate::transactions::outdated_values::{DELETE_VALUES, listed, read_current};
 use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 

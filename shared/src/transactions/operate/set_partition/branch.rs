@@ -4,11 +4,10 @@ use model::ids::PartitionKey;
 use model::settings::Settings;
 use serde_json::json;
 
-use super::LOCK_PARTITION;
 use crate::error::StoreError;
 use crate::packet::CHUNK;
-use crate::read::partitions::{Partition, Row, partition_from};
-use crate::read::siblings::READ_KEYS;
+use crate::read::partitions::Partition;
+use crate::transactions::gates::lock_branch;
 use crate::transactions::operate::store_rules::DELETE_OWNERS;
 use crate::tx::Tx;
 
@@ -34,21 +33,6 @@ const READ_NUMBERED_BATCHES: &str =
 const FORGET_NUMBERS: &str = "/* set_partition.forget_numbers */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch b FORCE INDEX (PRIMARY) ON b.id = j.id SET b.mr_iid = NULL, b.version = b.version + 1";
-
-/// Locks the gates of this partition and its siblings, in the order of their positions. No partition can join the branch after that.
-pub(crate) async fn lock_branch(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<Vec<Partition>, StoreError> {
-    let mut locked: Vec<Partition> = Vec::new();
-    loop {
-        let keys = tx.rows::<(PartitionKey,)>(READ_KEYS, (key,)).await?;
-        if keys.iter().map(|(key,)| key).eq(locked.iter().map(|one| &one.key)) {
-            return Ok(locked);
-        }
-        locked.clear();
-        for key in keys {
-            locked.extend(tx.first::<Row>(LOCK_PARTITION, key).await?.map(partition_from).transpose()?);
-        }
-    }
-}
 
 /// Locks and returns the other partitions on the branch of these settings.
 pub(super) async fn lock_siblings(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Settings) -> Result<Vec<Partition>, StoreError> {

@@ -23,7 +23,6 @@ use model::settings::{PartitionWish, Settings, generated_with_accesses};
 use mysql_async::Value as Column;
 use serde_json::{Value, json};
 
-pub(crate) use self::branch::lock_branch;
 use self::branch::{copy_rules, delete_rules, forget_numbers, is_another_project, is_same_branch, keep_former_projects, lock_siblings};
 pub use self::branch::{is_renamed_project, moves};
 pub use self::remove::{RemovalRefusal, RemovalStep, RemovePartition};
@@ -34,6 +33,7 @@ use crate::read::partitions::{self, Partition, Position, partition_from, select_
 use crate::read::siblings::have_one_branch;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
+use crate::transactions::gates::{LOCK_PARTITION, lock_branch};
 use crate::transactions::operate::store_rules::await_rules;
 use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse, rerun};
 
@@ -67,8 +67,6 @@ pub enum PartitionRefusal {
     #[error("it cannot be closed: {}; revoke or move its accesses, wait until its requests and batches have ended, then close it", .0.join(", "))]
     StillInUse(Vec<String>),
 }
-
-const LOCK_PARTITION: &str = select_partition!("set_partition.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE");
 
 const READ_PARTITION: &str = select_partition!("set_partition.read_written", "WHERE partition_key = ?");
 
