@@ -145,6 +145,10 @@ impl Team {
         self.read_choices(&mut run).await?;
         if run.wish == Wish::Revoke && run.id().is_some() {
             self.lift(|other| other.is_grant() && other.meets(&run));
+        } else if run.wish == Wish::Revoke && done.code == Some(DONE) {
+            // Without an access, a revoke only ends the proposal of a grant.
+            let entries: Vec<Place> = run.places().flat_map(|access| self.seen.entries_of(access)).collect();
+            self.lift(|other| other.is_grant() && other.lacks_approval() && other.places().any(|own| entries.contains(&own)));
         }
         self.seen.runs.push(run.clone());
         if run.id().is_none() {
