@@ -185,6 +185,11 @@ impl Installation {
 
     /// Moves the end of an access to now, if it has one. With a real wait, the speed of the machine would decide.
     pub async fn bring_end_forward(&self, access: Place) {
+        // An earlier role with the same end must not outlive it.
+        let earlier = "UPDATE binding STRAIGHT_JOIN operation_content granted ON granted.operation_id = binding.granted_by_operation_id \
+                       SET content = REPLACE(content, DATE_FORMAT(expires_at, '%Y-%m-%dT%T.%f'), DATE_FORMAT(NOW(6), '%Y-%m-%dT%T.%f')) \
+                       WHERE LOWER(subject_id) = ? AND target_key = ? AND expires_at IS NOT NULL";
+        self.world.sql(earlier, (access.key, access.file.stem())).await;
         let update = "UPDATE binding SET expires_at = CURRENT_TIMESTAMP(6) \
                       WHERE LOWER(subject_id) = ? AND target_key = ? AND expires_at IS NOT NULL";
         self.world.sql(update, (access.key, access.file.stem())).await;
