@@ -732,6 +732,13 @@
   replacement: "None"
   killers: [places::by_hand::the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant]
 
+- id: R-hand-later-entry
+  what: "the revoke of an unmerged grant needs its file after an entry by hand"
+  file: shared/src/read/claim/changes.rs
+  text: "!undoing.needs_file"
+  replacement: "false"
+  killers: [places::by_hand::a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away]
+
 - id: R-hand-dry-run
   what: "a dry run knows the moved files"
   file: functions/ops/src/branch.rs

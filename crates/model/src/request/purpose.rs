@@ -23,7 +23,7 @@ pub struct Purpose {
 /// How a revoke undoes its grant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Undoing {
-    /// The file of the entry must exist: the grant was merged, and the target is not closed.
+    /// The file of the entry must exist: the target is not closed, and the grant was merged or a person may have written the entry.
     pub needs_file: bool,
     /// An offboard has asked for it. So it removes what it can, and the offboard reports what cannot be read.
     pub is_offboard: bool,

@@ -7,7 +7,7 @@ use model::decide::render::{BaseFiles, Members, Rendered};
 use model::ids::{BatchId, PartitionKey};
 use model::secrets::Patterns;
 use places::Places;
-use shared::read::claim::changes::add_linked_names;
+use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
 
 use super::order::Ordered;
 use super::{EffectError, Relay, requirements};
@@ -41,6 +41,7 @@ impl Relay {
     pub async fn draft(&self, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Draft, EffectError> {
         let DraftScope { batch, partition, project, places, allowed_prefixes, secrets } = *scope;
         add_linked_names(&self.store, members).await?;
+        require_files_of_later_entries(&self.store, members).await?;
         let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));

@@ -56,6 +56,15 @@ const READ_GRANTS_IN_FORCE: &str = sql!(
         AND granted.status = {OperationStatus::Merged}"
 );
 
+/// An entry by hand of this name that is newer than a grant. The sweep's own revoke only closes the record, so it finds none.
+const FIND_LATER_ENTRY: &str = "/* changes.find_later_entry */ \
+    SELECT 1 FROM binding FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN hand_edit edit FORCE INDEX (PRIMARY) ON edit.operation_id = binding.granted_by_operation_id \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = request.target_key \
+    WHERE binding.subject_id = ? AND binding.granted_by_operation_id > ? \
+        AND request.operation_id = ? AND request.requested_by <> 'muster:expiry' AND target.closed_at IS NULL LIMIT 1";
+
 const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
     SELECT path, places FROM request_path WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%'";
 
@@ -106,6 +115,23 @@ pub async fn add_linked_names(store: &Store, members: &mut Members) -> Result<()
     let persons = persons(store, &names).await?;
     for purpose in purposes {
         purpose.other_names = persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?);
+    }
+    Ok(())
+}
+
+/// A revoke of an unmerged grant needs no file, unless the person has got an entry by hand since: it may have moved with that file.
+/// Only for members that are not rendered yet.
+pub async fn require_files_of_later_entries(store: &Store, members: &mut Members) -> Result<(), StoreError> {
+    for (operation, change) in members {
+        let Change::Revoke(RevokeChange { behind: Some(grant), undoing: Some(undoing), purpose: Some(purpose), .. }) = change else {
+            continue;
+        };
+        let names: Vec<String> = purpose.under_all_names().map(|access| access.subject).collect();
+        for name in names {
+            if !undoing.needs_file {
+                undoing.needs_file = store.first::<i64>(FIND_LATER_ENTRY, (name, &*grant, &*operation)).await?.is_some();
+            }
+        }
     }
     Ok(())
 }

@@ -223,6 +223,29 @@ async fn the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant() {
 }
 
 #[tokio::test]
+async fn a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away() {
+    for moves_first in [false, true] {
+        let journey = adopted("ben: reader").await;
+        journey.world.admitted(with_role("ann", "core", "admin")).await;
+        edit(&journey, "ann: reader, ben: reader").await;
+        let text = file(&journey, CORE);
+        let rename = [(CORE, None), (BILLING, Some(text.as_str()))];
+        if moves_first {
+            commit(&journey, &rename).await;
+        }
+        journey.world.admitted(revoke("ann", "core")).await;
+        if !moves_first {
+            commit(&journey, &rename).await;
+        }
+        finish(&journey).await;
+        assert_eq!(journey.world.count("operation WHERE code = 'entry_file_missing'").await, 1, "the move is first: {moves_first}");
+        follow_all(&journey.relay).await;
+        assert_eq!(listed(&journey).await, ["ann billing reader by dora?", "ben billing reader by dora?"]);
+        journey.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
 async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
     let journey = promoted().await;
     let text = file(&journey, CORE);
