@@ -1,6 +1,6 @@
 //! Actions that stop and continue rounds: pause, resume.
 
-use api::ops::partitions::PartitionView;
+use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
 use api::ops::{Changed, NoMore, Outcome, texts};
 use model::ids::PartitionKey;
@@ -17,6 +17,9 @@ use crate::answer::{Answered, OpsAnswer};
 use crate::audit::rewritten;
 use crate::fields::Fields;
 
+const STRICTER_STAYS: &str = "the partitions in `stricter` keep an earlier pause, which lasts longer or also stops revokes; to replace an \
+                              operator's pause, send `partition` instead of `all`";
+
 pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("pause");
     let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
@@ -26,8 +29,13 @@ pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
     }
     let spares_revokes = except.is_some();
     if is_for_all(&mut fields) {
-        let (answer, paused) = set_all(relay, &fields.checked(command)?, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
-        return Ok(answer.and(&PausedAll { paused }));
+        let (answer, paused, after) =
+            set_all(relay, &fields.checked(command)?, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
+        let differs = |pause: &PauseView| pause.except != except || pause.until.as_deref().and_then(|end| Moment::parse(end).ok()) != until;
+        let kept = after.into_iter().filter(|(name, pause)| !paused.contains(name) && pause.as_ref().is_some_and(differs));
+        let stricter: Vec<String> = kept.map(|(name, _)| name).collect();
+        let note = (!stricter.is_empty()).then(|| STRICTER_STAYS.to_owned());
+        return Ok(answer.and(&PausedAll { paused, stricter, note }));
     }
     let key = fields.needed_id("partition", PartitionKey::parse);
     let (command, key) = fields.checked(command.zip(key))?;
@@ -45,7 +53,7 @@ fn is_for_all(fields: &mut Fields) -> bool {
     is_for_all
 }
 
-/// Pauses or resumes the open partitions that need it, and also returns their names.
+/// Pauses or resumes the open partitions that need it, and also returns their names and the resulting pauses.
 ///
 /// Each partition has its own transaction and audit record. If one fails, the same order does the rest.
 async fn set_all(
@@ -53,7 +61,7 @@ async fn set_all(
     order: &Command,
     rounds: Rounds,
     is_needed: impl Fn(&Partition) -> bool,
-) -> Answered<(OpsAnswer, Vec<String>)> {
+) -> Answered<(OpsAnswer, Vec<String>, Pauses)> {
     let pause_in = |state: Value| PartitionView::deserialize(state).unwrap_or_default().paused;
     let mut before = Pauses::new();
     let mut after = Pauses::new();
@@ -70,7 +78,7 @@ async fn set_all(
                 }
                 CommandOutcome::Already { state } => is = pause_in(state),
                 outcome @ (CommandOutcome::Refused(_) | CommandOutcome::Preempted) => {
-                    return Ok((OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null)), changed));
+                    return Ok((OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null)), changed, after));
                 }
             }
         }
@@ -84,13 +92,17 @@ async fn set_all(
     } else {
         Outcome::Done
     };
-    Ok((OpsAnswer::done(&Changed { outcome, audit_id: None, before: Some(before), after: Some(after), more: NoMore {} }), changed))
+    Ok((
+        OpsAnswer::done(&Changed { outcome, audit_id: None, before: Some(before), after: Some(after.clone()), more: NoMore {} }),
+        changed,
+        after,
+    ))
 }
 
 pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("resume");
     if is_for_all(&mut fields) {
-        let (answer, resumed) = set_all(relay, &fields.checked(command)?, Rounds::ResumedUnlessFault, is_paused).await?;
+        let (answer, resumed, _) = set_all(relay, &fields.checked(command)?, Rounds::ResumedUnlessFault, is_paused).await?;
         return Ok(answer.and(&ResumedAll { resumed }));
     }
     let key = fields.needed_id("partition", PartitionKey::parse);

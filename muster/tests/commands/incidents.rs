@@ -122,6 +122,7 @@ async fn a_pause_and_a_freeze_name_what_still_runs_and_one_command_stops_all() {
     shop.expect("pause --all --dry-run -m incident", 0, "The command would pause `default`, `eu`.").await;
     shop.expect("pause --all --until 8h -m incident", 0, "Paused `default`, `eu` until ").await;
     shop.expect("pause --all --until 1h -m incident", 0, "All partitions are already paused.").await;
+    shop.expect("pause --all --until 1h --except revokes -m incident", 0, "The earlier pause of `default`, `eu`, `us` stays").await;
     let sql = "SELECT CONCAT_WS(' ', partition_key, pause_reason, pause_until IS NULL) FROM merge_partition ORDER BY partition_key";
     assert_eq!(shop.journey.world.rows::<String>(sql, ()).await, ["default incident 0", "eu incident 0", "us audit 1"]);
     assert_eq!(shop.journey.world.count("audit_record WHERE action = 'pause'").await, 3);

@@ -71,7 +71,7 @@ async fn resume_all_leaves_a_pause_that_reports_a_fault() {
         assert_eq!(command(&server, twice).await.code, Some(2), "{twice}");
     }
 
-    says(&server, "pause --all -m incident", "Paused `asia`, `default`, `eu`, `us`. `muster resume --all` ends the pause.").await;
+    says(&server, "pause --all -m incident", "Paused `asia`, `default`, `eu`, `us`. `muster resume --all -m REASON` ends the pause.").await;
     journey.world.sql("UPDATE merge_partition SET pause_by = ? WHERE partition_key = 'us'", (model::ids::Principal::muster(),)).await;
     journey.world.sql("UPDATE merge_partition SET pause_reason = 'the audit found broken: I1' WHERE partition_key = 'asia'", ()).await;
     says(&server, "resume --all --dry-run -m over", "Nothing was changed. The command would resume `default`, `eu`.").await;
@@ -81,7 +81,7 @@ async fn resume_all_leaves_a_pause_that_reports_a_fault() {
     assert_eq!(journey.world.rows::<String>(paused, ()).await, ["asia", "us"]);
     says(&server, "resume --all -m over", "No partition is paused by an operator.").await;
     let repaired = command(&server, "resume us -m repaired").await.out;
-    assert!(repaired.ends_with("\n`asia` is still paused. `muster resume --partition asia` ends that pause.\n"), "{repaired}");
+    assert!(repaired.ends_with("\n`asia` is still paused. `muster resume --partition asia -m REASON` ends that pause.\n"), "{repaired}");
 }
 
 #[tokio::test]
@@ -90,7 +90,7 @@ async fn the_commands_on_a_batch_say_what_becomes_of_its_requests() {
     journey.forge.set_pipeline(PipelinePlan::Hang);
     let server = Server::start(&journey, &[]).await;
     says(&server, "plan", "No request waits in `default`.\n").await;
-    says(&server, "pause -m look", "Paused `default`. `muster resume` ends the pause.\n").await;
+    says(&server, "pause -m look", "Paused `default`. `muster resume -m REASON` ends the pause.\n").await;
     assert_eq!(command(&server, "grant ann db").await.code, Some(0));
     let plan = "1 request waits in `default`. The partition is paused. After `muster resume`, a round would take it.\n";
     says(&server, "plan --partition default", plan).await;

@@ -132,6 +132,12 @@ pub type Pauses = BTreeMap<String, Option<PauseView>>;
 pub struct PausedAll {
     /// The partitions that this order has paused.
     pub paused: Vec<String>,
+    /// The partitions whose earlier pause stays, because it lasts longer or also stops revokes.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stricter: Vec<String>,
+    /// How to change those pauses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub note: Option<String>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -63,7 +63,7 @@ async fn pause_one(client: &Client, pause: &orders::Pause, signed: &Signed, scre
         } else if answer.outcome == Outcome::DryRun {
             String::new()
         } else {
-            format!(" `muster resume{}` ends the pause.", partition_option(name))
+            format!(" `muster resume{} -m REASON` ends the pause.", partition_option(name))
         };
         screen.say(&(result + &next));
         if let Some(pause) = present
@@ -83,10 +83,14 @@ async fn pause_all(client: &Client, pause: &orders::PauseAll, signed: &Signed, s
         let terms = terms(answer.more.paused.first().and_then(|first| answer.after.as_ref()?.get(first)?.as_ref()));
         screen.say(&result(
             answer.outcome,
-            format!("Paused {names}{terms}. `muster resume --all` ends the pause."),
+            format!("Paused {names}{terms}. `muster resume --all -m REASON` ends the pause."),
             format!("pause {names}{terms}."),
             "All partitions are already paused.".to_owned(),
         ));
+        if !answer.more.stricter.is_empty() {
+            screen.say(&format!("The earlier pause of {} stays: it lasts longer, or also stops revokes.", quoted(&answer.more.stricter)));
+            screen.say("To replace an operator's pause, repeat the command with --partition NAME instead of --all.");
+        }
     });
     Ok(answered.typed.outcome)
 }

@@ -37,7 +37,7 @@ pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
             format!("`{name}` is not paused. `muster status` shows which partitions are."),
         ));
         for other in &answer.more.still_paused {
-            screen.say(&format!("`{other}` is still paused. `muster resume{}` ends that pause.", partition_option(other)));
+            screen.say(&format!("`{other}` is still paused. `muster resume{} -m REASON` ends that pause.", partition_option(other)));
         }
         let accepted = texts(&answer.more.accepted_batches);
         if !accepted.is_empty() {
