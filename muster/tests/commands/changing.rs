@@ -143,7 +143,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["shop.yaml", "a=1", "b=2", "--was", "0"], 2, "write --was KEY=VALUE"),
         (&["shop.yaml", "a=1", "--was", "b=0"], 2, "does not set b"),
         (&["shop.yaml", "a=1", "--was", "0", "--was", "a=2"], 2, "two conditions"),
-        (&["shop.yaml", "tag", "v2"], 2, "write tag=v2"),
+        (&["shop.yaml", "tag", "v2"], 2, "write tag=VALUE"),
         (&["shop.yaml", "a=1", "a=2"], 2, "set twice"),
         (&["shop.yaml", "images[0].tag=v2"], 2, "position"),
         (&["apps/two.yaml", "tag=v2"], 2, "Write ../../apps/two.yaml for the existing one"),

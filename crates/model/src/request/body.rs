@@ -244,7 +244,7 @@ impl<'j, 'p> Fields<'j, 'p> {
         let read = serde_path_to_error::deserialize(&mut from).map_err(|why| {
             // The line and column in this error count from the start of the member, so the problem names only the path.
             let way = why.path().to_string();
-            let why = why.into_inner().to_string();
+            let why = without_sent_text(&why.into_inner().to_string());
             let field = format!("{}{name}{}", self.of, way.trim_matches('.'));
             InputError::invalid(&field, format!("{field}: {}", why.split(" at line ").next().unwrap_or_default()))
         });
@@ -254,7 +254,9 @@ impl<'j, 'p> Fields<'j, 'p> {
     fn read<T: Deserialize<'j>>(&mut self, name: &str, text: &'j RawValue, kind: &str) -> Option<T> {
         let read = serde_json::from_str(text.get()).map_err(|_| {
             let field = format!("{}{name}", self.of);
-            InputError::invalid(&field, format!("{field} is {:.40}; send {kind}", text.get()))
+            // A change can contain a secret.
+            let sent = if name == "change" { "of another type" } else { text.get() };
+            InputError::invalid(&field, format!("{field} is {sent:.40}; send {kind}"))
         });
         keep(self.problems, read)
     }
@@ -337,10 +339,19 @@ fn check_file(problems: &mut Vec<InputError>, at: usize, file: BodyFile) -> File
     FileChange { path: file.path, content, base }
 }
 
+/// An error of serde quotes a text that stands in the place of a list or an object. That text may be a secret.
+fn without_sent_text(error: &str) -> String {
+    match (error.split_once("invalid type: string "), error.rsplit_once(", expected ")) {
+        (Some((start, _)), Some((_, expected))) => format!("{start}invalid type: string, expected {expected}"),
+        _ => error.to_owned(),
+    }
+}
+
 fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<FileEdit> {
     let name = format!("change.edits[{at}]");
     let edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
-    let file = keep(problems, FileEdit::deserialize(edit).map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;
+    let file = FileEdit::deserialize(edit).map_err(|why| without_sent_text(&why.to_string()));
+    let file = keep(problems, file.map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;
     let mut own = Vec::from_iter(paths::check_path(&file.path).err());
     if action == Some(Action::Change) {
         own.extend(invisible::check_edit(&file.edit).err());

@@ -73,6 +73,9 @@ fn an_error_names_the_wrong_field_and_what_to_send() {
         (r#""approvalRef":"7""#, "approvalRef is not a member of a request"),
         (r#""action":"grant""#, "action appears twice"),
         (r#""change":{"files":[{"path":"x","content":7}]}"#, "change.files[0].content: invalid type"),
+        (r#""change":{"edits":["db.password=hunter2"]}"#, "change.edits[0]: invalid type: string, expected a map"),
+        (r#""change":{"files":["db.password=hunter2"]}"#, "change.files[0]: invalid type: string, expected"),
+        (r#""change":"db.password=hunter2""#, "change is of another type; send an object"),
         (r#""change":{"edits":[{"path":"x.yaml","add":"a","add":"b"}]}"#, "change.edits[0] has the member \"add\" twice"),
     ] {
         let all = problems_of(&format!(r#"{{"subject_id":"a","target_key":"t","action":"grant",{member}}}"#));

@@ -75,7 +75,12 @@ pub(super) fn is_secret_name(name: &str) -> bool {
         [.., before, last] => last == "secret" && is_one_of(REFERENCES, before) || before == "proxy" && name.ends_with("pass"),
         _ => false,
     };
-    !is_reference && (ENDS.split(' ').any(|end| joined.ends_with(end)) || words.last().is_some_and(|last| is_one_of(LAST_WORDS, last)))
+    !is_reference && (ENDS.split(' ').any(|end| joined.ends_with(end)) || words.last().is_some_and(|last| is_secret_word(last)))
+}
+
+/// One typing mistake in "password" counts, because a rejected request is shown, too. Shorter names are too near to other words.
+fn is_secret_word(word: &str) -> bool {
+    is_one_of(LAST_WORDS, word) || (7..=9).contains(&word.len()) && edits::distance(word, "password") == 1
 }
 
 /// Whether this member of a map says what its other members are about.

@@ -17,9 +17,11 @@ fn unset(place: &str) -> Edit {
 #[test]
 fn a_name_makes_a_value_secret_only_by_its_end() {
     let secret = r#"db.password DB_PASS MYSQL_PWD PGPASSWORD clientSecret auth.adminToken AWS_SECRET_ACCESS_KEY SECRET_KEY_BASE apiKey password2
+        db.pasword DB_PASSWROD
         password.value variable.db_password.default secrets.stripe passwords.ann a.b.stringData.url secret.data.url password.|tag
         credentials.|yaml.a values.|yaml.db.password ["env",{"name":"DB_PASSWORD"},"value"] [{"path":"/stringData/url"},"value"]"#;
     let plain = r#"secretName existingSecret auth.existingSecretKey imagePullSecret tlsSecret tokenTTL token-service token-service.image.tag
+        passport passwordless password.minLength
         token.image.tag secret.name secrets.provider external-secrets.chart passwordFile maxTokens bypass proxy_pass secretKeyRef.key
         search.data.image.tag ["images",{"name":"token"},"newTag"] ["env",{"name":"DB_PASSWORD"},"valueFrom","secretKeyRef","name"]"#;
     for (places, expected) in [(secret, true), (plain, false)] {

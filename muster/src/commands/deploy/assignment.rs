@@ -43,6 +43,17 @@ pub fn written_text(mut word: &str) -> Option<(Vec<Step>, &str)> {
     Some((at, word.strip_prefix('=')?))
 }
 
+/// The word for an error message. Its value may be a secret, and the message may reach the log of a job.
+pub fn without_value(word: &str) -> String {
+    let mut rest = word;
+    let key_end = if steps(&mut rest).is_ok() { word.len() - rest.len() } else { 0 };
+    match word[key_end..].split_once('=') {
+        Some((_, "")) => word.to_owned(),
+        Some((sign, _)) => format!("{}{sign}=…", &word[..key_end]),
+        None => "…".to_owned(),
+    }
+}
+
 fn assigned(mut rest: &str) -> Result<Value, String> {
     if take(&mut rest, ":=") {
         let raw = serde_json::from_str::<Value>(rest).and_then(|_| as_written(rest));

@@ -10,7 +10,7 @@ use model::request::{Change, FileEdit, Writes, subject};
 use model::secrets::Patterns;
 use serde_json::{Value, json};
 
-use super::assignment::{Assignment, list_edit, place, text_value, written_text};
+use super::assignment::{Assignment, list_edit, place, text_value, without_value, written_text};
 use super::location::Location;
 use super::operands::Reading;
 use super::ordered::is_ordered;
@@ -88,9 +88,11 @@ fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
         variables::check(&at, text)?;
     }
     if let Some(edit) = list_edit(word) {
-        return edit.map(Some).map_err(|why| format!("{word}: {why}"));
+        return edit.map(Some).map_err(|why| format!("{}: {why}", without_value(word)));
     }
-    Assignment::parse(word).map(|Assignment { at, value }| Some((at, Action::Set(value)))).map_err(|why| format!("{word}: {why}"))
+    Assignment::parse(word)
+        .map(|Assignment { at, value }| Some((at, Action::Set(value))))
+        .map_err(|why| format!("{}: {why}", without_value(word)))
 }
 
 /// Whether a word with `=` is a file, such as `env=prod/values.yaml`. The file may be new, or have a `#DOCUMENT`. If the command cannot see
@@ -136,18 +138,17 @@ impl Set {
                 edits.push(FileEdit { path, edit });
             }
         }
-        if let [.., key, value] = files[..]
+        if let Some((_, before_last)) = files.split_last()
             && !has_keys
-            && *key != self.file
-            && Format::of(key).is_none()
+            && let Some(key) = before_last.iter().copied().find(|word| **word != self.file && Format::of(word).is_none())
         {
-            return Err(format!("a key and its value need = between them; write {key}={value}"));
+            return Err(format!("a key and its value need = between them; write {key}=VALUE"));
         }
         if !has_keys && let Some(last) = files.last() {
             return Err(format!("no key follows {last}; write KEY=TEXT, KEY:=JSON or KEY-, and .=TEXT for a file with one value"));
         }
         for typed in &self.was {
-            expect(&mut edits, typed).map_err(|why| format!("--was {typed}: {why}"))?;
+            expect(&mut edits, typed).map_err(|why| format!("--was {}: {why}", without_value(typed)))?;
         }
         append_to_ordered_lists(&mut edits);
         Ok(edits)
@@ -182,5 +183,16 @@ fn expect(edits: &mut [FileEdit], typed: &str) -> Result<(), String> {
         None => Err(format!("the command does not set {key}; write --was KEY=VALUE with a key that it sets")),
         Some(Some(_)) => Err(format!("{key} has two conditions; give one")),
         Some(None) => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_syntax_error_names_the_key_without_its_value() {
+        for key in ["db.password:=", "env[name=PIN].value:=", "tokens[+]:=", "users[0].password=", "db..password="] {
+            let error = super::operand(&format!("{key}hunter3")).expect_err("the word is wrong");
+            assert!(error.starts_with(key) && !error.contains("hunter3"), "{error}");
+        }
     }
 }
