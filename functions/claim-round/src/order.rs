@@ -36,9 +36,9 @@ pub(super) fn read(event: Value) -> Result<Order, InputError> {
             .map_err(|why| InputError::general(format!("the follow-up names no partition: {why}; no round was run")))?;
         return Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) });
     }
-    let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event) };
+    let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event.clone()) };
     let manual = manual.map_err(|why| {
-        InputError::general(format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run"))
+        wrong_field(&event).unwrap_or_else(|| InputError::general(format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run")))
     })?;
     if manual.max_requests == Some(0) {
         return Err(InputError::invalid("max_requests", "max_requests is 0; leave it out, or give at least 1; no round was run"));
@@ -46,10 +46,29 @@ pub(super) fn read(event: Value) -> Result<Order, InputError> {
     Ok(Order { trigger: Trigger::Manual, manual, was_asked: false })
 }
 
+/// The first field that is wrong by itself.
+fn wrong_field(event: &Value) -> Option<InputError> {
+    event.as_object()?.iter().find_map(|(name, value)| {
+        let why = serde_json::from_value::<Manual>(serde_json::json!({ name: value })).err()?;
+        let name: String = name.chars().take(80).collect();
+        let sentence = format!("{name}: {why}; no round was run");
+        let is_known = ["partition", "max_requests", "requested_by", "dry_run"].contains(&name.as_str());
+        Some(if is_known { InputError::invalid(&name, sentence) } else { InputError::unknown(&name, sentence) })
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn a_mistake_in_a_round_names_its_field() {
+        for (field, code) in [("max_requests", "invalid"), ("partition", "invalid"), ("dry_run", "invalid"), ("partiton", "unknown")] {
+            let mistake = json!(read(json!({ field: "A B" })).err());
+            assert!(mistake["field"] == field && mistake["code"] == code, "{mistake}");
+        }
+    }
 
     #[test]
     fn every_payload_starts_a_round_or_is_refused() {

@@ -121,7 +121,7 @@ impl Fields {
 
     /// The size of a page.
     pub fn limit(&mut self, most: u32) -> u32 {
-        let limit = self.number("limit").unwrap_or(100);
+        let limit = self.taken("limit", &format!("a whole number from 1 to {most}"), Value::as_u64).unwrap_or(100);
         if !(1..=u64::from(most)).contains(&limit) {
             self.wrong("limit", format!("limit {limit} is outside the range 1 to {most}"));
         }

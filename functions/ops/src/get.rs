@@ -32,9 +32,9 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         edit[name] = fields.value_or_null(name).unwrap_or_default();
     }
     let path = edit["path"].clone();
-    let file = serde_json::from_value::<FileEdit>(edit).map_err(|why| match path {
+    let file = serde_json::from_value::<FileEdit>(edit.clone()).map_err(|why| match path {
         serde_json::Value::Null => InputError::missing("path", why.to_string()),
-        serde_json::Value::String(_) => InputError::general(why.to_string()),
+        serde_json::Value::String(_) => wrong_place(&edit, why.to_string()),
         _ => InputError::invalid("path", why.to_string()),
     });
     let file = file.and_then(|file| paths::check_path(&file.path).map(|()| file).map_err(|why| InputError::invalid("path", why)));
@@ -69,6 +69,23 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         Ok((_, None)) => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
         Err(error) => refused(NoValue::Unavailable, error),
     })
+}
+
+/// Finds the field that makes an edit with a path unreadable.
+fn wrong_place(edit: &Value, why: String) -> InputError {
+    let with_document = json!({ "unset": true, "at": ["key"], "document": edit["document"] });
+    if edit["at"].is_null() {
+        InputError::missing("at", why)
+    } else if serde_json::from_value::<Vec<edits::Step>>(edit["at"].clone()).is_err() {
+        InputError::invalid("at", why)
+    } else if serde_json::from_value::<edits::Edit>(with_document).is_err() {
+        InputError::invalid("document", why)
+    } else if serde_json::from_value::<Option<edits::Format>>(edit["format"].clone()).is_err() {
+        InputError::invalid("format", why)
+    } else {
+        // The fields do not fit each other.
+        InputError::general(why)
+    }
 }
 
 /// The partition of these files, or the refusal if the caller may not read one of the places.

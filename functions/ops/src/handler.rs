@@ -198,7 +198,7 @@ fn unknown(action: &str) -> OpsAnswer {
 
 fn known() -> String {
     let names: Vec<&str> = ACTIONS.iter().map(|(name, _)| *name).collect();
-    format!("the actions are {}", names.join(", "))
+    format!("the actions are {}; POST /ops also takes round", names.join(", "))
 }
 
 /// The part of an event's text that an answer repeats.

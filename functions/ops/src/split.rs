@@ -1,7 +1,7 @@
 //! `split_partition`: moves folders into a new partition on the same branch.
 
 use api::ops::partitions::Advice;
-use model::ids::PartitionKey;
+use model::ids::{InvalidId, PartitionKey};
 use model::input_error::InputError;
 use model::paths::check_path;
 use pipeline::forge::{Kind, PathQuery, ProjectRef};
@@ -22,7 +22,8 @@ pub const NOT_TESTED_TOGETHER: &str = "batches of different partitions are not t
 pub async fn split(relay: &Relay, mut fields: Fields) -> Answered {
     let command = fields.command("split_partition");
     let key = fields.needed_id("partition", PartitionKey::parse);
-    let from = fields.id("from", PartitionKey::parse).unwrap_or_else(PartitionKey::default_partition);
+    let from = fields.id("from", |name| PartitionKey::parse(name).map_err(|why| InvalidId { what: "from", ..why }));
+    let from = from.unwrap_or_else(PartitionKey::default_partition);
     let typed = fields.texts("folders").unwrap_or_default();
     let bare = |folder: &String| {
         folder.trim().trim_start_matches("./").trim_end_matches("/**").trim_end_matches("/*").trim_matches('/').to_owned()

@@ -110,6 +110,11 @@ async fn each_mistake_of_an_order_has_its_code_and_field() {
         ("log", json!({ "since": "soon" }), "invalid", "since"),
         ("link", json!({ "other_names": [""] }), "invalid", "other_names"),
         ("get", json!({}), "missing", "path"),
+        ("get", json!({ "path": "a.yaml" }), "missing", "at"),
+        ("get", json!({ "path": "a.yaml", "at": 1 }), "invalid", "at"),
+        ("get", json!({ "path": "a.yaml", "at": ["a"], "document": true }), "invalid", "document"),
+        ("get", json!({ "path": "a.yaml", "at": ["a"], "format": "x" }), "invalid", "format"),
+        ("split_partition", json!({ "from": "A B" }), "invalid", "from"),
         ("reset_sequence", json!({ "path": "../a" }), "invalid", "path"),
         ("split_partition", json!({}), "missing", "folders"),
         ("set_partition", json!({ "partition": "new" }), "missing", "project"),
@@ -141,7 +146,7 @@ async fn an_event_without_a_known_action_is_refused() {
         let answer = ask(&journey, event.clone()).await;
         assert_eq!(answer["outcome"], "refused", "{answer}");
         let problem = answer["problems"][0].as_str().expect("a problem");
-        assert!(problem.contains("set_partition") && problem.contains("status"), "the known actions are named: {problem}");
+        assert!(problem.contains("set_partition") && problem.contains("round"), "the known actions are named: {problem}");
         assert!(answer.to_string().len() < 2_000, "a hostile event is not repeated");
     }
     assert_eq!(journey.world.snapshot().await, before);
