@@ -34,7 +34,7 @@ jobs:
       - name: Install the system's tools
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends chromium debian-archive-keyring procps python3-venv
+          apt-get install --yes --no-install-recommends chromium debian-archive-keyring procps python3-venv zstd
           rustup component add clippy rustfmt
           # The checkout belongs to the runner's user, and the steps run as root.
           git config --system --add safe.directory "$GITHUB_WORKSPACE"

@@ -61,7 +61,7 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           if gh release view "$GITHUB_REF_NAME" >/dev/null; then
-            gh release upload "$GITHUB_REF_NAME" ./*.tar.gz SHA256SUMS
+            gh release upload "$GITHUB_REF_NAME" --clobber ./*.tar.gz SHA256SUMS
           else
             gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' ./*.tar.gz SHA256SUMS
           fi
