@@ -186,10 +186,10 @@ bench-kernel: ## Compare admissions with the least work of the database, and onl
 	@cargo build --quiet --profile bench-run --package muster-bench
 	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- --quick $(filter-out --quick,$(ARGS))
 
-# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md.
+# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md. BENCH_MUSTER=FILE names a ready release build.
 bench-day: ## Replay a rough and a clean day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (hours, or by parts)
-	@cargo build --quiet --bin muster
-	@DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
+	@$(if $(BENCH_MUSTER),true,[ '$(ARGS)' = --report ] || cargo build --quiet --release --bin muster)
+	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(or $(CARGO_TARGET_DIR),target)/release/muster))'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
 # FILES='250 2500' chooses other sizes. BENCH_MUSTER=FILE measures that binary instead of a new release build.
 bench-adopt: ## Time adopt, drift, offboard and a grant on a real Gitea with 2,500 and 25,000 files, and measure the server's memory

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use local::gitea::{Gitea, TARGET_BRANCH};
 use serde_json::json;
+use sha2::{Digest, Sha256};
 use tokio::task::JoinSet;
 
 use super::ci::Ci;
@@ -12,6 +13,7 @@ use super::clock::Clock;
 use super::load::{Change, Load, bad_merged_in, builds_in};
 use super::meter::Meter;
 use super::results::{Merges, Run, Way};
+use super::waits::{self, Pipeline};
 use super::{PIPELINE_S, ideal};
 use crate::large::peak_mb;
 use crate::serve::serve_with;
@@ -31,7 +33,8 @@ pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
     set_partitions(&site, load, way).await;
     let meter = Meter::before(gitea.url()).await;
     let (server, url) = serve_with(&site, SCHEDULE_S, &[("FORGE_URL", &meter.url), ("RUST_LOG", "warn")]).await;
-    let (merges, refused) = replay(&site, &meter, &url, load).await;
+    let (merges, ended, refused) = replay(&site, &meter, &url, load, way).await;
+    println!("{}", waits::slowest(&site.repository, load, way, &merges, &ended).await);
     site.world.assert_invariants().await;
     let left = builds_in(&site.repository).await;
     let failed: Vec<usize> = site.world.rows("SELECT sequence FROM operation WHERE status = 5", ()).await;
@@ -51,21 +54,35 @@ pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
     [muster, ideal::run(load, opening_s, merging_s)]
 }
 
-/// Each environment is a target. The first partition is `default`.
+/// Changes of one group share a partition. A hash of the application's name halves an environment, which needs no knowledge of the day.
+pub fn group_of(change: &Change, way: Way) -> String {
+    match way {
+        Way::ThreePartitions => change.environment.clone(),
+        Way::SixPartitions => format!("{}-{}", change.environment, Sha256::digest(&change.application)[0] % 2),
+        _ => "default".to_owned(),
+    }
+}
+
+/// With several partitions, each group is a target. The first partition is `default`.
 async fn set_partitions(site: &Site, load: &Load, way: Way) {
-    if way != Way::ThreePartitions {
+    if way == Way::Muster {
         return site.set_partition(json!({ "allowed_prefixes": ["access/", "apps/"] })).await;
     }
-    let environments: BTreeSet<&str> = load.changes.iter().map(|change| change.environment.as_str()).collect();
-    for (number, environment) in environments.into_iter().enumerate() {
-        let partition = if number == 0 { "default" } else { environment };
-        let folder = format!("apps/{environment}/");
+    let mut groups: BTreeMap<String, Vec<&Change>> = BTreeMap::new();
+    for change in &load.changes {
+        groups.entry(group_of(change, way)).or_default().push(change);
+    }
+    for (number, (group, changes)) in groups.iter().enumerate() {
+        let partition = if number == 0 { "default" } else { group.as_str() };
+        let folder = format!("apps/{group}/");
+        let mut prefixes = BTreeSet::from([folder.clone()]);
+        prefixes.extend(changes.iter().map(|change| change.path()).filter(|path| !path.starts_with(&folder)));
         let settings = json!({
             "partition": partition, "project": site.repository.project(), "target_branch": TARGET_BRANCH,
-            "path_template": format!("{folder}access/{{target_key}}/{{subject_id}}.json"), "allowed_prefixes": [folder],
+            "path_template": format!("{folder}access/{{target_key}}/{{subject_id}}.json"), "allowed_prefixes": prefixes,
         });
         site.order("set_partition", settings).await;
-        site.order("set_target", json!({ "target_key": environment, "partition": partition })).await;
+        site.order("set_target", json!({ "target_key": group, "partition": partition })).await;
     }
 }
 
@@ -76,14 +93,15 @@ async fn only_waits(site: &Site, pipelines: &VecDeque<(f64, String)>) -> bool {
     site.world.rows::<String>(heads, ()).await.iter().all(|head| pipelines.iter().any(|(_, tested)| tested == head))
 }
 
-/// Returns the merges, and the number of requests that were refused, or ended neither merged, nor FAILED, nor replaced.
-async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, usize) {
+/// Returns the merges, the pipelines, and the number of requests that were refused, or ended neither merged, nor FAILED, nor replaced.
+async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load, way: Way) -> (Merges, Vec<Pipeline>, usize) {
     let client = reqwest::Client::builder().no_proxy().build().expect("a client");
     let mut clock = Clock::start();
     let mut last_skip = Instant::now();
     let mut ci = Ci::new(load);
     let mut coming = load.changes.as_slice();
     let mut pipelines = VecDeque::new();
+    let mut ended = Vec::new();
     let mut merges = Merges::default();
     let mut refused = 0;
     let mut heads_seen = 0;
@@ -91,7 +109,7 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
     let mut rechecked_at = 0.0;
     loop {
         let (due, later) = coming.split_at(coming.partition_point(|change| change.second <= clock.now()));
-        refused += send(&client, url, due).await;
+        refused += send(&client, url, due, way).await;
         coming = later;
         if !due.is_empty() {
             tokio::time::sleep(REACTION).await;
@@ -110,8 +128,9 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
                 rechecked_at = now + RECHECK_S;
             }
         }
-        if let Some((_, head)) = pipelines.pop_front_if(|(end, _)| *end <= now) {
-            ci.check(&site.repository, &head).await;
+        if let Some((end, head)) = pipelines.pop_front_if(|(end, _)| *end <= now) {
+            let is_green = ci.check(&site.repository, &head).await;
+            ended.push(Pipeline { head, time: end - PIPELINE_S..end, is_green });
         } else if is_quiet && only_waits && now >= rechecked_at {
             let events = [coming.first().map(|change| change.second), pipelines.front().map(|(end, _)| *end)];
             let Some(next) = events.into_iter().flatten().reduce(f64::min) else { break };
@@ -122,7 +141,7 @@ async fn replay(site: &Site, meter: &Meter, url: &str, load: &Load) -> (Merges, 
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
-    (merges, refused + lost(site).await)
+    (merges, ended, refused + lost(site).await)
 }
 
 pub async fn lost(site: &Site) -> usize {
@@ -130,11 +149,12 @@ pub async fn lost(site: &Site) -> usize {
 }
 
 /// Sends the changes of different files at the same time, and those of one file in their order. Returns the number of refusals.
-pub async fn send(client: &reqwest::Client, url: &str, changes: &[Change]) -> usize {
+pub async fn send(client: &reqwest::Client, url: &str, changes: &[Change], way: Way) -> usize {
     let mut by_file: BTreeMap<String, Vec<reqwest::RequestBuilder>> = BTreeMap::new();
     for change in changes {
+        let target = if way == Way::Muster { change.environment.clone() } else { group_of(change, way) };
         let body = json!({
-            "subject_id": change.application, "target_key": change.environment, "action": "change", "sequence": change.build,
+            "subject_id": change.application, "target_key": target, "action": "change", "sequence": change.build,
             "change": { "edits": [{ "path": change.path(), "at": ["image", "tag"], "set": change.tag() }] },
         });
         let request = client.post(format!("{url}/requests")).header("idempotency-key", format!("build-{}", change.build)).json(&body);

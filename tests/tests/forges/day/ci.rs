@@ -21,7 +21,7 @@ impl Ci {
     }
 
     /// Ends the next pipeline. Returns its description if it fails.
-    pub fn failure(&mut self, bad_files: &[String]) -> Option<String> {
+    fn failure(&mut self, bad_files: &[String]) -> Option<String> {
         self.pipelines += 1;
         let happens = |what, share| self.seed.is_some_and(|seed| chance(seed, what, self.pipelines) < share);
         if !bad_files.is_empty() && happens("naming", NAMING_SHARE) {

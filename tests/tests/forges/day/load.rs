@@ -164,6 +164,13 @@ pub async fn bad_files_in(repository: &Repository, commit: &str) -> Vec<String> 
     tags_in(repository, commit).await.into_iter().filter(|(_, tag)| tag.ends_with(BAD)).map(|(path, _)| path).collect()
 }
 
+/// The changes whose tags a commit sets.
+pub async fn changes_in<'l>(repository: &Repository, commit: &str, load: &'l Load) -> Vec<&'l Change> {
+    let patch = repository.git(&["show", "--format=", commit]).await.expect("a commit");
+    let tags: BTreeSet<&str> = patch.lines().filter_map(|line| line.strip_prefix("+  tag: ")).collect();
+    load.changes.iter().filter(|change| tags.contains(change.tag().as_str())).collect()
+}
+
 /// How many bad tags the history of the target branch contains.
 pub async fn bad_merged_in(repository: &Repository) -> usize {
     let history = repository.git(&["log", "--patch", "--format=", TARGET_BRANCH]).await.expect("a history");

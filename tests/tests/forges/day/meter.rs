@@ -108,6 +108,7 @@ fn route_of(path: &str) -> String {
     match parts[..] {
         ["repos", _, _] => "repository".to_owned(),
         ["repos", _, _, "git", kind, _] => format!("git/{kind}/ID"),
+        ["repos", _, _, "issues", "comments", _] => "issues/comments/ID".to_owned(),
         ["repos", _, _, "branches", _, ..] => "branches/NAME".to_owned(),
         ["repos", _, _, "pulls", _, "muster", ..] => "pulls/BASE/HEAD".to_owned(),
         ["repos", _, _, kind, _, ref rest @ ..] => [&[kind, "ID"], rest].concat().join("/"),

@@ -15,11 +15,13 @@ mod plot;
 mod results;
 mod reviewed;
 mod single;
+mod waits;
 
 use std::path::{Path, PathBuf};
 
 use local::gitea::Gitea;
 
+use load::Kind;
 use parts::Part;
 use results::Results;
 
@@ -41,17 +43,14 @@ fn json(results: &Results) -> String {
     serde_json::to_string_pretty(results).expect("JSON") + "\n"
 }
 
-/// Writes the page and the plot. A kept part replaces its run in the last report.
-async fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBuf) {
+/// Writes the page and the plot. A kept part replaces its run in the last report. Runs of no part are dropped.
+fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBuf) {
+    let (measured, missing): (Vec<PathBuf>, Vec<PathBuf>) =
+        parts.iter().filter(|part| part.load.kind == Kind::RoughDay).map(&file_of).partition(|file| file.exists());
+    assert!(measured.is_empty() || missing.is_empty(), "the rows of the rough day are replaced together, so also measure {missing:?}");
     let found = read(&folder.join("day.json")).into_iter().chain(parts.iter().filter_map(|part| read(&file_of(part))));
     let mut results = found.reduce(Results::with).expect("no part was measured yet");
-    for part in parts {
-        let key = (part.load.kind, part.way, part.load.seed);
-        if !results.runs.iter().any(|run| run.key() == key && !run.is_calculated) {
-            let runs = Vec::from_iter(part.calculate().await);
-            results = results.clone().with(Results { runs, ..results });
-        }
-    }
+    results.runs.retain(|run| parts.iter().any(|part| part.gives(run)));
     let page = page::markdown(&results);
     write(&folder.join("day.json"), &json(&results));
     write(&folder.join("day.md"), &page);
@@ -90,7 +89,7 @@ async fn the_busy_day_and_a_burst() {
         }
     }
     if is_whole || is_report {
-        report(&if is_quick { kept.clone() } else { local::places::checkout().join("docs/benchmarks") }, &parts, file_of).await;
+        report(&if is_quick { kept.clone() } else { local::places::checkout().join("docs/benchmarks") }, &parts, file_of);
     }
     if is_whole {
         parts.iter().for_each(|part| std::fs::remove_file(file_of(part)).expect("the report contains the part now"));

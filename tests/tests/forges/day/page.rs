@@ -5,8 +5,8 @@ use std::fmt::Write;
 
 use super::ci::{FLAKY_SHARE, NAMING_SHARE};
 use super::load::{BAD_PERCENT, COPIES_WITHIN_S, Kind};
-use super::parts::SEEDS;
-use super::results::{BUSY_PER_CORE, Figure, NO_VERSION, Results, Reviews, Run, Way, time};
+use super::parts::SEED;
+use super::results::{BUSY_PER_CORE, Figure, Results, Reviews, Run, Way, time};
 use super::reviewed::{FIRST_PUSH_S, REVIEW_EVERY_S};
 
 /// Only a rough day has the last two.
@@ -26,20 +26,24 @@ const LIMITS: &str = "\
   five minutes, and once or twice a minute. It also looks after each further status of the CI. A look costs six or seven calls. Deleting the branch costs one.
   So Muster makes more forge calls than the tables show. The jobs neither poll nor delete their branches, and no table counts the calls of the CI.
 - The repository has fewer than 1,000 files and folders. In a larger one, a batch also lists each folder on the way to its files.
-- Three days are few: the P95 of a rough day depends on when its bad changes arrive. All other runs were made once.
+- Each run was made once. The P95 of the rough day depends on when its bad changes arrive, so another seed gives another P95.
+- The jobs of (d) and (e) test every build. Jobs that skip a build when a newer one waits would need fewer pipelines, and would wait less.
 - Ten times the day changes the same files as the day. Ten times as many files need a higher `max_requests`, and a forge that commits so
   many files in time ([FORGES.md](../reference/FORGES.md#limits-on-gitea)). This was not measured.
-- `muster serve` is a debug build. Gitea uses SQLite, and all programs run on one machine.
+- Gitea uses SQLite, and all programs run on one machine.
 
 ## Run it
 
 `make bench-day` measures all parts, which takes hours on two cores. It keeps each part in `.muster/day` until the end, and continues there after
 an interruption. `ARGS` can have:
 
-- names of parts, or their beginnings: `rough-three-1`, `rough-one`, `rough-pulls`, `rough-runners`, `reviewed`, `clean-muster`, `clean`, `burst`, `tenfold`.
+- names of parts, or their beginnings: `rough-three`, `rough-six`, `rough-pulls`, `rough-runners`, `reviewed`, `clean-muster`, `clean`, `burst`, `tenfold`.
   It measures only these. Several such commands can run at once.
 - `--report`: writes this page and the plot. It takes the kept parts, and the other runs from `day.json`.
+  The four parts of the rough day are only replaced together.
 - `--quick`: a trial with five changes, which writes only into `.muster`.
+
+The command makes a release build of `muster`. `BENCH_MUSTER=FILE` names a ready release build of the same version.
 ";
 
 pub fn markdown(results: &Results) -> String {
@@ -49,7 +53,7 @@ pub fn markdown(results: &Results) -> String {
 `make bench-day` writes this page, [day.json](day.json) and the plot. Each change sets the image tag in one file of a protected branch on a real
 Gitea {}. A pipeline takes {}.
 
-Each row of Muster names the version that it shows. The rows with a dash do not use Muster.
+Each row of Muster names the version that it shows. It is a release build, unless the row says *debug*. The rows with a dash do not use Muster.
 Rows of different versions were measured at different times, and the machines can differ.
 
 ![Pipelines, time to merge and old values, for Muster and for one pull request for each change](day.svg)
@@ -84,15 +88,10 @@ fn table(results: &Results, load: Kind) -> String {
     let headings: Vec<&str> = counts.iter().map(|(heading, _)| *heading).collect();
     let mut table = format!("| | version | pipelines | forge calls | median time to merge | P95 | longest | {} |\n", headings.join(" | "));
     let _ = writeln!(table, "|---|---|{}", "--:|".repeat(5 + counts.len()));
-    for way in results.ways(load) {
-        let mean = |figure: Figure| results.mean(load, way, figure).expect("the way has a run");
-        let pipelines = mean(|run| run.pipelines as f64);
-        let calls = mean(|run| run.forge_calls as f64);
-        let times = [mean(|run| run.median_s), mean(|run| run.p95_s), mean(|run| run.longest_s)].map(time).join(" | ");
-        let sums: Vec<String> = counts.iter().map(|(_, figure)| results.runs_of(load, way).map(figure).sum::<f64>().to_string()).collect();
-        let versions = results.versions(load, way);
-        let _ =
-            writeln!(table, "| {} | {versions} | {pipelines:.0} | {calls:.0} | {times} | {} |", results.name(load, way), sums.join(" | "));
+    for run in results.runs_of(load) {
+        let times = [run.median_s, run.p95_s, run.longest_s].map(time).join(" | ");
+        let cells = counts.iter().map(|(_, figure)| figure(run).to_string()).collect::<Vec<_>>().join(" | ");
+        let _ = writeln!(table, "| {} | {} | {} | {} | {times} | {cells} |", run.way.name(), run.build(), run.pipelines, run.forge_calls);
     }
     table
 }
@@ -100,26 +99,9 @@ fn table(results: &Results, load: Kind) -> String {
 fn notes(results: &Results, load: Kind) -> String {
     let mut text = String::new();
     if load == Kind::RoughDay {
-        text += "\nThe last four columns are sums over the simulated days, and the others are means. Each seed gives one day:\n\n";
-        text += "| | version | seed | pipelines | median | P95 |\n|---|---|--:|--:|--:|--:|\n";
-        for run in results.runs.iter().filter(|run| run.load == load) {
-            let name = if run.is_calculated { format!("{}, calculated", run.way.name(load)) } else { run.way.name(load).to_owned() };
-            let median = time(run.median_s);
-            let p95 = time(run.p95_s);
-            let version = run.version.as_deref().unwrap_or(NO_VERSION);
-            let _ = writeln!(text, "| {name} | {version} | {} | {} | {median} | {p95} |", run.seed.unwrap_or_default(), run.pipelines);
-        }
-        for way in [Way::ThreePartitions, Way::Muster].into_iter().filter(|way| results.runs_of(load, *way).count() < SEEDS.len()) {
-            let _ = writeln!(
-                text,
-                "\n**{}: only {} of {} days were measured.**",
-                way.name(load),
-                results.runs_of(load, way).count(),
-                SEEDS.len()
-            );
-        }
+        let _ = writeln!(text, "\nAll rows were measured on Gitea with one seed, {SEED}. So they have the same bad changes.");
     }
-    if let Some(run) = results.runs_of(load, Way::Muster).next()
+    if let Some(run) = results.run(load, Way::Muster)
         && let Some(Reviews { approvals, without_merge, operator_actions }) = run.reviews
     {
         let changes_per_approval = run.changes as f64 / approvals as f64;
@@ -130,7 +112,7 @@ fn notes(results: &Results, load: Kind) -> String {
         );
     }
     if load == Kind::TenfoldDay
-        && let Some(peak_mb) = results.runs_of(load, Way::Muster).find_map(|run| run.peak_mb)
+        && let Some(peak_mb) = results.run(load, Way::Muster).and_then(|run| run.peak_mb)
     {
         let _ = writeln!(text, "`muster serve` used at most {peak_mb} MB of memory.");
     }
@@ -142,12 +124,12 @@ fn routes(results: &Results) -> String {
     let columns = [(Kind::Day, Way::Muster), (Kind::RoughDay, Way::ThreePartitions)];
     let mut rows: BTreeMap<&str, [f64; 2]> = BTreeMap::new();
     for (column, (load, way)) in columns.into_iter().enumerate() {
-        let batches: usize = results.runs_of(load, way).map(|run| run.pipelines).sum();
-        for (route, calls) in results.runs_of(load, way).flat_map(|run| &run.routes) {
-            rows.entry(route).or_default()[column] += *calls as f64 / batches as f64;
+        let Some(run) = results.run(load, way) else { continue };
+        for (route, calls) in &run.routes {
+            rows.entry(route).or_default()[column] += *calls as f64 / run.pipelines as f64;
         }
     }
-    let [of_clean, of_rough] = columns.map(|(load, way)| results.versions(load, way));
+    let [of_clean, of_rough] = columns.map(|(load, way)| results.run(load, way).map(Run::build).unwrap_or_default());
     let mut text = "\n## Forge calls for each batch\n\n".to_owned();
     let _ = writeln!(text, "| route | clean day ({of_clean}) | rough day, three partitions ({of_rough}) |\n|---|--:|--:|");
     for (route, [clean, rough]) in rows.into_iter().filter(|(_, calls)| calls.iter().any(|calls| *calls >= 0.05)) {
@@ -169,14 +151,13 @@ fn machine(results: &Results) -> String {
         );
     }
     for run in overloaded {
-        let seed = run.seed.map(|seed| format!(", seed {seed}")).unwrap_or_default();
-        let _ = write!(text, "\n- {}: {}{seed}", run.load.name(), run.way.name(run.load));
+        let _ = write!(text, "\n- {}: {}", run.load.name(), run.way.name());
     }
     text
 }
 
 fn method(results: &Results) -> String {
-    let forge_s = results.runs_of(Kind::Day, Way::Ideal).find_map(|run| run.forge_s);
+    let forge_s = results.run(Kind::Day, Way::Ideal).and_then(|run| run.forge_s);
     format!(
         "## Method
 
@@ -197,7 +178,9 @@ for the next change. All other time counts in full: every call of Gitea and of M
 The time to merge is that of the good changes. It ends when the target branch has the change's value, or a newer one. A file is left with an old
 value if Git does not show its newest good tag at the end.
 
-- **Muster** is `muster serve` with its default settings, MySQL and Gitea's webhooks. It has one partition, or one for each of the three environments.
+- **Muster** is `muster serve` with its default settings, MySQL and Gitea's webhooks. It has one partition, unless the row names more.
+  With three, each environment has one. With six, a hash of the application's name divides each environment in two.
+  A partition has one open pull request at a time, so it needs one runner.
   Each job sends one request with its build number as `sequence`, and does not repeat it. A request also counts as refused if it ends neither
   merged, nor FAILED, nor replaced by a newer one.
 - **(a)** merges only branches that are up to date. A job makes its branch when its turn comes, so it needs no rebase and only one pipeline.
@@ -207,7 +190,7 @@ value if Git does not show its newest good tag at the end.
 - **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a
   commit, a pull request and a merge in Muster's run{forge_s}.
 - **(d)** is a more careful (b), with any number of runners. A job waits for the earlier job of its file, so it has no conflict and leaves no old
-  value. It runs a failed pipeline once more. **(e)** is (d) with six runners. A *calculated* run simulates these jobs without Gitea: each call takes no time.
+  value. It runs a failed pipeline once more. **(e)** is (d) with six runners. A job frees its runner before it merges.
 
 {}
 ",

@@ -9,7 +9,8 @@ use super::load::{Kind, Load};
 use super::results::{Results, Run, Way};
 use super::{batched, reviewed, single};
 
-pub const SEEDS: [u64; 3] = [1, 2, 3];
+/// It chooses the bad changes and the random failures of the rough day.
+pub const SEED: u64 = 1;
 const BURST: usize = 100;
 const QUICK_BURST: usize = 3;
 const QUICK_DAY: usize = 5;
@@ -29,10 +30,8 @@ pub fn all(is_quick: bool) -> Vec<Part> {
     for (way_name, way) in [("muster", Way::Muster), ("in-turn", Way::InTurn), ("parallel", Way::InParallel)] {
         parts.extend([("burst", &burst), ("clean", &day)].map(|(name, load)| part(format!("{name}-{way_name}"), load, way)));
     }
-    for seed in &SEEDS[..if is_quick { 1 } else { SEEDS.len() }] {
-        let ways = [("three", Way::ThreePartitions), ("one", Way::Muster), ("pulls", Way::InOrder), ("runners", Way::SixRunners)];
-        parts.extend(ways.map(|(name, way)| part(format!("rough-{name}-{seed}"), &day.rough(*seed), way)));
-    }
+    let ways = [("three", Way::ThreePartitions), ("six", Way::SixPartitions), ("pulls", Way::InOrder), ("runners", Way::SixRunners)];
+    parts.extend(ways.map(|(name, way)| part(format!("rough-{name}"), &day.rough(SEED), way)));
     parts
 }
 
@@ -60,34 +59,23 @@ impl Part {
         match self.way {
             Way::InTurn => vec![single::in_turn(gitea, &self.load).await],
             Way::InParallel => vec![single::in_parallel(gitea, &self.load).await],
-            Way::InOrder | Way::SixRunners => vec![single::in_order(Some(gitea), &self.load, self.way).await],
+            Way::InOrder | Way::SixRunners => vec![single::in_order(gitea, &self.load, self.way).await],
             Way::Muster if self.load.kind == Kind::ReviewedDay => vec![reviewed::run(gitea, &self.load).await],
-            Way::Muster | Way::ThreePartitions | Way::Ideal => {
+            Way::Muster | Way::ThreePartitions | Way::SixPartitions | Way::Ideal => {
                 let [muster, ideal] = batched::run(gitea, &self.load, self.way).await;
                 if self.load.kind == Kind::RoughDay { vec![muster] } else { vec![muster, ideal] }
             }
         }
     }
 
-    /// The pull requests of a rough day with a forge that takes no time. The report uses this until the part is measured.
-    pub async fn calculate(&self) -> Option<Run> {
-        if matches!(self.way, Way::InOrder | Way::SixRunners) { Some(single::in_order(None, &self.load, self.way).await) } else { None }
+    /// Whether this part measures the run. The ideal batcher is calculated from Muster's run.
+    pub fn gives(&self, run: &Run) -> bool {
+        let way = if run.way == Way::Ideal { Way::Muster } else { run.way };
+        (run.load, way, run.seed) == (self.load.kind, self.way, self.load.seed)
     }
 }
 
 /// The processes that wanted a core, as an average of the last minute. Only Linux shows it.
 fn machine_load() -> Option<f64> {
     std::fs::read_to_string("/proc/loadavg").ok()?.split_whitespace().next()?.parse().ok()
-}
-
-#[tokio::test]
-async fn pull_requests_on_a_rough_day_repeat_failed_pipelines_and_wait_for_few_runners() {
-    for seed in SEEDS {
-        let day = Load::day(usize::MAX).rough(seed);
-        assert_eq!(day.changes.iter().filter(|change| change.is_bad).count(), 6);
-        let any = single::in_order(None, &day, Way::InOrder).await;
-        let six = single::in_order(None, &day, Way::SixRunners).await;
-        assert!((301..320).contains(&any.pipelines), "{any:?}");
-        assert!(any.median_s < 310.0 && six.median_s > 2.0 * any.median_s, "{any:?} {six:?}");
-    }
 }

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use super::ci::FLAKY_SHARE;
 use super::load::{BAD_PERCENT, Kind};
-use super::results::{Figure, Results, Way, tenths, time};
+use super::results::{Figure, Results, Run, Way, tenths, time};
 
 const WIDTH: f64 = 960.0;
 const TEXT: &str = "#7d8590";
@@ -28,7 +28,7 @@ const COLUMNS: [Column; 4] = [
 
 fn colour(way: Way) -> &'static str {
     match way {
-        Way::Muster | Way::ThreePartitions => "#2f81f7",
+        Way::Muster | Way::ThreePartitions | Way::SixPartitions => "#2f81f7",
         Way::InTurn | Way::SixRunners => "#d9622b",
         Way::InParallel | Way::InOrder => "#b08d3c",
         Way::Ideal => "#8b949e",
@@ -59,28 +59,28 @@ pub fn svg(results: &Results) -> String {
 
 /// Returns the panel's lower edge.
 fn panel(svg: &mut String, results: &Results, load: Kind, top: f64, title: &str) -> f64 {
-    let ways = results.ways(load);
+    let runs: Vec<&Run> = results.runs_of(load).collect();
     let baseline = |row: usize| top + 74.0 + ROW * row as f64;
     let emphasis = |way: Way| if way.is_muster() { format!(" font-weight=\"600\" fill=\"{}\"", colour(way)) } else { String::new() };
     let _ = writeln!(svg, "<text x=\"10\" y=\"{}\" font-size=\"16\" font-weight=\"600\">{title}</text>", top + 24.0);
-    for (row, way) in ways.iter().enumerate() {
-        let versions = if way.is_muster() { format!(" ({})", results.versions(load, *way)) } else { String::new() };
-        let _ = writeln!(svg, "<text x=\"10\" y=\"{}\"{}>{}{versions}</text>", baseline(row), emphasis(*way), results.name(load, *way));
+    for (row, run) in runs.iter().enumerate() {
+        let build = if run.way.is_muster() { format!(" ({})", run.build()) } else { String::new() };
+        let _ = writeln!(svg, "<text x=\"10\" y=\"{}\"{}>{}{build}</text>", baseline(row), emphasis(run.way), run.way.name());
     }
     for (column, (heading, figure, label)) in COLUMNS.into_iter().enumerate() {
-        let value = |way: &Way| results.mean(load, *way, figure).expect("the way has a run");
         let left = LEFT + COLUMN * column as f64;
-        let largest = ways.iter().map(value).fold(1.0, f64::max);
+        let largest = runs.iter().copied().map(figure).fold(1.0, f64::max);
         let _ = writeln!(svg, "<text x=\"{left}\" y=\"{}\">{heading}</text>", top + 48.0);
-        let _ = writeln!(svg, "<path d=\"M{left} {}v{}\" stroke=\"{TEXT}\" stroke-opacity=\"0.4\"/>", top + 56.0, ROW * ways.len() as f64);
-        for (row, way) in ways.iter().enumerate() {
+        let _ = writeln!(svg, "<path d=\"M{left} {}v{}\" stroke=\"{TEXT}\" stroke-opacity=\"0.4\"/>", top + 56.0, ROW * runs.len() as f64);
+        for (row, run) in runs.iter().enumerate() {
             let y = baseline(row);
-            let width = BAR_MAX * value(way) / largest;
-            let _ = writeln!(svg, "<rect x=\"{left}\" y=\"{}\" width=\"{width:.1}\" height=\"17\" fill=\"{}\"/>", y - 13.0, colour(*way));
-            let _ = writeln!(svg, "<text x=\"{:.1}\" y=\"{y}\"{}>{}</text>", left + width + 6.0, emphasis(*way), label(value(way)));
+            let width = BAR_MAX * figure(run) / largest;
+            let _ =
+                writeln!(svg, "<rect x=\"{left}\" y=\"{}\" width=\"{width:.1}\" height=\"17\" fill=\"{}\"/>", y - 13.0, colour(run.way));
+            let _ = writeln!(svg, "<text x=\"{:.1}\" y=\"{y}\"{}>{}</text>", left + width + 6.0, emphasis(run.way), label(figure(run)));
         }
     }
-    let mut y = baseline(ways.len());
+    let mut y = baseline(runs.len());
     for sentence in results.comparisons(load) {
         let _ = writeln!(svg, "<text x=\"10\" y=\"{y}\" font-style=\"italic\">{sentence}</text>");
         y += NOTE;

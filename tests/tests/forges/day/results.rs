@@ -11,7 +11,7 @@ use super::load::{Builds, Change, Kind, Load};
 pub const BUSY_PER_CORE: f64 = 2.0;
 
 /// The version in a row without Muster.
-pub const NO_VERSION: &str = "—";
+const NO_VERSION: &str = "—";
 
 pub type Figure = fn(&Run) -> f64;
 
@@ -19,6 +19,7 @@ pub type Figure = fn(&Run) -> f64;
 #[serde(rename_all = "snake_case")]
 pub enum Way {
     ThreePartitions,
+    SixPartitions,
     Muster,
     InTurn,
     InParallel,
@@ -29,19 +30,19 @@ pub enum Way {
 
 impl Way {
     pub fn is_muster(self) -> bool {
-        matches!(self, Self::ThreePartitions | Self::Muster)
+        matches!(self, Self::ThreePartitions | Self::SixPartitions | Self::Muster)
     }
 
-    pub fn name(self, load: Kind) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::ThreePartitions => "Muster, three partitions",
-            Self::Muster if load == Kind::RoughDay => "Muster, one partition",
+            Self::SixPartitions => "Muster, six partitions",
             Self::Muster => "Muster",
             Self::InTurn => "(a) pull requests in turn",
             Self::InParallel => "(b) pull requests in parallel",
             Self::Ideal => "(c) ideal batcher, calculated",
             Self::InOrder => "(d) pull requests, any runners",
-            Self::SixRunners => "(e) pull requests, 6 runners",
+            Self::SixRunners => "(e) pull requests, six runners",
         }
     }
 }
@@ -55,13 +56,8 @@ impl Merges {
         self.0.entry(path).or_default().push((build, second));
     }
 
-    /// The last build of each file.
-    pub fn last(&self) -> Builds {
-        self.0.iter().filter_map(|(path, builds)| Some((path.clone(), builds.last()?.0))).collect()
-    }
-
     /// The first time at which the branch had this build or a newer one.
-    fn time_of(&self, change: &Change) -> Option<f64> {
+    pub fn time_of(&self, change: &Change) -> Option<f64> {
         self.0.get(&change.path())?.iter().find(|(build, _)| *build >= change.build).map(|(_, second)| *second)
     }
 }
@@ -75,9 +71,9 @@ pub struct Run {
     /// Only for Muster: the version that was measured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// It ran without Gitea.
-    #[serde(default)]
-    pub is_calculated: bool,
+    /// Only for Muster: it was a release build.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_release: bool,
     pub changes: usize,
     pub files: usize,
     pub pipelines: usize,
@@ -127,7 +123,7 @@ impl Run {
     /// `left` is the target branch at the end.
     pub fn new(load: &Load, way: Way, pipelines: usize, forge_calls: usize, merges: &Merges, left: &Builds) -> Self {
         let mut waits: Vec<f64> = load.good().filter_map(|change| Some(merges.time_of(change)? - change.second)).collect();
-        assert!(!waits.is_empty(), "{} has merged nothing", way.name(load.kind));
+        assert!(!waits.is_empty(), "{} has merged nothing", way.name());
         waits.sort_by(f64::total_cmp);
         let percentile = |percent: usize| tenths(waits[(waits.len() * percent).div_ceil(100) - 1]);
         let newest = load.newest();
@@ -136,7 +132,7 @@ impl Run {
             way,
             seed: load.seed,
             version: way.is_muster().then(|| env!("CARGO_PKG_VERSION").to_owned()),
-            is_calculated: false,
+            is_release: way.is_muster() && local::environment::variable("BENCH_MUSTER").is_some(),
             changes: load.changes.len(),
             files: load.changes.iter().map(Change::path).collect::<BTreeSet<_>>().len(),
             pipelines,
@@ -155,6 +151,15 @@ impl Run {
             peak_mb: None,
             forge_s: None,
             reviews: None,
+        }
+    }
+
+    /// The version of Muster, with a mark for a debug build.
+    pub fn build(&self) -> String {
+        match &self.version {
+            Some(version) if self.is_release => version.clone(),
+            Some(version) => format!("{version}, debug"),
+            None => NO_VERSION.to_owned(),
         }
     }
 
@@ -183,31 +188,16 @@ impl Results {
         Self { runs: runs.into_values().collect(), ..newer }
     }
 
-    pub fn runs_of(&self, load: Kind, way: Way) -> impl Iterator<Item = &Run> {
-        self.runs.iter().filter(move |run| run.load == load && run.way == way)
+    pub fn runs_of(&self, load: Kind) -> impl Iterator<Item = &Run> {
+        self.runs.iter().filter(move |run| run.load == load)
     }
 
-    pub fn ways(&self, load: Kind) -> BTreeSet<Way> {
-        self.runs.iter().filter(|run| run.load == load).map(|run| run.way).collect()
+    pub fn run(&self, load: Kind, way: Way) -> Option<&Run> {
+        self.runs_of(load).find(|run| run.way == way)
     }
 
-    pub fn mean(&self, load: Kind, way: Way, figure: Figure) -> Option<f64> {
-        let days = self.runs_of(load, way).count();
-        (days > 0).then(|| self.runs_of(load, way).map(figure).sum::<f64>() / days as f64)
-    }
-
-    pub fn name(&self, load: Kind, way: Way) -> String {
-        match self.runs_of(load, way).filter(|run| run.is_calculated).count() {
-            0 => way.name(load).to_owned(),
-            days if days == self.runs_of(load, way).count() => format!("{}, calculated", way.name(load)),
-            _ => format!("{}, partly calculated", way.name(load)),
-        }
-    }
-
-    /// The versions of Muster in these runs, which differ if only some seeds were measured again.
-    pub fn versions(&self, load: Kind, way: Way) -> String {
-        let versions: BTreeSet<&str> = self.runs_of(load, way).filter_map(|run| run.version.as_deref()).collect();
-        if versions.is_empty() { NO_VERSION.to_owned() } else { Vec::from_iter(versions).join(", ") }
+    pub fn ratio(&self, load: Kind, way: Way, baseline: Way, figure: Figure) -> Option<f64> {
+        Some(figure(self.run(load, way)?) / figure(self.run(load, baseline)?))
     }
 
     pub fn is_too_busy(&self, run: &Run) -> bool {
@@ -216,9 +206,8 @@ impl Results {
 
     /// For each way with parallel pull requests, a sentence that says where it is faster than Muster.
     pub fn comparisons(&self, load: Kind) -> Vec<String> {
-        let (own, of_own) = if load == Kind::RoughDay { (Way::ThreePartitions, "three partitions") } else { (Way::Muster, "Muster") };
-        let sentence = |(way, who): (Way, &str)| {
-            let ratio = |figure: Figure| Some(self.mean(load, way, figure)? / self.mean(load, own, figure)?);
+        let sentence = |(way, who, own, of_own): (Way, &str, Way, &str)| {
+            let ratio = |figure: Figure| self.ratio(load, way, own, figure);
             let speed = match (ratio(|run| run.median_s)? < 1.0, ratio(|run| run.p95_s)? < 1.0) {
                 (true, true) => format!("faster than {of_own} at the median and at the P95"),
                 (true, false) => format!("faster than {of_own} at the median, but not at the P95"),
@@ -228,9 +217,9 @@ impl Results {
             Some(format!("{who} are {speed}. They run {:.1} times as many pipelines.", ratio(|run| run.pipelines as f64)?))
         };
         let others = [
-            (Way::InParallel, "Parallel pull requests"),
-            (Way::InOrder, "Pull requests with any number of runners"),
-            (Way::SixRunners, "Pull requests with six runners"),
+            (Way::InParallel, "Parallel pull requests", Way::Muster, "Muster"),
+            (Way::InOrder, "Pull requests with any number of runners", Way::ThreePartitions, "three partitions"),
+            (Way::SixRunners, "Pull requests with six runners", Way::SixPartitions, "six partitions"),
         ];
         others.into_iter().filter_map(sentence).collect()
     }

@@ -74,7 +74,7 @@ pub async fn run(gitea: &Gitea, load: &Load) -> Run {
     let mut rechecked_at = 0.0;
     loop {
         let (due, later) = coming.split_at(coming.partition_point(|change| change.second <= clock.now()));
-        refused += send(&client, &url, due).await;
+        refused += send(&client, &url, due, Way::Muster).await;
         coming = later;
         if !due.is_empty() {
             tokio::time::sleep(REACTION).await;

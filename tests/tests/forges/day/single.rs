@@ -16,13 +16,13 @@ use crate::site::until;
 
 /// (a) The target branch takes only branches that are up to date. So the next change starts when the one before it is merged.
 pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(Some(gitea), load, Outdated::Refused).await;
+    let mut jobs = Jobs::new(gitea, load, Outdated::Refused).await;
     for change in &load.changes {
         jobs.clock.skip_to(change.second);
         let blob = jobs.blob(change).await;
         let branch = jobs.push(change, blob).await;
         let pull = jobs.open(&branch).await;
-        assert!(jobs.passes(change, &branch).await);
+        assert!(jobs.passes(&branch).await);
         jobs.merge(change, pull).await;
     }
     jobs.run(load, Way::InTurn).await
@@ -30,7 +30,7 @@ pub async fn in_turn(gitea: &Gitea, load: &Load) -> Run {
 
 /// (b) Each change starts its pipeline at once. If its file has changed when the pipeline ends, the job starts again with its own value.
 pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
-    let mut jobs = Jobs::new(Some(gitea), load, Outdated::Merged).await;
+    let mut jobs = Jobs::new(gitea, load, Outdated::Merged).await;
     let mut coming = load.changes.iter().peekable();
     let mut running = VecDeque::<(&Change, Branch)>::new();
     loop {
@@ -42,7 +42,7 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
             continue;
         }
         let Some((change, branch)) = running.pop_front() else { break };
-        assert!(jobs.passes(change, &branch).await);
+        assert!(jobs.passes(&branch).await);
         let blob = jobs.blob(change).await;
         if blob == branch.old_blob {
             // Gitea checks all open pull requests again after each merge. Opening it only now saves that work.
@@ -56,19 +56,30 @@ pub async fn in_parallel(gitea: &Gitea, load: &Load) -> Run {
 }
 
 /// (d), (e) A job starts when it has a runner, and the earlier job of its file has ended. It runs a failed pipeline once more.
-pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
+pub async fn in_order(gitea: &Gitea, load: &Load, way: Way) -> Run {
     let runners = if way == Way::SixRunners { 6 } else { usize::MAX };
     let mut jobs = Jobs::new(gitea, load, Outdated::Merged).await;
     let mut coming = load.changes.iter().peekable();
     let mut waiting = Vec::<&Change>::new();
     let mut good_failed = 0;
     let mut running = VecDeque::<(&Change, Branch, Attempt)>::new();
+    // This job has freed its runner, but not yet its file. So the next pipeline does not wait for a merge.
+    let mut passed: Option<(&Change, Branch)> = None;
     loop {
-        let is_free = |change: &&Change| running.len() < runners && running.iter().all(|(other, ..)| other.path() != change.path());
+        let is_free = |change: &&Change| {
+            running.len() < runners
+                && running.iter().all(|(other, ..)| other.path() != change.path())
+                && passed.as_ref().is_none_or(|(other, _)| other.path() != change.path())
+        };
         if let Some(at) = waiting.iter().position(is_free) {
             let change = waiting.remove(at);
             let blob = jobs.blob(change).await;
             running.push_back((change, jobs.push(change, blob).await, Attempt::First));
+            continue;
+        }
+        if let Some((change, branch)) = passed.take() {
+            let pull = jobs.open(&branch).await;
+            jobs.merge(change, pull).await;
             continue;
         }
         let first_end = running.front().map_or(f64::INFINITY, |(_, branch, _)| branch.pipeline_ends);
@@ -78,9 +89,8 @@ pub async fn in_order(gitea: Option<&Gitea>, load: &Load, way: Way) -> Run {
             continue;
         }
         let Some((change, branch, attempt)) = running.pop_front() else { break };
-        if jobs.passes(change, &branch).await {
-            let pull = jobs.open(&branch).await;
-            jobs.merge(change, pull).await;
+        if jobs.passes(&branch).await {
+            passed = Some((change, branch));
         } else if attempt == Attempt::Second {
             if !change.is_bad {
                 good_failed += 1;
@@ -116,8 +126,7 @@ struct Branch {
 
 /// The jobs of one run. They call Gitea one after another.
 struct Jobs {
-    /// `None`: the run is calculated, and each call succeeds at once.
-    repository: Option<Repository>,
+    repository: Repository,
     ci: Ci,
     clock: Clock,
     calls: usize,
@@ -126,22 +135,17 @@ struct Jobs {
 }
 
 impl Jobs {
-    async fn new(gitea: Option<&Gitea>, load: &Load, outdated: Outdated) -> Self {
-        let mut repository = None;
-        if let Some(gitea) = gitea {
-            let made = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
-            let path = format!("/branch_protections/{TARGET_BRANCH}");
-            let rule = json!({ "block_on_outdated_branch": outdated == Outdated::Refused });
-            made.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
-            repository = Some(made);
-        }
+    async fn new(gitea: &Gitea, load: &Load, outdated: Outdated) -> Self {
+        let repository = load.with_first_files(async |files| gitea.repository(files).await).await.expect("a repository");
+        let path = format!("/branch_protections/{TARGET_BRANCH}");
+        let rule = json!({ "block_on_outdated_branch": outdated == Outdated::Refused });
+        repository.call(User::Admin, "PATCH", &path, rule).await.expect("Gitea answers").ok().expect("Gitea accepts the rule");
         Self { repository, ci: Ci::new(load), clock: Clock::start(), calls: 0, branches: 0, merges: Merges::default() }
     }
 
     async fn call(&mut self, method: &str, path: &str, body: Value) -> Value {
         self.calls += 1;
-        let Some(repository) = &self.repository else { return Value::Null };
-        repository.call(User::Person, method, path, body).await.expect("Gitea answers").ok().expect("Gitea accepts the call")
+        self.repository.call(User::Person, method, path, body).await.expect("Gitea answers").ok().expect("Gitea accepts the call")
     }
 
     /// The id of the change's file on the target branch.
@@ -156,7 +160,7 @@ impl Jobs {
         let file =
             json!({ "operation": "update", "path": change.path(), "sha": old_blob, "content": STANDARD.encode(content(&change.tag())) });
         let made = self.call("POST", "/contents", json!({ "branch": TARGET_BRANCH, "new_branch": name, "files": [file] })).await;
-        let head = made["commit"]["sha"].as_str().unwrap_or_default().to_owned();
+        let head = made["commit"]["sha"].as_str().expect("a commit").to_owned();
         Branch { name, head, old_blob, pipeline_ends: self.clock.now() + PIPELINE_S }
     }
 
@@ -164,20 +168,16 @@ impl Jobs {
         self.call("POST", "/pulls", json!({ "head": branch.name, "base": TARGET_BRANCH, "title": branch.name })).await["number"].take()
     }
 
-    async fn passes(&mut self, change: &Change, branch: &Branch) -> bool {
+    async fn passes(&mut self, branch: &Branch) -> bool {
         self.clock.skip_to(branch.pipeline_ends);
-        match &self.repository {
-            Some(repository) => self.ci.check(repository, &branch.head).await,
-            None => self.ci.failure(change.is_bad.then(|| change.path()).as_slice()).is_none(),
-        }
+        self.ci.check(&self.repository, &branch.head).await
     }
 
     /// Gitea answers 405 while it checks the pull request. The tries count as one call.
     async fn merge(&mut self, change: &Change, pull: Value) {
         self.calls += 1;
         until("a merge", async || {
-            let Some(repository) = &self.repository else { return true };
-            let answer = repository.call(User::Person, "POST", &format!("/pulls/{pull}/merge"), json!({ "Do": "merge" })).await;
+            let answer = self.repository.call(User::Person, "POST", &format!("/pulls/{pull}/merge"), json!({ "Do": "merge" })).await;
             let answer = answer.expect("Gitea answers");
             assert!(answer.status == 200 || answer.body.to_string().contains("try again later"), "{answer:?}");
             answer.status == 200
@@ -187,11 +187,8 @@ impl Jobs {
     }
 
     async fn run(self, load: &Load, way: Way) -> Run {
-        let (left, bad_merged) = match &self.repository {
-            Some(repository) => (builds_in(repository).await, bad_merged_in(repository).await),
-            None => (self.merges.last(), 0),
-        };
-        let is_calculated = self.repository.is_none();
-        Run { is_calculated, bad_merged, ..Run::new(load, way, self.ci.pipelines, self.calls, &self.merges, &left) }
+        let left = builds_in(&self.repository).await;
+        let bad_merged = bad_merged_in(&self.repository).await;
+        Run { bad_merged, ..Run::new(load, way, self.ci.pipelines, self.calls, &self.merges, &left) }
     }
 }
