@@ -92,7 +92,7 @@ async fn the_commands_on_a_batch_say_what_becomes_of_its_requests() {
     says(&server, "plan", "No request waits in `default`.\n").await;
     says(&server, "pause -m look", "Paused `default`. `muster resume -m REASON` ends the pause.\n").await;
     assert_eq!(command(&server, "grant ann db").await.code, Some(0));
-    let plan = "1 request waits in `default`. The partition is paused. After `muster resume`, a round would take it.\n";
+    let plan = "1 request waits in `default`. The partition is paused. After `muster resume -m REASON`, a round would take it.\n";
     says(&server, "plan --partition default", plan).await;
     says(&server, "round --partition default", "default\tpaused\t\t0\tlook\n").await;
     says(&server, "resume -m go", "Resumed").await;

@@ -33,7 +33,7 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
         Err(EffectError::Store(error)) => return Err(error),
     };
     let mut checks = Vec::new();
-    let todo = format!("follow docs/guides/INSTALL.md#restore, and then run `muster resume {}`", partition.key);
+    let todo = format!("follow docs/guides/INSTALL.md#restore, and then run `muster resume {} -m REASON`", partition.key);
     if lost.len() > BATCHES_MAX {
         let problem = format!("{} older batches are lost too; `git log` shows them", lost.len() - BATCHES_MAX);
         checks.push(Check::failed(&name, problem, &todo));
@@ -63,7 +63,7 @@ pub(super) async fn examine_merges(relay: &Relay, partition: &Partition, stop_at
     }
     lost.sort_by_key(|request| request.action != Action::Revoke);
     let name = format!("rewrite.{key}");
-    let todo = format!("follow docs/RUNBOOK.md#lost_merges, and then run `muster resume {key}`");
+    let todo = format!("follow docs/RUNBOOK.md#lost_merges, and then run `muster resume {key} -m REASON`");
     let mut checks = Vec::new();
     for MergedRequest { operation_id, action, subject_id, target_key } in lost.iter().take(REQUESTS_MAX) {
         let what = match action {

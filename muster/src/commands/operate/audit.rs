@@ -55,7 +55,9 @@ fn show_audit(report: &AuditReport, is_dry_run: bool, screen: &Screen) {
     match report.paused.as_deref() {
         None | Some([]) => {}
         Some(paused) if is_dry_run => screen.say(&format!("Without --dry-run, the audit pauses {}.", quoted(paused))),
-        Some(paused) => screen.say(&format!("Paused {}. After the repair, run `muster resume --partition NAME`.", quoted(paused))),
+        Some(paused) => {
+            screen.say(&format!("Paused {}. After the repair, run `muster resume --partition NAME -m REASON`.", quoted(paused)));
+        }
     }
     let found = &report.accesses;
     if (found.looked_at as u64) < found.active {

@@ -57,7 +57,7 @@ fn prospect(plan: &PlanView) -> String {
     };
     let when = match (plan.outcome.as_str(), &plan.frozen, plan.batch_id) {
         ("paused", Some(frozen), _) => format!("A freeze lasts until {}. After it, a round", frozen.until_local),
-        ("paused", None, _) => format!("The partition is paused. After `muster resume{}`, a round", partition_option(partition)),
+        ("paused", None, _) => format!("The partition is paused. After `muster resume{} -m REASON`, a round", partition_option(partition)),
         ("slot_occupied", _, Some(batch)) => format!("After batch {batch} has ended, a round"),
         ("held_back", ..) => "Muster waits for more requests. `muster round`".to_owned(),
         _ => "The next round".to_owned(),

@@ -61,7 +61,7 @@ async fn resume_all(client: &Client, signed: &Signed, screen: &Screen) -> Done {
         for (name, pause) in answer.after.iter().flatten() {
             if let Some(PauseView { holds: true, reason, .. }) = pause {
                 screen.say(&format!("`{name}` stays paused, because Muster has found a fault: {reason}"));
-                screen.say(&format!("After the repair, run `muster resume --partition {name}`."));
+                screen.say(&format!("After the repair, run `muster resume --partition {name} -m REASON`."));
             }
         }
     });

@@ -85,7 +85,7 @@ fn next(why: &Why, id: &str, request: Option<&RequestAnswer>) -> Option<String> 
     Some(match why.code.as_str() {
         "paused" => {
             let end = facts.paused.as_ref()?.until.as_deref().map(|until| format!("it ends at {}, or ", at(until)));
-            format!("{}an operator runs `muster resume{partition}`", end.unwrap_or_default())
+            format!("{}an operator runs `muster resume{partition} -m REASON`", end.unwrap_or_default())
         }
         "next_round" => format!("a round starts by itself, or with `muster round{partition}`. If none starts, run `muster doctor`"),
         "held_back" => {
