@@ -144,6 +144,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["shop.yaml", "a=1", "--was", "b=0"], 2, "does not set b"),
         (&["shop.yaml", "a=1", "--was", "0", "--was", "a=2"], 2, "two conditions"),
         (&["shop.yaml", "tag", "v2"], 2, "write tag=VALUE"),
+        (&["shop.yaml", "tag=v2", "cart.yaml"], 2, "no key follows cart.yaml"),
         (&["shop.yaml", "a=1", "a=2"], 2, "set twice"),
         (&["shop.yaml", "images[0].tag=v2"], 2, "position"),
         (&["apps/two.yaml", "tag=v2"], 2, "Write ../../apps/two.yaml for the existing one"),
@@ -151,6 +152,11 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["../../../shop.yaml", "tag=v2"], 2, "is outside"),
     ] {
         assert_fails(&set(words).await, code, cause);
+    }
+    for rest in [&["hunter3"][..], &["hunter3", "hunter3"], &["hunter3", "a=1"], &["/hunter3", "a=1"]] {
+        let done = set(&[&["shop.yaml", "db.password=two"], rest].concat()).await;
+        assert_fails(&done, 2, "after the value of db.password is not KEY=TEXT; put a value with spaces in quotes");
+        assert!(!done.err.contains("hunter3"), "{done:?}");
     }
 }
 

@@ -174,7 +174,7 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("tag: v1\n", "values .=v2", "it has keys"),
         ("tag: v1\n", "a.yaml .=v2", "not a file with one value"),
         ("1\n", "VERSION 2", ".=TEXT"),
-        ("a: 1\n", "a.yaml note=two words a=2", "words is neither"),
+        ("a: 1\n", "a.yaml note=two words a=2", "put a value with spaces in quotes"),
         ("a: 1\n", "a.conf a=2", "add --format"),
     ] {
         let found = tried(before, line).await;

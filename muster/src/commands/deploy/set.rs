@@ -112,10 +112,13 @@ impl Set {
         let mut edits = Vec::<FileEdit>::new();
         let mut files = vec![&self.file];
         let mut has_keys = false;
+        let mut key_before_files = None;
         for word in &self.words {
             let Some((at, action)) = operand(word)? else {
                 if has_keys {
                     files.clear();
+                    key_before_files =
+                        edits.last().filter(|last| last.edit.action != Action::Unset).map(|last| edits::place(&last.edit.at));
                 }
                 files.push(word);
                 has_keys = false;
@@ -123,12 +126,13 @@ impl Set {
             };
             has_keys = true;
             for file in &files {
-                let FileEdit { path, edit } = self.reading.edit(location, file, at.clone(), action.clone())?;
+                let hide = |why| split_value(key_before_files.as_deref(), &[*file]).unwrap_or(why);
+                let FileEdit { path, edit } = self.reading.edit(location, file, at.clone(), action.clone()).map_err(hide)?;
                 // A value with a space, but without quotes, must not become a file.
                 if **file != self.file && edit.format.or_else(|| Format::of(&path)).is_none() {
-                    return Err(format!(
+                    return Err(hide(format!(
                         "{file} is neither KEY=TEXT nor a file whose name shows its format; for such a file, add --format"
-                    ));
+                    )));
                 }
                 let is_same = |other: &Edit| (&other.at, other.document, &other.named) == (&edit.at, edit.document, &edit.named);
                 if edits.iter().any(|earlier| earlier.path == path && is_same(&earlier.edit) && edits::collide(&earlier.edit, &edit)) {
@@ -137,6 +141,9 @@ impl Set {
                 let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
                 edits.push(FileEdit { path, edit });
             }
+        }
+        if !has_keys && let Some(why) = split_value(key_before_files.as_deref(), &files) {
+            return Err(why);
         }
         if let Some((_, before_last)) = files.split_last()
             && !has_keys
@@ -153,6 +160,18 @@ impl Set {
         append_to_ordered_lists(&mut edits);
         Ok(edits)
     }
+}
+
+/// The error for wrong words that may be the rest of the value of `key`. It omits them, because the value may be a secret.
+fn split_value(key: Option<&str>, words: &[&String]) -> Option<String> {
+    let key = key?;
+    let looks_like_file = |word: &&String| is_file(word) || word.split('#').any(|part| Format::of(part).is_some());
+    (!words.iter().all(looks_like_file)).then(|| {
+        format!(
+            "a word after the value of {key} is not KEY=TEXT; put a value with spaces in quotes. \
+             A file needs a valid path and a key after it, and --format if its name does not show its format"
+        )
+    })
 }
 
 /// One item can show that the order of its list matters. Then all new items of that list go to its end.
