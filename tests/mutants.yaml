@@ -2043,6 +2043,13 @@
   replacement: "new_owner(&branch[..1], &mark.path, new)"
   killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
 
+- id: R-move-new-file
+  what: "the holds are read if a push has a new file"
+  file: crates/pipeline/src/branch/values/replaced.rs
+  text: "replaced.is_empty() && unclear_moves::added(spans, files).is_empty()"
+  replacement: "true"
+  killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
+
 - id: R-move-copy
   what: "doctor does not name the hold of a copied file"
   file: crates/pipeline/src/branch/values/replaced.rs

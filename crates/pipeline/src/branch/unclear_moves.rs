@@ -60,7 +60,7 @@ pub(super) async fn find(
 }
 
 /// The files of the head that a commit has added, and that have no known earlier path.
-fn added(spans: &Spans, files: &[ChangedFile]) -> Vec<File> {
+pub(super) fn added(spans: &Spans, files: &[ChangedFile]) -> Vec<File> {
     let mut ids: BTreeMap<&String, &String> =
         files.iter().filter(|file| file.moved_from.is_empty()).filter_map(|file| Some((&file.path, file.blob_id.as_ref()?))).collect();
     let new = spans.of_line.iter().chain(&spans.of_others).flat_map(|span| &span.files).filter(|file| file.before.is_none());

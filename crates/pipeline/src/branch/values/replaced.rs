@@ -39,10 +39,13 @@ pub(in crate::branch) async fn follow(
     if ids.len() < 2 {
         return Ok(());
     }
-    let merged = merged_unsettled(scope).await?;
     let ProjectRef { path: project, target_branch, .. } = scope.moved.project;
     let mut replaced = moves.pairs();
     replaced.retain(|(old, new)| ids.get(old).zip(ids.get(new)).is_some_and(|(one, other)| one != other));
+    if replaced.is_empty() && unclear_moves::added(spans, files).is_empty() {
+        return Ok(());
+    }
+    let merged = merged_unsettled(scope).await?;
     let mut carried = BTreeSet::new();
     for pair in &replaced {
         let (old, new) = pair;
