@@ -739,6 +739,20 @@
   replacement: "false"
   killers: [places::by_hand::a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away]
 
+- id: S-hand-later-expiry
+  what: "an expiry needs no file after an entry by hand"
+  statement: changes.find_later_entry
+  text: " AND request.requested_by <> 'muster:expiry'"
+  replacement: ""
+  killers: [places::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
+
+- id: S-hand-later-closed
+  what: "a revoke of a closed target needs no file after an entry by hand"
+  statement: changes.find_later_entry
+  text: " AND target.closed_at IS NULL"
+  replacement: ""
+  killers: [places::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
+
 - id: R-hand-dry-run
   what: "a dry run knows the moved files"
   file: functions/ops/src/branch.rs

@@ -246,6 +246,27 @@ async fn a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved
 }
 
 #[tokio::test]
+async fn an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry() {
+    for is_expiry in [false, true] {
+        let journey = adopted("ben: reader").await;
+        let world = &journey.world;
+        world.admitted(with_role("ann", "core", "admin")).await;
+        edit(&journey, "ann: reader, ben: reader").await;
+        let text = file(&journey, CORE);
+        commit(&journey, &[(CORE, None), (BILLING, Some(text.as_str()))]).await;
+        let operation = world.admitted(revoke("ann", "core")).await;
+        if is_expiry {
+            world.sql("UPDATE operation SET requested_by = 'muster:expiry' WHERE operation_id = ?", (&operation,)).await;
+        } else {
+            world.sql("UPDATE target SET closed_at = CURRENT_TIMESTAMP(6) WHERE target_key = 'core'", ()).await;
+        }
+        finish(&journey).await;
+        let end = end_of(&journey, &operation).await;
+        assert!(end.starts_with("MERGED"), "{end}; it is an expiry: {is_expiry}");
+    }
+}
+
+#[tokio::test]
 async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
     let journey = promoted().await;
     let text = file(&journey, CORE);
