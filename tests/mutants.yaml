@@ -1005,6 +1005,20 @@
   replacement: "wish == Wish::OnOrAwaited"
   killers: [operate::ops::rules::waiting_for_a_file_never_replaces_the_rules_in_force]
 
+- id: S-note-rules-commit
+  what: "an older read confirms no rules that went off and on"
+  statement: note_rules.confirm_read_rules
+  text: "AND commit_sha = ?"
+  replacement: "AND ? IS NOT NULL"
+  killers: [operate::ops::rules::an_older_read_changes_nothing]
+
+- id: S-note-rules-problem-commit
+  what: "an older read notes no problem of rules that went off and on"
+  statement: note_rules.note_problem_of_read_rules
+  text: "AND commit_sha = ?"
+  replacement: "AND ? IS NOT NULL"
+  killers: [operate::ops::rules::an_older_read_changes_nothing]
+
 - id: S-note-rules-version
   what: "rules are confirmed only at their version read"
   statement: note_rules.confirm_read_rules

@@ -94,8 +94,13 @@ pub fn refresh<'a>(store: &'a Store, head: At<'a>, files: &'a [RulesFile]) -> Bo
 }
 
 async fn note(store: &Store, stored: &RulesFile, commit: &str, problem: Option<String>) -> Result<Refreshed, StoreError> {
-    let note =
-        NoteRules { partition: stored.partition.clone(), read_version: stored.version, checked_sha: Some(commit.to_owned()), problem };
+    let note = NoteRules {
+        partition: stored.partition.clone(),
+        read_version: stored.version,
+        stored_sha: stored.commit_sha.clone(),
+        checked_sha: Some(commit.to_owned()),
+        problem,
+    };
     let is_noted = store.run(&note).await?;
     Ok(if is_noted { note.problem.map_or(Refreshed::Confirmed, Refreshed::Unusable) } else { Refreshed::ReadIsOld })
 }

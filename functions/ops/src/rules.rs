@@ -98,7 +98,8 @@ async fn attempt(
 ) -> Result<CommandOutcome<Vec<String>>, StoreError> {
     let store = &relay.store;
     let Some(partition) = partition(store, key).await? else { return Ok(CommandOutcome::Refused(vec![unknown_partition(key)])) };
-    let read_version = rule_sets(store).await?.iter().find(|set| set.partition == *key).map(|set| set.version);
+    let (read_version, stored_sha) =
+        rule_sets(store).await?.into_iter().find(|set| set.partition == *key).map(|set| (set.version, set.commit_sha)).unzip();
     let snapshot = match wish {
         Wish::On | Wish::OnOrAwaited => match usable_file(relay, &partition, wish).await? {
             Ok(snapshot) => Some(snapshot),
@@ -118,10 +119,10 @@ async fn attempt(
         CommandOutcome::WouldDo { change } => CommandOutcome::WouldDo { change },
         CommandOutcome::Already { state } => {
             if !command.dry_run
-                && let Some(read_version) = read_version
+                && let Some((read_version, stored_sha)) = read_version.zip(stored_sha)
             {
                 // If this read is old by now, a newer one has been stored.
-                store.run(&NoteRules { partition: key.clone(), read_version, checked_sha: None, problem: None }).await?;
+                store.run(&NoteRules { partition: key.clone(), read_version, stored_sha, checked_sha: None, problem: None }).await?;
             }
             CommandOutcome::Already { state }
         }

@@ -115,9 +115,16 @@ impl Command {
             }
             Self::EndProposal => spawned(store, ending(&cast.proposal(), Ending::Withdrawn)),
             Self::StoreRules => spawned(store, StoreRules { command: ordered("set_rules"), ..storing(&rules("oscar"), 2, Some(1)) }),
-            Self::NoteRules => {
-                spawned(store, NoteRules { partition: partition_key("default"), read_version: 1, checked_sha: None, problem: None })
-            }
+            Self::NoteRules => spawned(
+                store,
+                NoteRules {
+                    partition: partition_key("default"),
+                    read_version: 1,
+                    stored_sha: "c".repeat(40),
+                    checked_sha: None,
+                    problem: None,
+                },
+            ),
             Self::LockOut => {
                 spawned(store, SetLockout { person: subject(&cast.subject("dave")), is_locked: true, command: ordered("lock_out") })
             }

@@ -164,11 +164,13 @@ pub(crate) async fn await_rules(tx: &mut Tx<'_>, partition: &PartitionKey, comma
 
 /// Notes that the target branch still has the stored rules, or why its file is not used. The rules and the partition stay as they are.
 ///
-/// Guard: the rules are in the version read. Outcome: whether they were. Locks: rules.
+/// Guard: the rules are in the version and of the commit read. Outcome: whether they were. Locks: rules.
 #[derive(Debug, Clone)]
 pub struct NoteRules {
     pub partition: PartitionKey,
     pub read_version: u64,
+    /// The commit of the stored rules. The version is not enough: it begins again if the rules go off and on.
+    pub stored_sha: String,
     /// The commit that was read.
     pub checked_sha: Option<String>,
     /// `None` confirms the rules.
@@ -177,11 +179,11 @@ pub struct NoteRules {
 
 const CONFIRM_READ_RULES: &str = "/* note_rules.confirm_read_rules */ \
     UPDATE rule_set SET confirmed_at = CURRENT_TIMESTAMP(6), problem = NULL, checked_sha = ?, checked_version = version + 1, \
-        version = version + 1 WHERE partition_key = ? AND version = ?";
+        version = version + 1 WHERE partition_key = ? AND version = ? AND commit_sha = ?";
 
 const NOTE_PROBLEM_OF_READ_RULES: &str = "/* note_rules.note_problem_of_read_rules */ \
     UPDATE rule_set SET problem = ?, checked_sha = ?, checked_version = version + 1, \
-        version = version + 1 WHERE partition_key = ? AND version = ?";
+        version = version + 1 WHERE partition_key = ? AND version = ? AND commit_sha = ?";
 
 impl Guarded for NoteRules {
     const NAME: &'static str = "note_rules";
@@ -189,10 +191,11 @@ impl Guarded for NoteRules {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<bool> {
         let noted = match &self.problem {
-            None => tx.write(CONFIRM_READ_RULES, (&self.checked_sha, &self.partition, self.read_version)).await?,
+            None => tx.write(CONFIRM_READ_RULES, (&self.checked_sha, &self.partition, self.read_version, &self.stored_sha)).await?,
             Some(problem) => {
                 let problem: String = problem.chars().take(PROBLEM_MAX).collect();
-                tx.write(NOTE_PROBLEM_OF_READ_RULES, (problem, &self.checked_sha, &self.partition, self.read_version)).await?
+                tx.write(NOTE_PROBLEM_OF_READ_RULES, (problem, &self.checked_sha, &self.partition, self.read_version, &self.stored_sha))
+                    .await?
             }
         };
         if noted == 1 { commit(true) } else { refuse(false) }

@@ -191,6 +191,10 @@ async fn an_older_read_changes_nothing() {
     assert_eq!(stored(world).await.version, before_a_confirmation.version);
     push(&journey, "main", FILE, Some(&rules("dora"))).await;
     assert!(is_refused(&before_a_confirmation).await, "it replaces the new rules");
+    push(&journey, "main", FILE, Some(&rules("bob"))).await;
+    assert!(is_refused(&before_a_confirmation).await, "it confirms the new rules");
+    push(&journey, "main", FILE, None).await;
+    assert!(is_refused(&before_a_confirmation).await, "it notes a problem of the new rules");
 }
 
 #[tokio::test]
