@@ -205,7 +205,7 @@ bench-growth: ## Count calls, rows and statements against their goals, and time 
 	@$(MUSTER) tools nextest
 	@: > .muster/growth.txt
 	@printf '| count | measured | goal | |\n|---|---|---|---|\n' > .muster/goals.txt
-	@GOALS='$(CURDIR)/.muster/goals.txt' GROWTH='$(ARGS) ' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --profile long --run-ignored all --no-capture -E 'test(/_reaches_its_goal$$/) $(if $(filter --counts,$(ARGS)),,$(GROWTH_TIMES))'; status=$$?; cat .muster/growth.txt .muster/goals.txt; exit $$status
+	@GOALS='$(CURDIR)/.muster/goals.txt' GROWTH='$(ARGS) ' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --profile long --run-ignored all --no-capture -E 'test(/_reaches_its_goal$$/) $(if $(filter --counts,$(ARGS)),,$(GROWTH_TIMES))'; status=$$?; cat .muster/growth.txt .muster/goals.txt; echo "growth: $$(grep -c '| met |$$' .muster/goals.txt) counts reach their goals"; exit $$status
 
 forge-clients: ## Open and merge merge requests on the GitLab stand-in with python-gitlab and glab
 	@$(MUSTER) tools clients

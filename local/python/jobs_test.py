@@ -31,11 +31,13 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 ODD_VALUE = "v1 ' \" ; touch {} #"
 # It fails like a program whose C library is absent.
 UNSTARTABLE = b"#!/no/such/loader\n"
+PASSED: list[str] = []
 
 
 def expect(holds: bool, what: str, printed: str = "") -> None:
     if not holds:
         sys.exit(f"{printed}\nFAILED: {what}")
+    PASSED.append(what)
     print(f"ok: {what}", flush=True)
 
 
@@ -252,6 +254,8 @@ def check_token_of_gitlab(site: Site, stack: Stack, first: int) -> None:
 
 
 def main(muster: str) -> None:
+    if missing := [tool for tool in ("act", "gitlab-ci-local", "rsync", "wget") if not shutil.which(tool)]:
+        sys.exit(f"put these programs on PATH: {', '.join(missing)}")
     with tempfile.TemporaryDirectory() as folder:
         site = Site(str(pathlib.Path(muster).resolve()), pathlib.Path(folder))
         try:
@@ -263,6 +267,7 @@ def main(muster: str) -> None:
         finally:
             site.server.terminate()
             site.server.wait()
+    print(f"jobs: {len(PASSED)} jobs end as expected")
 
 
 if __name__ == "__main__":

@@ -44,7 +44,7 @@ def main(arguments: list[str]) -> int:
     program = static_binary.checked_binary()
     print("step 3 of 3: writing the archive", flush=True)
     archive = pack(program, BUILT, CHECKOUT / "target/package")
-    print(f"{archive.relative_to(CHECKOUT)}: {archive.stat().st_size / 1e6:.1f} MB")
+    print(f"package: {archive.relative_to(CHECKOUT)} has {archive.stat().st_size / 1e6:.1f} MB")
     return 0
 
 
