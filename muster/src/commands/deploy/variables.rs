@@ -15,9 +15,12 @@ const EXPRESSIONS: [&str; 10] =
 
 /// The message quotes only a known name, because the text may be a secret.
 pub fn check(at: &[Step], text: &str) -> Result<(), String> {
-    let is_image_tag = matches!(at, [.., Step::Key(parent), Step::Key(key)] if parent == "image" && key == "tag");
-    if is_image_tag && !text.contains('{') && text.contains([',', '"', '\'', '%', '<']) {
-        return Err("no tag has quotes, a comma, % or <; put a space between two keys, or write KEY:=JSON to keep this text".to_owned());
+    let is_image_tag = matches!(at, [.., Step::Key(parent), Step::Key(key)] if parent == "image" && key == "tag")
+        || matches!(at.last(), Some(Step::Key(key)) if key == "newTag" || key == "|tag");
+    if is_image_tag && !text.contains('{') && (!text.is_ascii() || text.contains([',', '"', '\'', '%', '<'])) {
+        return Err("an image's tag must be ASCII text without quotes, commas, % and <; \
+                    put a space between two keys, or write KEY:=JSON to keep this text"
+            .to_owned());
     }
     let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
     let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
