@@ -109,7 +109,7 @@ class Site:
         self.variables = {"PATH": str(home / "bin"), "HOME": str(home), "MUSTER_CACHE": cache}
         (home / ".gitconfig").write_text("[user]\nname = ann\nemail = ann@example.com\n[init]\ndefaultBranch = main\n")
         self.api("POST", "/orgs/acme/repos", {"name": "deploy", "auto_init": True, "readme": "Default", "default_branch": "main"})
-        self.api("POST", f"/repos/acme/deploy/contents/{FILE}", {"content": base64.b64encode(b"image:\n  tag: v0\n").decode()})
+        self.api("POST", f"/repos/acme/deploy/contents/{FILE}", {"content": base64.b64encode(b"note: a\nimage:\n  tag: v0\n").decode()})
         self.run(home, "git", "clone", f"{self.gitea['url']}/acme/deploy.git")
         self.run(home / "deploy", "env", f"FORGE_TOKEN={self.gitea['tokens']['Muster']}", muster, "setup", "--yes")
         made = json.loads(self.run(home, muster, "token", "jobs", "--json"))
@@ -160,11 +160,14 @@ class Site:
         self.run(self.app, "git", "commit", "--allow-empty", "--message", "Build")
         return self.run(self.app, "git", "rev-parse", "HEAD").strip()
 
-    def tag(self) -> str:
-        return self.run(self.home / "deploy", self.muster, "get", FILE, "image.tag", "--url", self.url).removesuffix("\n")
+    def value(self, key: str) -> str:
+        return self.run(self.home / "deploy", self.muster, "get", FILE, key, "--url", self.url).removesuffix("\n")
 
-    def github_job(self, number: int, value: str = "${{ github.sha }}", more: str = "") -> tuple[int, str, str]:
-        workflow = block("# .github/workflows").replace("image.tag=${{ github.sha }}", json.dumps(f"image.tag={value}"))
+    def tag(self) -> str:
+        return self.value("image.tag")
+
+    def github_job(self, number: int, edit: str = "image.tag=${{ github.sha }}", more: str = "") -> tuple[int, str, str]:
+        workflow = block("# .github/workflows").replace("image.tag=${{ github.sha }}", json.dumps(edit))
         workflow = re.sub(r"- uses: .*", "- uses: actions/checkout@v4\n      - uses: ./", workflow)
         workflow += f"          token: ${{{{ secrets.MUSTER_TOKEN }}}}\n{more}"
         shutil.copy(ROOT / "action.yml", self.app)
@@ -179,8 +182,8 @@ class Site:
         code, printed = self.attempt(self.app, *act, *local, *given, "--env", f"BASH_ENV={self.home}/keep-errors")
         return code, printed + textwrap.indent(errors.read_text(), "step > "), commit
 
-    def gitlab_job(self, number: int, value: str = "$CI_COMMIT_SHORT_SHA", more: str = "") -> tuple[int, str, str]:
-        pipeline = block("# .gitlab-ci.yml").replace("image.tag=$CI_COMMIT_SHORT_SHA", json.dumps(f"image.tag={value}"))
+    def gitlab_job(self, number: int, edit: str = "image.tag=$CI_COMMIT_SHORT_SHA", more: str = "") -> tuple[int, str, str]:
+        pipeline = block("# .gitlab-ci.yml").replace("image.tag=$CI_COMMIT_SHORT_SHA", json.dumps(edit))
         self.commit("ci/muster-set.yml", (ROOT / "templates/set.yml").read_text() + f"# {number}\n")
         commit = self.commit(".gitlab-ci.yml", f"{pipeline}{more}# {number}\n")
         given = [f"{self.token_variable}={self.token}", f"CI_PIPELINE_IID={number}", "CI_DEFAULT_BRANCH=main"]
@@ -206,8 +209,8 @@ def check_with_server(site: Site, name: str, job: Job, first: int, indent: str) 
     expect(code != 0 and "--repo takes" in printed and site.tag() == commit, f"{name} refuses an unknown repository", printed)
     trace = site.home / "trace"
     odd = ODD_VALUE.format(trace) + name
-    code, printed, _ = job(first + 2, odd)
-    expect(code == 0 and site.tag() == odd and not trace.exists(), f"{name} takes a value as text", printed)
+    code, printed, _ = job(first + 2, f"note={odd}")
+    expect(code == 0 and site.value("note") == odd and not trace.exists(), f"{name} takes a value as text", printed)
 
 
 def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, indent: str) -> None:
