@@ -93,6 +93,16 @@ impl Demo {
         .await
     }
 
+    /// `forget` is refused until Muster has deleted the branches of the batches, which it does after six minutes.
+    pub async fn let_six_minutes_pass(&self, world: &World) {
+        let outbox = format!("{}.outbox", self.database);
+        until("the last effect", async || {
+            world.sql(&format!("UPDATE {outbox} SET due_at = created_at WHERE delivered_at IS NULL AND kind = 'delete_branch'"), ()).await;
+            (world.count(&format!("{outbox} WHERE delivered_at IS NULL")).await == 0).then_some(())
+        })
+        .await;
+    }
+
     fn repository(&self) -> &str {
         self.printed.iter().find_map(|line| line.strip_prefix("  Muster merges requests into ")).expect("a folder")
     }

@@ -11,6 +11,9 @@ async fn each_example_prints_what_was_reviewed() {
     for (name, examples) in examples().await.iter().filter(|(name, _)| !NOT_ON_THE_DEMO.contains(&name.as_str())) {
         for example in examples {
             demo.until_idle().await;
+            if name == "forget" {
+                demo.let_six_minutes_pass(&world).await;
+            }
             let script = prepared(&demo, name, example).await;
             let done = on_terminal(&demo, &script).await;
             let code = done.code.expect("an exit code");

@@ -1,7 +1,6 @@
 //! The commands of the guides also work on `muster serve --demo --samples`, in their order, and print what the guides show.
 
 use muster_tests::World;
-use muster_tests::deadline::until;
 
 use super::reader::{Block, blocks_of, has_succeeded};
 use crate::examples::on_terminal;
@@ -24,7 +23,7 @@ async fn follow(guides: &[&str], until: &str) {
         printed.clear();
         let is_output_shown = blocks.get(at + 1).is_some_and(Block::is_output);
         if block.heading == "Forget a person" {
-            let_six_minutes_pass(&world, &demo).await;
+            demo.let_six_minutes_pass(&world).await;
         }
         let requests = if block.heading == "A request that fails" { "requests?status=FAILED" } else { "requests" };
         for command in block.commands() {
@@ -36,15 +35,6 @@ async fn follow(guides: &[&str], until: &str) {
             assert!(has_succeeded(&done), "{}: {command}: {done:?}", block.heading);
         }
     }
-}
-
-async fn let_six_minutes_pass(world: &World, demo: &Demo) {
-    let outbox = format!("{}.outbox", demo.database);
-    until("the last effect", async || {
-        world.sql(&format!("UPDATE {outbox} SET due_at = created_at WHERE delivered_at IS NULL AND kind = 'delete_branch'"), ()).await;
-        (world.count(&format!("{outbox} WHERE delivered_at IS NULL")).await == 0).then_some(())
-    })
-    .await;
 }
 
 #[tokio::test]
