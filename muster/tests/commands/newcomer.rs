@@ -1,6 +1,7 @@
 //! The mistakes of a first hour on the sample demo, and what the command says about each.
 
 use muster_tests::World;
+use muster_tests::deadline::until;
 
 use crate::examples::on_terminal;
 use crate::running::run;
@@ -16,6 +17,11 @@ async fn said(demo: &Demo, script: &str) -> String {
 async fn says(demo: &Demo, script: &str, words: &str) {
     let text = said(demo, script).await;
     assert!(text.contains(words), "{script}: {text}");
+}
+
+/// `set` leaves out its warning if the server needs more than five seconds to read the file. So this repeats the command.
+async fn warns(demo: &Demo, script: &str, warning: &str) {
+    until(warning, async || said(demo, script).await.contains(warning).then_some(())).await;
 }
 
 async fn lists_stay_tables_at_80_columns(demo: &Demo) {
@@ -70,12 +76,12 @@ async fn set_names_a_pause_and_a_wrong_file_or_key(demo: &Demo) {
         right.contains("olga@example.com has paused `apps` until an operator resumes it: release") && !right.contains("Warning"),
         "{right}"
     );
-    says(demo, "muster set apps/shp.yaml image.tag=v50", "Warning: the branch main has no file apps/shp.yaml").await;
-    says(demo, "muster set apps/shop.yaml image.tga=v50", "Warning: apps/shop.yaml: image.tga: there is no value").await;
+    warns(demo, "muster set apps/shp.yaml image.tag=v50", "Warning: the branch main has no file apps/shp.yaml").await;
+    warns(demo, "muster set apps/shop.yaml image.tga=v50", "Warning: apps/shop.yaml: image.tga: there is no value").await;
     says(demo, "cd /; muster set apps/shop.yaml image.tag=v50 --dry-run", "not in a Git checkout").await;
     says(demo, "muster resume apps -m over", "Resumed").await;
     demo.until_idle().await;
-    let why = said(demo, "muster why $(muster list --subject apps/shop.yaml:image.tga | cut -f1)").await;
+    let why = said(demo, "muster why $(muster list -n 1 --subject apps/shop.yaml:image.tga | cut -f1)").await;
     assert!(
         why.contains("but there is \"tag\"; correct the key") && why.contains("add --create") && !why.contains("edit_refused"),
         "{why}"
