@@ -17,11 +17,13 @@ const BATCH: &str = " 17 ";
 const ON_TERMINAL: &str = "import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(['sh', '-c', sys.argv[1] + ' </dev/null'])))";
 
 /// What differs between two runs.
-const CHANGING: [(&str, &str); 17] = [
+const CHANGING: [(&str, &str); 18] = [
     (r"\r", ""),
     // The steps of a batch that a waiting command happens to see.
     (r"(?m)^(WAITING|IN_BATCH)[: ].*\n", ""),
     (r"(?m)^Ended: \d+ of .*\n", ""),
+    // A sweep deletes the contents of ended requests, before or after `forget` counts them.
+    (r"in \d+ records", "in N records"),
     (r"127\.0\.0\.1:\d+", "HOST"),
     (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "WHOLE_ID"),
     (r"\b[0-9a-f]{32,64}\b", "HASH"),
