@@ -103,8 +103,10 @@ impl Branch {
     /// Whether a person has changed the place by a later commit that Muster must find. At `read`, it had read all commits.
     pub fn has_commit(&self, place: Place, after: Time, read: Time) -> bool {
         let is_commit = |state: &State| state.at > after && state.cause == Cause::Commit && !state.is_removed;
-        let newest = self.0.iter().rev().filter(|state| state.cause != Cause::Batch).take(COMPARED_COMMITS);
-        if !self.was_rewritten(read) && newest.filter(|state| is_commit(state)).any(|state| state.changed.contains(&place)) {
+        let mut newest = self.0.windows(2).rev().filter(|pair| pair[1].cause != Cause::Batch).take(COMPARED_COMMITS);
+        // A commit that deletes or restores a file does not change an item that this file lacks.
+        let has_changed = |pair: &[State]| is_commit(&pair[1]) && pair[0].files.values(place) != pair[1].files.values(place);
+        if !self.was_rewritten(read) && newest.any(has_changed) {
             return true;
         }
         // Beyond these limits, Muster compares only the old and the present value.
