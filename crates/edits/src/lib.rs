@@ -72,6 +72,7 @@ pub use lasting::lasting;
 pub use mistakes::mistakes;
 pub use names::{distance, folded, is_same_entry};
 pub use number::{AsWritten, number, rounded, written};
+pub use parts::{REF, TAG};
 pub use plan::{Applied, MemberResult, apply, holds, inverse};
 pub use read::{documents, documents_as_written, entries_at, is_alias, value_at, values_at};
 pub use refusal::{Cause, Refusal};

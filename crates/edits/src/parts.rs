@@ -10,8 +10,10 @@ use crate::tree::{Kind, Tree};
 use crate::unfit::Unfit;
 use crate::{Action, Cause, Edit, Step, describe};
 
-pub(crate) const TAG: &str = "|tag";
-const REF: &str = "|ref";
+/// The step from an image to its tag.
+pub const TAG: &str = "|tag";
+/// The step from an address to its `ref`.
+pub const REF: &str = "|ref";
 
 /// The place of the whole text, and the step to its part.
 pub(crate) fn split(at: &[Step]) -> (&[Step], Option<&str>) {

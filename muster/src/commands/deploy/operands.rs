@@ -75,7 +75,7 @@ impl Reading {
 fn format_of(path: &str, at: &[Step]) -> Option<Format> {
     let name = path.rsplit('/').next()?.to_lowercase();
     let has = |word: &str| name.split('.').any(|part| part == word);
-    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if part == "|tag" || part == "|ref");
+    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if part == edits::TAG || part == edits::REF);
     match Format::of(path) {
         None if has("dockerfile") || has("containerfile") => Some(Format::Dockerfile),
         None if has("env") => Some(Format::Env),

@@ -1,6 +1,7 @@
 //! Finds a variable that a CI or a shell should have replaced. Other variables are values: Flux and Compose replace `${DOMAIN}` later.
 
 use edits::Step;
+use model::decide::values::deployed::is_image_tag;
 
 /// All variables of a CI begin so.
 const PREFIXES: &str = "CI_ CIRCLE_ BUILDKITE_ DRONE_COMMIT DRONE_BUILD_ TRAVIS_ CODEBUILD_ GITHUB_REF GITHUB_RUN_ GITEA_REF GITEA_RUN_ \
@@ -15,9 +16,7 @@ const EXPRESSIONS: [&str; 10] =
 
 /// The message quotes only a known name, because the text may be a secret.
 pub fn check(at: &[Step], text: &str) -> Result<(), String> {
-    let is_image_tag = matches!(at, [.., Step::Key(parent), Step::Key(key)] if parent == "image" && key == "tag")
-        || matches!(at.last(), Some(Step::Key(key)) if key == "newTag" || key == "|tag");
-    if is_image_tag && !text.contains('{') && (!text.is_ascii() || text.contains([',', '"', '\'', '%', '<'])) {
+    if is_image_tag(at) && !text.contains('{') && (!text.is_ascii() || text.contains([',', '"', '\'', '%', '<'])) {
         return Err("an image's tag must be ASCII text without quotes, commas, % and <; \
                     put a space between two keys, or write KEY:=JSON to keep this text"
             .to_owned());

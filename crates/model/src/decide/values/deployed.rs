@@ -1,6 +1,6 @@
 //! Finds the keys of a file that say what is deployed: the tags and digests of images, and the versions of charts.
 
-use edits::{Edit, Format};
+use edits::{Edit, Format, Step};
 use places::Places;
 use serde_json::{Value, json};
 
@@ -52,7 +52,7 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
         } else if is_version(&parent, node, key) {
             places.push(at.clone());
         } else if key == "image" && value.as_str().is_some_and(has_tag) {
-            places.push([at.as_slice(), &[json!("|tag")]].concat());
+            places.push([at.as_slice(), &[json!(edits::TAG)]].concat());
         }
         at.pop();
     }
@@ -70,6 +70,13 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
 /// A template or a variable does not say what is deployed.
 fn is_literal(value: &Value) -> bool {
     value.is_number() || value.as_str().is_some_and(|text| !text.is_empty() && !text.contains(['{', '$']) && !text.starts_with("var."))
+}
+
+/// Whether the keys alone show that this place holds the tag of an image.
+pub fn is_image_tag(at: &[Step]) -> bool {
+    let [above @ .., Step::Key(key)] = at else { return false };
+    let parent = above.iter().rev().find_map(|step| if let Step::Key(parent) = step { Some(parent.to_lowercase()) } else { None });
+    key == edits::TAG || key.to_lowercase().ends_with("tag") && is_version(&parent.unwrap_or_default(), &Value::Null, key)
 }
 
 fn is_version(parent: &str, map: &Value, key: &str) -> bool {

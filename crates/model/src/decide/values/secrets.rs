@@ -113,7 +113,7 @@ fn quotable_secrets(refusal: &Refusal, text: &str, edits: &[Edit], patterns: &Pa
 /// The refusal of `|tag` or `|ref` quotes the whole text.
 fn of_whole_text(edit: &Edit) -> Edit {
     match edit.at.as_slice() {
-        [text @ .., Step::Key(part)] if part == "|tag" || part == "|ref" => Edit { at: text.to_vec(), ..edit.clone() },
+        [text @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => Edit { at: text.to_vec(), ..edit.clone() },
         _ => edit.clone(),
     }
 }
