@@ -98,8 +98,8 @@ async fn attempt(
 ) -> Result<CommandOutcome<Vec<String>>, StoreError> {
     let store = &relay.store;
     let Some(partition) = partition(store, key).await? else { return Ok(CommandOutcome::Refused(vec![unknown_partition(key)])) };
-    let (read_version, stored_sha) =
-        rule_sets(store).await?.into_iter().find(|set| set.partition == *key).map(|set| (set.version, set.commit_sha)).unzip();
+    let stored = rule_sets(store).await?.into_iter().find(|set| set.partition == *key);
+    let read_version = stored.as_ref().map(|set| set.version);
     let snapshot = match wish {
         Wish::On | Wish::OnOrAwaited => match usable_file(relay, &partition, wish).await? {
             Ok(snapshot) => Some(snapshot),
@@ -119,7 +119,7 @@ async fn attempt(
         CommandOutcome::WouldDo { change } => CommandOutcome::WouldDo { change },
         CommandOutcome::Already { state } => {
             if !command.dry_run
-                && let Some((read_version, stored_sha)) = read_version.zip(stored_sha)
+                && let Some(RuleSet { version: read_version, commit_sha: stored_sha, .. }) = stored
             {
                 // If this read is old by now, a newer one has been stored.
                 store.run(&NoteRules { partition: key.clone(), read_version, stored_sha, checked_sha: None, problem: None }).await?;
