@@ -5629,6 +5629,27 @@
   replacement: "false"
   killers: [operate::ops::retention::a_dry_run_of_purge_removes_nothing]
 
+- id: R-tally-once
+  what: "forget counts a row once that two parts find"
+  file: crates/model/src/decide/tally.rs
+  text: 'count.saturating_sub(repeated)'
+  replacement: 'count'
+  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
+
+- id: R-tally-new-key
+  what: "forget knows a row whose key has got a pseudonym"
+  file: shared/src/transactions/access/forget/tables.rs
+  text: 'found.tally.remember(table.name, key(table, &names, &values))'
+  replacement: 'false'
+  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
+
+- id: R-tally-calls
+  what: "forget counts a row once that two calls find"
+  file: functions/ops/src/forget.rs
+  text: '!goes_on && done.next.is_none()'
+  replacement: 'true'
+  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
+
 - id: R-end-forgetting-own
   what: "a call ends only its own forgetting"
   file: shared/src/transactions/access/forget/mod.rs

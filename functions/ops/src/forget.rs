@@ -3,14 +3,14 @@
 //! The name of the order is marked first, which stops all changes of the person's links. It is removed last, so a repeated order finds the
 //! names that are left.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
 use api::ops::persons::{ForgottenRows, Pseudonym};
 use api::ops::texts;
 use model::decide::forgotten::Forgotten;
-use model::ids::{OperationId, SubjectId};
+use model::ids::SubjectId;
 use model::proposal::Ending;
 use pipeline::relay::Relay;
 use serde::Deserialize;
@@ -30,6 +30,8 @@ use crate::rules;
 
 /// Requests that an answer lists.
 const SHOWN_MAX: usize = 100;
+/// A call of a dry run ends after so many rows, so that their keys fit into its answer. A real run is slower, and its time ends first.
+const ROWS_MAX: u64 = 10_000;
 
 /// Where a call continues.
 #[derive(Debug)]
@@ -52,26 +54,6 @@ impl std::fmt::Display for Position {
             write!(f, "+{} ", self.names_left)?;
         }
         self.place.fmt(f)
-    }
-}
-
-/// The result of one call.
-#[derive(Debug, Default)]
-struct Done {
-    rows: BTreeMap<&'static str, u64>,
-    kept: Vec<OperationId>,
-    /// Where the next call continues; `None`: all rows are done.
-    next: Option<Position>,
-}
-
-impl Done {
-    fn shown(&self, named_in_rules: Vec<String>) -> ForgottenRows {
-        ForgottenRows {
-            rows: self.rows.iter().map(|(table, count)| ((*table).to_owned(), *count)).collect(),
-            kept: texts(self.kept.iter().take(SHOWN_MAX)),
-            next: self.next.as_ref().map(ToString::to_string),
-            named_in_rules,
-        }
     }
 }
 
@@ -118,11 +100,11 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
         let (person, is_known) = forgotten(store, &subject, &begin.pseudonym()).await?;
         if !is_known {
             // No access had this name. It may still be the name of an operator or a requester, or a typing error.
-            let mut found = Done::default();
+            let mut found = ForgottenRows::default();
             let rehearsal = Command { dry_run: true, ..begin.command.clone() };
             let next = walk(store, person, TablePosition::default(), &rehearsal, stop_at, &mut found).await?;
-            if next.is_none() && found.rows.is_empty() {
-                return Ok(OpsAnswer::already(Value::Null).and(&found.shown(named_in_rules)));
+            if next.is_none() && found.tally.rows.is_empty() {
+                return Ok(OpsAnswer::already(Value::Null).and(&shown(found, goes_on, named_in_rules)));
             }
         }
     }
@@ -139,13 +121,29 @@ pub async fn forget(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answ
     };
     let answer = OpsAnswer::from_outcome(outcome, |held| OpsAnswer::refused(held, Value::Null));
     let Some(pseudonym) = pseudonym else { return Ok(answer) };
-    Ok(answer.and(&replace_names(store, &begin, &pseudonym, from, stop_at).await?.shown(named_in_rules)))
+    let done = replace_names(store, &begin, &pseudonym, from, stop_at).await?;
+    Ok(answer.and(&shown(done, goes_on, named_in_rules)))
+}
+
+/// The caller needs the keys only to add the answers of several calls.
+fn shown(mut done: ForgottenRows, goes_on: bool, named_in_rules: Vec<String>) -> ForgottenRows {
+    if !goes_on && done.next.is_none() {
+        done.tally.key_hashes.clear();
+    }
+    done.kept.truncate(SHOWN_MAX);
+    ForgottenRows { named_in_rules, ..done }
 }
 
 /// Replaces the linked names, and then the name of the order, which has this pseudonym.
-async fn replace_names(store: &Store, order: &Forget, pseudonym: &str, from: Option<Position>, stop_at: Instant) -> Answered<Done> {
+async fn replace_names(
+    store: &Store,
+    order: &Forget,
+    pseudonym: &str,
+    from: Option<Position>,
+    stop_at: Instant,
+) -> Answered<ForgottenRows> {
     let command = &order.command;
-    let mut done = Done::default();
+    let mut done = ForgottenRows::default();
     for (names_left, name) in names_of(store, &order.subject).await?.into_iter().enumerate().rev() {
         let place = match &from {
             Some(from) if from.names_left == names_left => from.place.clone(),
@@ -156,7 +154,7 @@ async fn replace_names(store: &Store, order: &Forget, pseudonym: &str, from: Opt
         let pseudonym = if names_left == 0 { pseudonym.to_owned() } else { mark_other_name(store, &name, command).await? };
         let (person, _) = forgotten(store, &name, &pseudonym).await?;
         if let Some(place) = walk(store, person, place, command, stop_at, &mut done).await? {
-            done.next = Some(Position { names_left, place });
+            done.next = Some(Position { names_left, place }.to_string());
             break;
         }
         if !command.dry_run {
@@ -181,14 +179,14 @@ async fn mark_other_name(store: &Store, name: &SubjectId, order: &Command) -> An
     }
 }
 
-/// Works on one part after another until all rows are done, or the time is over. Returns where to continue.
+/// Works on one part after another until all rows are done, or the call must end. Returns where to continue.
 async fn walk(
     store: &Store,
     person: Forgotten,
     place: TablePosition,
     command: &Command,
     stop_at: Instant,
-    done: &mut Done,
+    done: &mut ForgottenRows,
 ) -> Result<Option<TablePosition>, StoreError> {
     let person = Arc::new(person);
     let dry_run = command.dry_run;
@@ -202,17 +200,14 @@ async fn walk(
                 }
             }
             ForgetRowsOutcome::Done(part) => {
-                for (table, rows) in part.rows {
-                    *done.rows.entry(table).or_default() += rows;
-                }
-                done.kept.extend(part.kept);
+                done.add(part.tally, texts(&part.kept));
                 next = part.next;
             }
             ForgetRowsOutcome::Over => next = None,
             // The same rows are tried again, as long as there is time.
             ForgetRowsOutcome::Preempted => {}
         }
-        if Instant::now() >= stop_at {
+        if Instant::now() >= stop_at || dry_run && done.tally.total() >= ROWS_MAX {
             break;
         }
     }

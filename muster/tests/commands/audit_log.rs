@@ -121,3 +121,16 @@ async fn the_log_tells_a_grant_from_a_revoke_and_keeps_role_and_value() {
     assert_eq!(command("forget zoe@example.com -m left --yes").await.code, Some(0));
     assert!(!command("log --json").await.out.contains("zoe@"));
 }
+
+#[tokio::test]
+async fn forget_counts_a_record_once_that_two_calls_find() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    assert_eq!(server.run(&["link", "zoe@example.com", "z0e-gl", "-m", "same"]).await.code, Some(0));
+    let insert = "INSERT INTO audit_record (dedup_key, action, actor, reason) SELECT CONCAT('old:', n), 'pause', 'z0e-gl', 'zoe@example.com' \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (n FOR ORDINALITY)) AS numbers";
+    journey.world.sql(insert, (json!(vec![0; 10_000]).to_string(),)).await;
+    let answer = server.run(&["forget", "zoe@example.com", "-m", "left", "--dry-run", "--json"]).await.json();
+    // One more record is that of `link`.
+    assert_eq!((&answer["rows"], answer.get("key_hashes")), (&json!({ "audit_record": 10_001 }), None));
+}

@@ -22,7 +22,7 @@ const CHANGING: [(&str, &str); 18] = [
     // The steps of a batch that a waiting command happens to see.
     (r"(?m)^(WAITING|IN_BATCH)[: ].*\n", ""),
     (r"(?m)^Ended: \d+ of .*\n", ""),
-    // A sweep deletes the contents of ended requests, before or after `forget` counts them.
+    // The number of records depends on the batches and sweeps that have run.
     (r"in \d+ records", "in N records"),
     (r"127\.0\.0\.1:\d+", "HOST"),
     (r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b", "WHOLE_ID"),

@@ -1,7 +1,6 @@
 //! Answers of `offboard`, `unlock`, `bind`, `link`, `unlink` and `forget`.
 
-use std::collections::BTreeMap;
-
+use model::decide::tally::Tally;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -189,12 +188,22 @@ pub struct Pseudonym {
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ForgottenRows {
-    /// The number of changed rows, by table.
-    pub rows: BTreeMap<String, u64>,
+    #[serde(flatten)]
+    pub tally: Tally,
     /// Requests of other persons whose contents keep the name.
     pub kept: Vec<String>,
     /// The `after` of the next order.
     pub next: Option<String>,
     /// The partitions whose rules name the person.
     pub named_in_rules: Vec<String>,
+}
+
+impl ForgottenRows {
+    /// Adds the result of a later part or call.
+    pub fn add(&mut self, tally: Tally, kept: Vec<String>) {
+        self.tally.add(tally);
+        self.kept.extend(kept);
+        self.kept.sort();
+        self.kept.dedup();
+    }
 }

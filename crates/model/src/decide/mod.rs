@@ -16,6 +16,7 @@ pub mod render;
 pub mod reserved;
 pub mod route;
 pub mod settlement;
+pub mod tally;
 pub mod twins;
 pub mod typed_name;
 pub mod used_name;

@@ -79,14 +79,15 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     writes.extend(in_chunks(RENAME_REQUESTS, &ids, |ids| (ids, pseudonym), None));
     writes.push((RENAME_ACCESSES, (pseudonym, name, target, last).into()));
     writes.extend(history.iter().map(|(entry,)| (RENAME_ENTRY, (pseudonym, entry).into())));
-    let counts = [
-        ("binding", targets.iter().filter(|(_, has_access)| *has_access).count() as u64),
-        ("operation", requests.len() as u64),
-        ("binding_history", history.len() as u64),
-        ("merge_batch_request", kept.len() as u64),
-        ("operation_content", requests.iter().map(|request| request.2).sum()),
-        ("request_path", requests.iter().map(|request| request.3).sum()),
-    ];
     let after = if targets.len() < ACCESSES as usize { more } else { Some(format!("{number} {last}")) };
-    Ok(Rewrites { rows: counts.into(), writes, after, ..Rewrites::default() })
+    let mut found = Rewrites { writes, after, ..Rewrites::default() };
+    found.tally.count("binding", targets.iter().filter(|(_, has_access)| *has_access).map(|(target, _)| format!("{pseudonym} {target}")));
+    found.tally.count("operation", ids);
+    found.tally.count("binding_history", history.iter().map(|(entry,)| entry));
+    for (request, waiting_row, contents, paths) in &requests {
+        found.tally.count("merge_batch_request", waiting_row);
+        found.tally.count("operation_content", (*contents > 0).then_some(request));
+        found.tally.count("request_path", (0..*paths).map(|number| format!("{request} {number}")));
+    }
+    Ok(found)
 }

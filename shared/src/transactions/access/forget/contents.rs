@@ -57,13 +57,12 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let rows = tx.look_one::<ContentRow>(FIND_CONTENTS, (after, &last, first, second, third)).await?;
     let mut ended = Vec::new();
     let mut waiting = Vec::new();
-    let mut paths = 0;
     let mut found = Rewrites { after: Some(last), ..Rewrites::default() };
     for row in rows.into_iter().filter(|row| person.is_in(&row.content)) {
         if row.has_ended {
+            found.tally.count("request_path", (0..row.paths).map(|number| format!("{} {number}", row.operation_id)));
             ended.push(row.operation_id);
             waiting.extend(row.waiting_row);
-            paths += row.paths;
         } else {
             found.kept.push(row.operation_id);
         }
@@ -72,8 +71,8 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         return Ok(found);
     }
     waiting.sort_unstable();
-    let counts = [("operation_content", ended.len() as u64), ("request_path", paths), ("merge_batch_request", waiting.len() as u64)];
-    found.rows = counts.into();
+    found.tally.count("operation_content", &ended);
+    found.tally.count("merge_batch_request", &waiting);
     let roles = keep_roles(tx, &ended).await?;
     let ended = json!(ended).to_string();
     found.writes.push((DELETE_KEPT_ROWS, (json!(waiting).to_string(),).into()));

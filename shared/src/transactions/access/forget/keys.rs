@@ -2,6 +2,7 @@
 //! transaction, because the audit compares the two.
 
 use model::decide::forgotten::Forgotten;
+use model::decide::tally::Tally;
 use mysql_async::Value;
 use mysql_async::prelude::FromRow;
 
@@ -53,6 +54,7 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let rows = tx.look_one::<KeyRow>(FIND_KEYS, (after, &last, renamed, first, second, third)).await?;
     let mut requesters: Vec<(String, [Statement; 2])> = Vec::new();
     let mut keys: Vec<Statement> = Vec::new();
+    let mut tally = Tally::default();
     for row in rows {
         let KeyRow { principal, request_key: key, operation_id: operation, subject_id: subject, payload_hash: hash } = row;
         let is_about = subject.starts_with(person.pseudonym()) || person.id(&subject).is_some();
@@ -63,7 +65,10 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         if replaced.is_none() && (!is_about || hash == NO_HASH) {
             continue;
         }
+        // A request has one key. Its id stays when the key is replaced.
+        tally.count("idempotency_record", [&operation]);
         if let Some(renamed) = &renamed {
+            tally.count("operation", [&operation]);
             let rename = guarded(RENAME_REQUESTER, (renamed, &operation, &principal));
             requesters.push((operation, rename));
         }
@@ -72,7 +77,6 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
         keys.extend(guarded(REPLACE_KEY, columns));
     }
     requesters.sort_by(|(one, _), (other, _)| one.cmp(other));
-    let counts = [("operation", requesters.len() as u64), ("idempotency_record", keys.len() as u64 / 2)];
     let writes = requesters.into_iter().flat_map(|(_, rename)| rename).chain(keys).collect();
-    Ok(Rewrites { rows: counts.into(), writes, after: Some(last), ..Rewrites::default() })
+    Ok(Rewrites { tally, writes, after: Some(last), ..Rewrites::default() })
 }

@@ -30,6 +30,12 @@ const READ_DECISIONS: &str = "/* forget.read_decisions */ \
     SELECT proposal_id, person, comment, principal, subject_principal \
     FROM decision FORCE INDEX (PRIMARY) WHERE proposal_id > ? AND proposal_id <= ?";
 
+const READ_PROPOSED_MARKS: &str = sql!(
+    "/* forget.read_proposed_marks */ \
+    SELECT mark.operation_id, mark.path FROM JSON_TABLE(?, '$[*]' COLUMNS (proposal_id {UUID} PATH '$')) AS listed \
+    STRAIGHT_JOIN place_mark mark FORCE INDEX (PRIMARY) ON mark.operation_id = listed.proposal_id"
+);
+
 /// The proposal, the person, the comment, and the accounts of the person and of the subject.
 type DecisionRow = (String, String, String, Option<String>, Option<String>);
 
@@ -68,15 +74,21 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let named: Vec<&ProposalRow> =
         proposals.iter().filter(|row| named_by_decision.contains(&row.proposal_id) || row.names(person)).collect();
     let ids: BTreeSet<&String> = named.iter().map(|row| &row.proposal_id).collect();
-    let decided = decisions.iter().filter(|(proposal, ..)| ids.contains(proposal)).count();
+    let decided = decisions.iter().filter(|(proposal, ..)| ids.contains(proposal));
     let mut found = Rewrites {
-        rows: [("proposal", ids.len() as u64), ("decision", decided as u64)].into(),
         open_proposals: named.iter().filter(|row| row.is_open).map(|row| ProposalId::parse(&row.proposal_id)).collect::<Result<_, _>>()?,
         after: Some(last),
         ..Rewrites::default()
     };
-    if !ids.is_empty() && found.open_proposals.is_empty() {
-        let ids = json!(ids).to_string();
+    found.tally.count("proposal", &ids);
+    found.tally.count("decision", decided.map(|(proposal, decider, ..)| format!("{proposal} {decider}")));
+    if ids.is_empty() {
+        return Ok(found);
+    }
+    let ids = json!(ids).to_string();
+    let marks = tx.look_one::<(String, String)>(READ_PROPOSED_MARKS, (&ids,)).await?;
+    found.tally.count("place_mark", marks.iter().map(|(proposal, path)| format!("{proposal} {path}")));
+    if found.open_proposals.is_empty() {
         found.writes.extend([DELETE_PROPOSALS, DELETE_DECISIONS, DELETE_PROPOSED_MARKS].map(|sql| (sql, (&ids,).into())));
     }
     Ok(found)

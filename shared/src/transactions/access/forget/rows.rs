@@ -6,10 +6,10 @@
 //! Refusals: `Over`.
 //! Locks, in house order: the name (shared), then the rows of one table, or of a few accesses.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::decide::forgotten::Forgotten;
+use model::decide::tally::Tally;
 use model::ids::{OperationId, ProposalId};
 
 use super::tables::TABLES;
@@ -80,8 +80,7 @@ outcomes! {
 /// The result of one part.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Part {
-    /// Changed or deleted rows by table.
-    pub rows: BTreeMap<&'static str, u64>,
+    pub tally: Tally,
     /// Requests for other persons with the name in their contents. The contents stay until the access ends, because its revoke needs them.
     pub kept: Vec<OperationId>,
     /// Open proposals with the name. If there are any, nothing was written: the caller ends them, and repeats this part.
@@ -92,7 +91,7 @@ pub struct Part {
 /// The writes of a part, and the rows that they change.
 #[derive(Default)]
 pub(super) struct Rewrites {
-    pub rows: BTreeMap<&'static str, u64>,
+    pub tally: Tally,
     pub kept: Vec<OperationId>,
     pub open_proposals: Vec<ProposalId>,
     pub writes: Vec<Statement>,
@@ -124,16 +123,15 @@ impl Guarded for ForgetRows {
             return refuse(ForgetRowsOutcome::Over);
         }
         let after = self.place.after.as_deref();
-        let mut found = match self.place.part {
+        let found = match self.place.part {
             0 => proposals::find(tx, &self.person, after).await?,
             1 => accesses::find(tx, &self.person, after).await?,
             2 => keys::find(tx, &self.person, after).await?,
             3 => contents::find(tx, &self.person, after).await?,
             part => tables::find(tx, &self.person, &TABLES[part - PARTS.len()], after).await?,
         };
-        found.rows.retain(|_, count| *count > 0);
         let next = self.place.next(found.after);
-        let done = ForgetRowsOutcome::Done(Part { rows: found.rows, kept: found.kept, open_proposals: found.open_proposals, next });
+        let done = ForgetRowsOutcome::Done(Part { tally: found.tally, kept: found.kept, open_proposals: found.open_proposals, next });
         if self.dry_run || found.writes.is_empty() {
             return refuse(done);
         }
@@ -143,7 +141,7 @@ impl Guarded for ForgetRows {
 
     fn outcome_name(outcome: &ForgetRowsOutcome) -> &'static str {
         match outcome {
-            ForgetRowsOutcome::Done(part) if part.rows.is_empty() => "nothing_found",
+            ForgetRowsOutcome::Done(part) if part.tally.rows.is_empty() => "nothing_found",
             other => other.name(),
         }
     }

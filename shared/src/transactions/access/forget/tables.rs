@@ -6,7 +6,7 @@ use mysql_async::{Params, Row, Value};
 
 use super::rows::Rewrites;
 use crate::error::StoreError;
-use crate::packet::{Statement, guarded};
+use crate::packet::guarded;
 use crate::sql::sql;
 use crate::tx::Tx;
 
@@ -241,13 +241,28 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, table: &Table, aft
     let Some(last) = next_window(tx, table.window, after).await? else { return Ok(Rewrites::default()) };
     let [first, second, third] = person.patterns();
     let rows = tx.look_one::<Row>(table.find, (after, &last, first, second, third)).await?;
-    let writes: Vec<Statement> = rows
-        .into_iter()
-        .filter_map(|row| rewritten(person, table, row.unwrap()))
-        .flat_map(|values| guarded(table.rewrite, Params::Positional(values)))
-        .collect();
-    let rows = [(table.name, writes.len() as u64 / 2)].into();
-    Ok(Rewrites { rows, writes, after: Some(last), ..Rewrites::default() })
+    let mut found = Rewrites { after: Some(last), ..Rewrites::default() };
+    for row in rows {
+        let names: Vec<String> = row.columns_ref().iter().map(|column| column.name_str().into_owned()).collect();
+        let values = row.unwrap();
+        let old_key = key(table, &names, &values);
+        let Some(values) = rewritten(person, table, values) else { continue };
+        found.tally.count(table.name, [old_key]);
+        // A path in the key can get the pseudonym. A linked name then finds the row under this new key.
+        found.tally.remember(table.name, key(table, &names, &values));
+        found.writes.extend(guarded(table.rewrite, Params::Positional(values)));
+    }
+    Ok(found)
+}
+
+/// The primary key of a row of [`Table::find`]. If the row has a column twice, the first one is that which gets the pseudonym.
+fn key(table: &Table, names: &[String], values: &[Value]) -> String {
+    let columns = names[table.columns.len()..].iter().filter(|name| *name != "version");
+    let texts = columns.filter_map(|column| names.iter().position(|name| name == column)).map(|index| match &values[index] {
+        Value::Bytes(text) => String::from_utf8_lossy(text).into_owned(),
+        number => number.as_sql(false),
+    });
+    texts.collect::<Vec<_>>().join(" ")
 }
 
 /// The row's values with the pseudonym; `None`: no column holds the name.

@@ -1,16 +1,18 @@
 //! forget: a person's name leaves every table, and nothing else changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use api::ops::persons::ForgottenRows;
 use model::ids::{OperationId, Principal};
 use model::request::Request;
-use model::state::FailCause;
+use model::state::{FailCause, OwnerVerdict};
 use muster_tests::deadline::within;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::probes::{At, Pause};
 use muster_tests::{
-    Admit, World, admit, begin_fail, claim, expire, fail, grant, grant_of_file, key, principal, request, revoke, subject, succeed, withdraw,
+    Admit, World, admit, begin_fail, claim, expire, fail, grant, grant_of_file, key, principal, request, revoke, set, subject, succeed,
+    withdraw,
 };
 use serde_json::{Value, json};
 use shared::transactions::access::forget::rows::{ForgetRows, ForgetRowsOutcome, TablePosition};
@@ -184,6 +186,57 @@ async fn forget_removes_a_name_from_all_tables_and_changes_no_other_row() {
     world.admitted(grant(ZARA, "db")).await;
     assert_eq!(journey.binding_of(ZARA, "db").await, "APPLYING");
     world.assert_invariants().await;
+}
+
+/// The sum of all calls of one order. Each call ends at the given time.
+async fn forgotten_rows(journey: &Journey, dry_run: bool, end: fn() -> Instant) -> ForgottenRows {
+    let mut sum = ForgottenRows::default();
+    loop {
+        let event = muster_tests::journey::order("forget", json!({ "subject_id": ZARA, "dry_run": dry_run, "after": sum.next }));
+        let answer = ops::handle(&journey.relay, event, end()).await.expect("the database answers");
+        assert_eq!(answer["outcome"], if dry_run { "dry_run" } else { "done" }, "{answer}");
+        let part: ForgottenRows = serde_json::from_value(answer).expect("an answer of forget");
+        sum.add(part.tally, part.kept);
+        sum.next = part.next;
+        if sum.next.is_none() {
+            return sum;
+        }
+    }
+}
+
+#[tokio::test]
+async fn forget_and_its_dry_run_count_each_changed_row_once() {
+    const LOGIN: &str = "zq-gh";
+    const RULES: &str =
+        "rules: [{name: all, actions: change, targets: '*', subjects: '*', paths: 'access/apps/*', callers: 'person:ann', approvers: bob}]";
+    for end in [stop_at, Instant::now] {
+        let journey = Journey::with_world(World::new().await.with_partition("idle").await).await;
+        let world = &journey.world;
+        history(&journey).await;
+        // These requests have both names. The change has the login in its path.
+        admitted(world, ZARA, "mail", set(LOGIN, &[(ZARA, "owner")])).await;
+        let deputy = json!({ "subject_id": "dan", "target_key": "db", "action": "grant", "attributes": { "deputy": [ZARA, LOGIN] } });
+        let dans = admitted(world, LOGIN, "for-dan", request(&deputy)).await;
+        land(world, "6").await;
+        world.set_rules(RULES).await;
+        let proposal = world.proposed(&muster_tests::rules::person("ann"), set(ZARA, &[("login", LOGIN)])).await;
+        let _ = world.run(&world.decision(&proposal, "bob", OwnerVerdict::Deny).await).await;
+        assert_eq!(order(&journey, "link", json!({ "subject_id": ZARA, "other_names": [LOGIN] })).await["outcome"], "done");
+        deliver_all(world).await;
+
+        let before = world.snapshot().await;
+        let answers = [forgotten_rows(&journey, true, end).await, forgotten_rows(&journey, false, end).await];
+        let after = world.snapshot().await;
+        let mut changed = BTreeMap::new();
+        for row in before.lines().filter(|row| !after.contains(row)) {
+            *changed.entry(row.split(' ').next().unwrap_or_default().to_owned()).or_default() += 1;
+        }
+        // These tables only lead to the records.
+        changed.retain(|table: &String, _| !["spelling", "person_name", "change_pair"].contains(&table.as_str()));
+        for answer in answers {
+            assert_eq!((&answer.tally.rows, answer.kept), (&changed, vec![dans.to_string()]));
+        }
+    }
 }
 
 #[tokio::test]
