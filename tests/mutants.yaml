@@ -809,6 +809,13 @@
   replacement: "false"
   killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
 
+- id: R-hand-moved-back
+  what: "a grant that has not merged does not take the end of an entry that moves back"
+  file: crates/pipeline/src/accesses/carry.rs
+  text: "own.row.removed.is_some()"
+  replacement: "false"
+  killers: [places::by_hand::a_file_that_moves_back_keeps_its_end_beside_a_grant_for_the_other_path]
+
 - id: R-hand-leaver
   what: "a new entry of a person who is locked out is no ordinary edit"
   file: crates/pipeline/src/accesses/carry.rs

@@ -99,9 +99,13 @@ impl<'p> Past<'p> {
     }
 
     /// The file may have moved between the merge of a grant and its settlement. The entry then shows that grant.
+    /// But the batch may not have merged. So the grant does not count if the entry also fits an access that has been in force.
     fn origin(&self, finding: &Finding, found: &GrantChange) -> Option<&Recorded> {
         let origin = self.origins.of(&finding.key)?;
-        let is_as_stored = origin.stored.row.in_force && self.is_unchanged(&origin.stored, found);
+        // A file that has moved away and back may have had no access at the other path. Its end is then still at this path.
+        let left_behind = finding.recorded.as_ref().filter(|own| own.row.removed.is_some() && own.row.expires_at.is_some());
+        let before = if origin.stored.row.in_force { Some(&origin.stored) } else { left_behind };
+        let is_as_stored = before.is_some_and(|old| self.is_unchanged(old, found));
         Some(origin.in_batch.as_ref().filter(|merged| !is_as_stored && self.is_unchanged(merged, found)).unwrap_or(&origin.stored))
     }
 

@@ -132,6 +132,22 @@ async fn a_renamed_file_keeps_the_end_the_approval_and_the_role_that_returns() {
 }
 
 #[tokio::test]
+async fn a_file_that_moves_back_keeps_its_end_beside_a_grant_for_the_other_path() {
+    for is_in_batch in [false, true] {
+        let journey = promoted().await;
+        let text = file(&journey, CORE);
+        journey.world.admitted(with_role("ann", "billing", "admin")).await;
+        commit(&journey, &[(CORE, None), (BILLING, Some(&text))]).await;
+        assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
+        if is_in_batch {
+            journey.world.claimed("unmerged").await;
+        }
+        commit(&journey, &[(BILLING, None), (CORE, Some(&text))]).await;
+        assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1 by dora?"], "in a batch: {is_in_batch}");
+    }
+}
+
+#[tokio::test]
 async fn a_waiting_return_and_a_waiting_offboard_follow_a_renamed_file() {
     let journey = adopted("ann: reader, ben: reader").await;
     ended(&journey, admin_for_a_time("ann")).await;
