@@ -3,8 +3,8 @@
 //! **No release before 0.2.0 may run beside this one.** So this release writes nothing for them, but reads all that they wrote.
 //! A name can also have a second spelling (`spelling.twin`), because 858aef2 distinguished letter case.
 
+use model::rows::FromRow;
 use model::rules::Rules;
-use mysql_async::prelude::FromRow;
 use serde::Serialize;
 
 use crate::hot_row::{Merging, Mode};

@@ -2,6 +2,9 @@
 //!
 //! This crate cannot connect to a database: `mysql_common` gives it only the types of columns and rows.
 
+// The code of `derive(FromRow)` names this crate, also inside it.
+extern crate self as model;
+
 pub mod codes;
 pub mod columns;
 pub mod decide;
@@ -16,6 +19,7 @@ pub mod paths;
 pub mod portable;
 pub mod proposal;
 pub mod request;
+pub mod rows;
 pub mod rules;
 pub mod secrets;
 pub mod settings;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use model::ids::{CounterKey, OperationId};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

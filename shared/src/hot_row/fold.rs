@@ -1,6 +1,6 @@
 //! The verdicts on a counter's operations: a pure function of the row and their order.
 
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde::{Deserialize, Serialize};
 
 /// The row as read under its lock.

@@ -1,8 +1,8 @@
 //! The known state of each forge, which all processes share.
 
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::state::ForgeState;
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

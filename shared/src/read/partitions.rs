@@ -7,10 +7,10 @@ use model::freeze::Freeze;
 use model::ids::PartitionKey;
 use model::layout::{Form, Layout, NO_ACCESSES};
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::secrets::Patterns;
 use model::settings::Settings;
 use model::settings::limits::Limits;
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;

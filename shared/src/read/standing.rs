@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use model::ids::{Principal, SubjectId};
+use model::rows::FromRow;
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde::Serialize;
 use serde_json::json;
 

@@ -3,7 +3,7 @@
 use api::ops::partitions::TargetView;
 use model::decide::route::{first_home, is_no_target};
 use model::ids::{PartitionKey, TargetKey};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;

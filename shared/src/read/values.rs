@@ -11,8 +11,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
+use model::rows::FromRow;
 use mysql_async::Params;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

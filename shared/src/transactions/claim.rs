@@ -7,8 +7,8 @@
 use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, Turn, choose};
 use model::freeze::Freeze;
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
+use model::rows::FromRow;
 use model::state::{BatchStatus, Trigger};
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

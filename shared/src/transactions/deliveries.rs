@@ -6,7 +6,7 @@
 mod record;
 
 use model::ids::{BatchId, OperationId, PartitionKey};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use mysql_async::{Params, Value};
 use serde_json::json;
 

@@ -1,10 +1,11 @@
 //! The rules of a partition, as Muster has last read them.
 
-use mysql_common::prelude::{FromRow, FromValue};
+use mysql_common::prelude::FromValue;
 use mysql_common::{FromValueError, Value};
 
 use super::{Rules, UNCONFIRMED_MAX_S};
 use crate::ids::{PartitionKey, TargetKey};
+use crate::rows::FromRow;
 
 #[derive(Debug, Clone, FromRow)]
 pub struct RuleSet {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::request::OFFBOARD_REASON;
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::access::in_force;

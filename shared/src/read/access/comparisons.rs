@@ -2,7 +2,7 @@
 
 use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

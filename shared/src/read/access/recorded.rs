@@ -4,9 +4,9 @@ use api::accesses::ByHand;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::GrantChange;
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, HandChange, OperationStatus};
 use mysql_async::Params;
-use mysql_async::prelude::FromRow;
 use places::Attributes;
 use serde_json::{Value, json};
 

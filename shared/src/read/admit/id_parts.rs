@@ -1,8 +1,8 @@
 //! Finds the requests and the proposals whose ids begin or end with some characters.
 
 use model::ids::{IdPart, OperationId, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::rules::rights::About;
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::admit::proposal_list::Parties;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::lists::Listed;
 use model::ids::{PartitionKey, TargetKey};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::json;
 
 use crate::access::in_force;

@@ -2,10 +2,10 @@
 
 use api::lists::Listed;
 use model::ids::{ProposalId, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::rules::rights::About;
 use model::rules::{Identity, group_key};
 use model::state::ProposalStatus;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

@@ -3,10 +3,10 @@
 use api::lists::Listed;
 use model::ids::{OperationId, ProposalId, SubjectId, TargetKey};
 use model::proposal::Content;
+use model::rows::FromRow;
 use model::rules::Clearance;
 use model::rules::rights::About;
 use model::state::{Action, OwnerVerdict, ProposalStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

@@ -2,9 +2,9 @@
 
 use api::lists::Listed;
 use model::ids::{OperationId, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::rules::rights::About;
 use model::state::{Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::admit::requests::{self, RequestView};

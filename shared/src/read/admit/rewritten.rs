@@ -1,8 +1,8 @@
 //! Lists the merged batches that a rewrite of the target branch has removed or changed. The audit records are the only stored state.
 
 use model::ids::{BatchId, OperationId, PartitionKey};
+use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;

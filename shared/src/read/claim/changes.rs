@@ -7,8 +7,8 @@ use model::decide::order::ChangedPlace;
 use model::decide::render::Members;
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId};
 use model::request::{Change, FileEdit, GrantChange, OFFBOARD_REASON, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
+use model::rows::FromRow;
 use model::state::Action;
-use mysql_async::prelude::FromRow;
 use places::Access;
 use serde_json::json;
 

@@ -2,8 +2,8 @@
 
 use model::decide::settlement::SIBLING_MERGED;
 use model::ids::PartitionKey;
+use model::rows::FromRow;
 use model::state::{BatchStatus, TARGET_MOVED};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::claim::freeze;

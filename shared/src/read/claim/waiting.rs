@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, Turn, choose};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Touched;
+use model::rows::FromRow;
 use mysql_async::Params;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

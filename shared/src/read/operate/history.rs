@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use model::ids::PartitionKey;
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::state::{BatchStatus, OperationStatus};
 use mysql_async::Value;
-use mysql_async::prelude::FromRow;
 use serde::Serialize;
 
 use crate::error::StoreError;

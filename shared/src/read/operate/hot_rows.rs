@@ -1,7 +1,7 @@
 //! Statistics of merged operations on popular rows, for operators.
 
+use model::rows::FromRow;
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde::Serialize;
 
 use crate::compat::IntentStatistics;

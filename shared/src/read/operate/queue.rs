@@ -1,9 +1,9 @@
 //! The requests that wait in a partition, those of its batches, and the search for a bad one.
 
 use model::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::rules::rights::About;
 use model::state::OperationStatus;
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

@@ -4,9 +4,9 @@ use model::decide::render::Members;
 use model::decide::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use model::layout::Layout;
+use model::rows::FromRow;
 use model::secrets::Patterns;
 use model::state::{BatchStatus, FailCause};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::claim::changes::changes;

@@ -2,8 +2,8 @@
 
 use model::decide::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
 use model::ids::{OperationId, PartitionKey};
+use model::rows::FromRow;
 use model::state::{ALREADY_APPLIED, Action, BatchStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

@@ -2,8 +2,8 @@
 
 use model::decide::settlement::VALUE_REPLACED;
 use model::ids::{BatchId, PartitionKey};
+use model::rows::FromRow;
 use model::state::{BatchStatus, FailCause};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::settle::batch::Batch;

@@ -1,7 +1,7 @@
 //! The members of a batch that waits for a red target branch, and the requests behind it.
 
 use model::ids::OperationId;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::read::settle::batch::Batch;

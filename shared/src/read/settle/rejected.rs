@@ -1,8 +1,8 @@
 //! The requests that a batch rejected.
 
 use model::ids::{BatchId, OperationId, TargetKey};
+use model::rows::FromRow;
 use model::state::OperationStatus;
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

@@ -2,9 +2,10 @@
 
 use model::ids::{BatchId, OperationId};
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::rules::Clearance;
 use model::state::Action;
-use mysql_async::prelude::{FromRow, FromValue};
+use mysql_async::prelude::FromValue;
 use mysql_async::{FromValueError, Value};
 
 use crate::error::StoreError;

@@ -2,7 +2,7 @@
 
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde::{Deserialize, Serialize};
 
 use crate::error::StoreError;

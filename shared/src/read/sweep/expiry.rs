@@ -3,7 +3,7 @@
 use model::ids::{BatchId, OperationId, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::ids::{PartitionKey, ProposalId, SubjectId, TargetKey};
 use model::proposal::Ending;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::sql::sql;

@@ -1,7 +1,7 @@
 //! Where the rules file of each partition is, and when Muster last confirmed it.
 
 use model::ids::PartitionKey;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::store::Store;

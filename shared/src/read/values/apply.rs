@@ -8,8 +8,8 @@ use api::apply::{Apply, NotApplied, UnappliedRevoke};
 use model::decide::apply::{Expected, Verdict};
 use model::ids::{OperationId, PartitionKey, SubjectId};
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::state::ApplyStatus;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

@@ -7,7 +7,7 @@ use edits::Edit;
 use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::json;
 
 use super::{Branches, Present};

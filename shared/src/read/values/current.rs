@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::decide::values::Kept;
 use model::ids::{BatchId, ClaimToken, PartitionKey, TargetKey};
 use model::moment::Moment;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

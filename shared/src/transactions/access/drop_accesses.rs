@@ -8,8 +8,8 @@
 use model::codes::PARTITION_REMOVED;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 
 use crate::outbox::{self, Effect, PublishedRequest};
 use crate::packet::{Statement, guarded, insert};

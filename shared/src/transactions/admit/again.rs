@@ -10,8 +10,8 @@ use model::decide::order::replacing::{Returns, returns};
 use model::decide::order::{Mark, complete_marks};
 use model::ids::{OperationId, RequestKey, SubjectId};
 use model::request::{Change, OrderOptions, Request};
+use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use super::decide::Cleared;

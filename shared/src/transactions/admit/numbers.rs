@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 
 use model::ids::{OperationId, SubjectId, TargetKey, pair_key};
 use model::request::Request;
+use model::rows::FromRow;
 use model::state::OperationStatus;
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use super::{AdmitOutcome, Member};

@@ -14,9 +14,9 @@ use model::decide::belongs::named_ids;
 use model::decide::order::complete_marks;
 use model::decide::route::{NO_TARGET, partition_in};
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use self::names::Names;

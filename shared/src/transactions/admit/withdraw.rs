@@ -6,8 +6,8 @@
 //! Locks, in house order: waiting row, operation, binding, histories, outbox, target.
 
 use model::ids::{OperationId, PartitionKey, Principal};
+use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::access::{self, Asked};

@@ -1,9 +1,9 @@
 //! Locks a batch for a transaction that settles it: the gate first, then the batch.
 
 use model::ids::{BatchId, ClaimToken, PartitionKey};
+use model::rows::FromRow;
 use model::state::{BatchStatus, FailCause};
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::outbox::CausingBatch;

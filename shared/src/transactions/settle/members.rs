@@ -12,9 +12,9 @@ use model::decide::order::HELD;
 use model::decide::render::Idle;
 use model::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
 use model::ids::{BatchId, OperationId, Principal};
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, MemberOutcome, OperationStatus, TARGET_MOVED};
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use crate::access::{self, Asked};

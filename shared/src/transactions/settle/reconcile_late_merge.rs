@@ -8,8 +8,8 @@
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
 use model::ids::{BatchId, OperationId};
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, BatchStatus, OperationStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use crate::access::Asked;

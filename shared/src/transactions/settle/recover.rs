@@ -11,8 +11,8 @@ mod order;
 mod rejected;
 
 use model::ids::{OperationId, PartitionKey, Principal};
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
-use mysql_async::prelude::FromRow;
 
 use self::order::Obstacle;
 use crate::access::Asked;

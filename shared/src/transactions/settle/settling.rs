@@ -1,7 +1,7 @@
 //! First trip of a transaction that ends a batch. It locks and writes the batch, and reads everything that decides how its members end.
 
 use model::ids::BatchId;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::packet::Statement;

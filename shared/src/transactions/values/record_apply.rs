@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 
 use model::decide::apply::{Expected, Verdict};
 use model::ids::{BatchId, OperationId, PartitionKey};
+use model::rows::FromRow;
 use model::state::{Action, ApplyStatus, OperationStatus};
 use mysql_async::Value;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::outbox::{self, Effect, PublishedRequest};

@@ -3,13 +3,13 @@
 use std::cmp::Ordering;
 
 use edits::{Edit, folded};
-use mysql_common::prelude::FromRow;
 
 use super::places::PlaceTerms;
 use super::{ChangedPlace, Facts, Kind, Order, Ruling, Stage, Terms, judge};
 use crate::decide::values::Kept;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
+use crate::rows::FromRow;
 use crate::state::OperationStatus;
 
 /// A row of `place_mark`, with the present state of its request or proposal.

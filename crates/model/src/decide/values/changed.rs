@@ -1,12 +1,12 @@
 //! Changes of one key.
 
 use edits::Edit;
-use mysql_common::prelude::FromRow;
 use serde::{Deserialize, Serialize};
 
 use super::Kept;
 use crate::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use crate::moment::Moment;
+use crate::rows::FromRow;
 use crate::state::ApplyStatus;
 
 /// What a request or a proposal does to one key.

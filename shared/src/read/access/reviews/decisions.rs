@@ -4,8 +4,8 @@ use api::lists::Listed;
 use api::reviews::Decision;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
+use model::rows::FromRow;
 use model::state::{OperationStatus, ReviewVerdict};
-use mysql_async::prelude::FromRow;
 
 use crate::error::StoreError;
 use crate::read::access::access_list::attributes_of;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::lists::Listed;
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::moment::{Moment, Span};
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::{Value, json};
 
 use super::Reviewed;

@@ -21,7 +21,7 @@ pub const READ_FENCE: &str = concat!(
 );
 
 /// The parts of the CHECK that the database has.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, mysql_async::prelude::FromRow)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, model::rows::FromRow)]
 pub struct FenceCheck {
     pub has_check: bool,
     /// A row that does not name the column `cleared` gets 0.

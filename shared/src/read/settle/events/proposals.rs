@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use model::ids::ProposalId;
 use model::proposal::Content;
+use model::rows::FromRow;
 use model::state::OwnerVerdict;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use crate::error::StoreError;

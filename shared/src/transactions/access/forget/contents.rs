@@ -4,7 +4,7 @@
 
 use model::decide::forgotten::Forgotten;
 use model::ids::OperationId;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::json;
 
 use super::rows::Rewrites;

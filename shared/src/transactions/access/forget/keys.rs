@@ -3,8 +3,8 @@
 
 use model::decide::forgotten::Forgotten;
 use model::decide::tally::Tally;
+use model::rows::FromRow;
 use mysql_async::Value;
-use mysql_async::prelude::FromRow;
 
 use super::rows::Rewrites;
 use super::tables::next_window;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use model::decide::forgotten::Forgotten;
 use model::ids::ProposalId;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 use serde_json::json;
 
 use super::rows::Rewrites;

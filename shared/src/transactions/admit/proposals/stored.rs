@@ -1,8 +1,8 @@
 //! A proposal as its transactions read it, and its events and audit records.
 
 use model::ids::{PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
+use model::rows::FromRow;
 use model::state::{Action, ProposalStatus};
-use mysql_async::prelude::FromRow;
 use serde_json::{Value, json};
 
 use crate::outbox::{self, Effect};

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::GrantChange;
+use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Row;
-use mysql_async::prelude::FromRow;
 use serde_json::json;
 
 use super::names::Names;

@@ -4,7 +4,7 @@ use model::decide::route::first_home;
 use model::ids::{PartitionKey, TargetKey};
 use model::layout::Layout;
 use model::moment::Moment;
-use mysql_async::prelude::FromRow;
+use model::rows::FromRow;
 
 use crate::error::StoreError;
 use crate::transactions::admit::stored_state::{Partition, Seats, StoredState, Target};

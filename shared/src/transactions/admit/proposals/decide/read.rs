@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use model::ids::{OperationId, Principal, RequestKey, SubjectId};
 use model::moment::Moment;
 use model::proposal::Content;
+use model::rows::FromRow;
 use model::rules::stored::RuleSet;
 use model::rules::{Persons, Rule};
 use model::state::OwnerVerdict;
-use mysql_async::prelude::FromRow;
 
 use super::Decide;
 use crate::error::StoreError;
