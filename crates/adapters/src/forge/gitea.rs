@@ -37,7 +37,7 @@ use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
     JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
-    Rerun, TargetHealth, TokenTerm, Update, differences,
+    Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -116,7 +116,11 @@ impl Forge for Gitea {
     }
 
     fn condition(&self) -> ForgeCondition {
-        self.client.circuit.condition(Instant::now())
+        self.client.condition(Instant::now())
+    }
+
+    fn spare_calls(&self) -> SpareCalls {
+        self.client.spare_calls(Vec::new())
     }
 
     fn calls(&self) -> u64 {

@@ -36,7 +36,7 @@ use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
     JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
-    ProjectRef, Rerun, TargetHealth, TokenTerm, Update, differences,
+    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -103,6 +103,10 @@ impl Forge for GitHub {
     fn condition(&self) -> ForgeCondition {
         let now = Instant::now();
         ForgeCondition { budget: self.limits.tightest(now), ..self.client.circuit.condition(now) }
+    }
+
+    fn spare_calls(&self) -> SpareCalls {
+        self.client.spare_calls(self.limits.primary())
     }
 
     fn calls(&self) -> u64 {

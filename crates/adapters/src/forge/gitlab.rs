@@ -44,7 +44,8 @@ use super::kept::Kept;
 use super::{
     ArmAnswer, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile, Features, FileContent,
     FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeWords, JobFailure, JobOutput, MergeAnswer, MergeRequestPlan,
-    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, TargetHealth, TokenTerm, Update, differences,
+    MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update,
+    differences,
 };
 pub use super::{BadForgeOptions as BadGitLabOptions, CallProbe, ForgeOptions as GitLabOptions, Moment};
 use client::Client;
@@ -95,7 +96,7 @@ impl Forge for GitLab {
             has_auto_merge: true,
             skip_marks: &[],
             description_bytes_max: 500_000,
-            has_hourly_budget: false,
+            has_hourly_budget: self.client.budgets.has_hourly_limit(),
             files_a_call: files::TEXTS_A_CALL,
         }
     }
@@ -105,7 +106,11 @@ impl Forge for GitLab {
     }
 
     fn condition(&self) -> ForgeCondition {
-        self.client.circuit.condition(Instant::now())
+        self.client.condition(Instant::now())
+    }
+
+    fn spare_calls(&self) -> SpareCalls {
+        self.client.spare_calls(Vec::new())
     }
 
     fn calls(&self) -> u64 {

@@ -135,10 +135,20 @@ pub struct Features {
     pub skip_marks: &'static [&'static str],
     /// Longest description of a merge request.
     pub description_bytes_max: usize,
-    /// Its rate limit counts by the hour, so rounds must slow down before the limit is reached.
+    /// Its rate limit counts by the hour, so rounds must slow down before the limit is reached. GitLab shows this only in its answers.
     pub has_hourly_budget: bool,
     /// Most files of one call of [`Forge::read_many`].
     pub files_a_call: usize,
+}
+
+/// Whether work that can wait may call the forge now.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SpareCalls {
+    Available,
+    /// The forge is down, or the rest of a rate limit is kept for rounds and settlement.
+    NoneFor {
+        wait_s: u64,
+    },
 }
 
 pub type ForgeResult<T> = Result<T, ForgeError>;
@@ -163,6 +173,9 @@ pub trait Forge: Send + Sync {
 
     /// The forge's state, as far as the calls of this process show it.
     fn condition(&self) -> ForgeCondition;
+
+    /// By the last answers to this process, which count the calls of all processes. Makes no call.
+    fn spare_calls(&self) -> SpareCalls;
 
     /// How many calls were sent to the forge so far, lost ones included.
     fn calls(&self) -> u64;

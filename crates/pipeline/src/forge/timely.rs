@@ -48,6 +48,10 @@ macro_rules! pass_on {
                 self.forge.condition()
             }
 
+            fn spare_calls(&self) -> SpareCalls {
+                self.forge.spare_calls()
+            }
+
             fn calls(&self) -> u64 {
                 self.forge.calls()
             }

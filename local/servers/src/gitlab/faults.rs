@@ -96,14 +96,7 @@ impl Fault {
                 ("RateLimit-Reset".to_owned(), reset.to_string()),
             ]
         });
-        let effect = FaultEffect::Answer {
-            status: 429,
-            body: "Retry later\n".to_owned(),
-            content_type: "text/plain".to_owned(),
-            headers,
-            after_effect: false,
-        };
-        Self::new(method, path, effect)
+        Self::new(method, path, FaultEffect::too_many_calls(headers))
     }
 
     /// 500, and the call has no effect.
@@ -138,12 +131,16 @@ impl Fault {
 }
 
 impl FaultEffect {
+    fn too_many_calls(headers: Vec<(String, String)>) -> Self {
+        Self::Answer { status: 429, body: "Retry later\n".to_owned(), content_type: "text/plain".to_owned(), headers, after_effect: false }
+    }
+
     pub fn json(status: u16, body: &str) -> Self {
         Self::Answer { status, body: body.to_owned(), content_type: json_type(), headers: Vec::new(), after_effect: false }
     }
 }
 
-/// Runs before every route: applies the first matching fault, and logs the call with the status that was sent.
+/// Runs before every route: applies the rate limits and the first matching fault, and logs the call with the status that was sent.
 pub(crate) async fn intercept(
     State(app): State<Arc<App>>,
     ConnectInfo(connection): ConnectInfo<Connection>,
@@ -161,7 +158,12 @@ pub(crate) async fn intercept(
     {
         return (StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")).into_response();
     }
-    let response = match find_fault(&app, &method, &target) {
+    let counted = app.world().count_calls(1);
+    let fault = match &counted {
+        Some(counted) if counted.is_refused => Some(FaultEffect::too_many_calls(Vec::new())),
+        _ => find_fault(&app, &method, &target),
+    };
+    let mut response = match fault {
         None => Some(take_effect(next, request, Duration::ZERO).await),
         Some(FaultEffect::Delay { ms }) => Some(take_effect(next, request, Duration::from_millis(ms)).await),
         Some(FaultEffect::Hold) => {
@@ -183,6 +185,9 @@ pub(crate) async fn intercept(
             Some(answer(status, body, &content_type, &headers))
         }
     };
+    if let (Some(response), Some(counted)) = (&mut response, &counted) {
+        add_headers(response, &counted.headers);
+    }
     let status = response.as_ref().map_or(0, |response| response.status().as_u16());
     tracing::debug!(method, path, status, "gitlab stand-in");
     app.world().calls.push((method, path, status));
@@ -229,11 +234,15 @@ fn find_fault(app: &App, method: &str, target: &str) -> Option<FaultEffect> {
 fn answer(status: u16, body: String, content_type: &str, headers: &[(String, String)]) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-    let all = headers.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain([("content-type", content_type)]);
-    for (name, value) in all {
+    add_headers(&mut response, headers);
+    add_headers(&mut response, &[("content-type".to_owned(), content_type.to_owned())]);
+    response
+}
+
+fn add_headers(response: &mut Response, headers: &[(String, String)]) {
+    for (name, value) in headers {
         if let (Ok(name), Ok(value)) = (name.parse::<HeaderName>(), value.parse::<HeaderValue>()) {
             response.headers_mut().insert(name, value);
         }
     }
-    response
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::settings::Settings;
+use super::{rate_limits::RateLimits, settings::Settings};
 
 /// Behaviour of the whole forge. A counter says how many more times something happens.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -27,6 +27,10 @@ pub struct Knobs {
     pub opened_earlier_s: u64,
     /// The project's path after it was moved. REST also finds it by its number and its old path, GraphQL only by this path.
     pub moved_to: Option<String>,
+    /// After the move, a new project with an empty repository has the old path.
+    pub old_path_is_taken: bool,
+    /// Without limits, answers have no headers `RateLimit-…`.
+    pub rate_limits: Option<RateLimits>,
     /// Time for which a mergeability check stays at one step if no call reads it.
     pub check_step_ms: u64,
     /// Time until the pipeline of a new head appears.
@@ -94,6 +98,8 @@ impl Default for Knobs {
             train_drops: 0,
             opened_earlier_s: 0,
             moved_to: None,
+            old_path_is_taken: false,
+            rate_limits: None,
             check_step_ms: 30,
             pipeline_appears_ms: 30,
             merge_takes_ms: 0,

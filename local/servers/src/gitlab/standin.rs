@@ -22,6 +22,7 @@ use super::{
     knobs::Knobs,
     merge_request::{MergeParams, Person},
     pipeline::{PipelinePlan, Status},
+    rate_limits::{RateLimits, Usage},
     repo::{ENVIRONMENT, FOREIGN, Repo},
     routes, routes_close,
     scenario::Scenario,
@@ -131,6 +132,23 @@ impl StandIn {
         let people = self.app.set_stage(scenario)?;
         self.tasks.push(tokio::spawn(Arc::clone(&self.app).play(people, self.app.client.clone())));
         Ok(())
+    }
+
+    /// Begins a new minute and a new hour with these limits. `None` lifts them.
+    pub fn set_rate_limits(&self, limits: Option<RateLimits>) {
+        let mut world = self.app.world();
+        world.knobs.rate_limits = limits;
+        world.usage = Usage::default();
+    }
+
+    /// The next call begins a new minute of the rate limit.
+    pub fn end_minute(&self) {
+        self.app.world().usage.end_minute();
+    }
+
+    /// Another program of the same user makes this many calls.
+    pub fn use_calls(&self, calls: u32) {
+        self.app.world().count_calls(calls);
     }
 
     pub fn inject(&self, fault: Fault) {

@@ -15,6 +15,7 @@ use super::{
     knobs::Knobs,
     merge_request::{MergeRequest, MrState},
     pipeline::{Pipeline, PipelinePlan},
+    rate_limits::{Counted, Usage},
     webhook::{Delivery, Outgoing, Webhook},
 };
 
@@ -31,6 +32,7 @@ pub(crate) struct World {
     pub faults: Vec<Fault>,
     pub knobs: Knobs,
     pub chaos: Chaos,
+    pub usage: Usage,
     /// A webhook that waits until another one has overtaken it.
     pub held: Option<Outgoing>,
     /// Consecutive failed deliveries.
@@ -89,6 +91,11 @@ impl World {
         }
         self.knobs = serde_json::from_value(all).context("these are no knobs")?;
         Ok(())
+    }
+
+    /// Counts calls of the token's user; `None` without rate limits.
+    pub fn count_calls(&mut self, calls: u32) -> Option<Counted> {
+        Some(self.usage.count(self.knobs.rate_limits?, calls))
     }
 
     /// The newest pipeline of the current head.

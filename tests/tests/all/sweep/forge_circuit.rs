@@ -1,11 +1,13 @@
 //! Processes share the state of the forge, and operators can read it.
 
-use local::gitlab::Fault;
-use model::state::ForgeState;
+use local::gitlab::{Fault, RateLimits};
+use model::state::{ForgeState, Trigger};
 use muster_tests::deadline::{until, within};
+use muster_tests::forge::PROJECT;
 use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::probes::{At, Pause};
+use pipeline::forge::ProjectRef;
 use serde_json::{Value, json};
 use shared::transactions::sweep::note_forge::{Budget, ForgeCondition, NoteForge, NoteForgeOutcome};
 
@@ -49,6 +51,24 @@ async fn a_rate_limit_stops_all_functions_and_is_in_the_status() {
     })
     .await;
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn only_the_hourly_limit_of_gitlab_holds_rounds_back() {
+    let journey = Journey::new().await;
+    let project = ProjectRef::new(PROJECT, None, "main");
+    let reason_after = async |calls| {
+        journey.forge.end_minute();
+        journey.forge.use_calls(calls);
+        journey.relay.forge.target_head(&project).await.expect("the limit allows this call");
+        journey.relay.budget_forbids(Trigger::FollowUp).await.expect("the database answers")
+    };
+    journey.forge.set_rate_limits(Some(RateLimits::FREE_PLAN));
+    assert_eq!(reason_after(98).await, None);
+
+    journey.forge.use_calls(4_850);
+    let reason = reason_after(0).await;
+    assert_eq!(reason.as_deref(), Some("GitLab's rate limit allows 50 more of 5000 calls, so a later round claims"));
 }
 
 #[tokio::test]

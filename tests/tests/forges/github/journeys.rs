@@ -1,5 +1,6 @@
 //! From a request to `git log`, through the real handlers.
 
+use adapters::forge::SpareCalls;
 use adapters::rounds::follow_up_event;
 use local::github::World;
 use model::ids::PartitionKey;
@@ -205,7 +206,9 @@ async fn a_low_budget_makes_batches_larger_and_fewer() {
     };
     assert_eq!(outcome_with(4_000, "ann", &follow_up).await, "claimed");
     handlers.finish(&tested, async |_| {}).await;
+    assert_eq!(tested.forge.spare_calls(), SpareCalls::Available);
     assert_eq!(outcome_with(1_000, "bob", &follow_up).await, "held_back");
+    assert!(matches!(tested.forge.spare_calls(), SpareCalls::NoneFor { .. }));
     assert_eq!(outcome_with(200, "cleo", &schedule).await, "held_back");
     // The low budget that was stored must not count for ever.
     handlers.world.sql("UPDATE forge_circuit SET noted_at = noted_at - INTERVAL 1 HOUR", ()).await;

@@ -1,8 +1,8 @@
 use std::time::Duration;
 
 use adapters::forge::gitlab::{BadGitLabOptions, GitLab, GitLabOptions};
-use adapters::forge::{Forge, ForgeError};
-use local::gitlab::{Fault, FaultEffect};
+use adapters::forge::{Budget, Forge, ForgeError, SpareCalls};
+use local::gitlab::{Fault, FaultEffect, RateLimits};
 use muster_tests::port::ClosedPort;
 
 use crate::gitlab::world::{TOKEN, World, adapter};
@@ -28,6 +28,27 @@ async fn a_rate_limit_has_a_wait_time_with_and_without_headers() {
     }
     let error = ForgeError::RateLimited { retry_after_s: 1 };
     assert!(error.is_transient());
+}
+
+#[tokio::test]
+async fn on_the_free_plan_half_of_each_minute_is_kept_for_rounds() {
+    let world = World::new().await;
+    world.standin.set_rate_limits(Some(RateLimits::FREE_PLAN));
+    world.standin.use_calls(49);
+    world.head().await;
+    assert_eq!(world.gitlab.spare_calls(), SpareCalls::Available);
+    world.head().await;
+    assert!(matches!(world.gitlab.spare_calls(), SpareCalls::NoneFor { wait_s: 1..=60 }));
+    assert_eq!(world.gitlab.condition().budget, Some(Budget { left: 4_949, limit: 5_000 }));
+
+    world.standin.end_minute();
+    world.head().await;
+    assert_eq!(world.gitlab.spare_calls(), SpareCalls::Available);
+
+    world.standin.use_calls(99);
+    let refused = world.gitlab.target_head(&world.project).await;
+    assert!(matches!(refused, Err(ForgeError::RateLimited { retry_after_s: 1..=60 })), "{refused:?}");
+    assert!(matches!(world.gitlab.spare_calls(), SpareCalls::NoneFor { .. }));
 }
 
 #[tokio::test]

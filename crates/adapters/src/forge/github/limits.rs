@@ -6,6 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use reqwest::header::HeaderMap;
 
+use crate::forge::http::budget::{Period, Window};
 use crate::forge::http::rate_limit::{clock, retry_after_s};
 use crate::forge::{Budget, ForgeError};
 
@@ -27,8 +28,8 @@ pub(super) struct Limits(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// By GitHub's name of the resource, with the end of its window.
-    primary: BTreeMap<String, (Budget, Instant)>,
+    /// By GitHub's name of the resource.
+    primary: BTreeMap<String, Window>,
     writes: VecDeque<Instant>,
     /// Refusals since the last write that GitHub accepted.
     refusals: u32,
@@ -44,7 +45,7 @@ impl Limits {
         let mut state = self.state();
         if let (Some(left), Some(limit), Some(lasts)) = (number(headers, "remaining"), number(headers, "limit"), window_left(headers)) {
             let resource = headers.get("x-ratelimit-resource").and_then(|value| value.to_str().ok()).unwrap_or_default();
-            state.primary.insert(resource.to_owned(), (Budget { left, limit }, now + lasts));
+            state.primary.insert(resource.to_owned(), Window { period: Period::Hour, budget: Budget { left, limit }, ends: now + lasts });
         }
         if kind == CallKind::Write {
             state.refusals = 0;
@@ -65,10 +66,15 @@ impl Limits {
         ForgeError::RateLimited { retry_after_s }
     }
 
+    /// The limits that count reads, too.
+    pub fn primary(&self) -> Vec<Window> {
+        self.state().primary.values().copied().collect()
+    }
+
     /// The limit of which the smallest share is left.
     pub fn tightest(&self, now: Instant) -> Option<Budget> {
         let state = self.state();
-        let primary = state.primary.values().filter(|(_, until)| now < *until).map(|(budget, _)| *budget);
+        let primary = state.primary.values().filter(|window| now < window.ends).map(|window| window.budget);
         let of_writes = WRITES_MAX.into_iter().filter_map(|(limit, window)| {
             let made = state.writes.iter().filter(|at| now.duration_since(**at) < window).count() as u32;
             (made > 0).then_some(Budget { left: limit.saturating_sub(made), limit })

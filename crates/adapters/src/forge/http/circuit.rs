@@ -1,4 +1,4 @@
-//! One budget for all calls of a process. If the forge asks us to wait, or is down, all calls stop at once. The
+//! One circuit for all calls of a process. If the forge asks us to wait, or is down, all calls stop at once. The
 //! processes share this state through the database.
 //!
 //! Otherwise a sweep over many batches would call an unavailable forge for each of them, 15 s at a time. It would also use up a rate limit
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use model::state::ForgeState;
 
-use crate::forge::{Budget, ForgeCondition, ForgeError};
+use crate::forge::{ForgeCondition, ForgeError};
 
 /// After this many consecutive calls with an unknown effect, the forge counts as down.
 const FAILURES_MAX: u32 = 8;
@@ -25,7 +25,6 @@ pub(crate) struct Circuit(Mutex<State>);
 struct State {
     failures: u32,
     open: Option<Hold>,
-    budget: Option<Budget>,
 }
 
 #[derive(Debug, Clone)]
@@ -85,21 +84,15 @@ impl Circuit {
         }
     }
 
-    /// Records what an answer says about the rate limit.
-    pub fn note_budget(&self, budget: Budget) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).budget = Some(budget);
-    }
-
     /// The state for other processes. An expired hold still counts until a call has shown that it is over.
     pub fn condition(&self, now: Instant) -> ForgeCondition {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let closed = ForgeCondition { budget: state.budget, ..ForgeCondition::default() };
-        let Some(hold) = &state.open else { return closed };
+        let Some(hold) = &state.open else { return ForgeCondition::default() };
         let open = match hold.why {
             Why::Limited => ForgeState::Limited,
             Why::Down => ForgeState::Down,
         };
-        ForgeCondition { state: open, hold_s: hold.left_s(now), detail: Some(hold.detail.clone()), ..closed }
+        ForgeCondition { state: open, hold_s: hold.left_s(now), detail: Some(hold.detail.clone()), budget: None }
     }
 
     /// Takes over the hold of another process, unless our own hold is longer.
@@ -176,9 +169,8 @@ mod tests {
         let now = Instant::now();
         assert_eq!(circuit.condition(now), ForgeCondition::default());
         circuit.note(now, Some(&ForgeError::RateLimited { retry_after_s: 17 }));
-        circuit.note_budget(Budget { left: 0, limit: 600 });
         let limited = circuit.condition(now);
-        assert_eq!((limited.state, limited.hold_s, limited.budget), (ForgeState::Limited, 17, Some(Budget { left: 0, limit: 600 })));
+        assert_eq!((limited.state, limited.hold_s), (ForgeState::Limited, 17));
         other.heed(now, &limited);
         assert_eq!(other.admit(now), Err(ForgeError::RateLimited { retry_after_s: 17 }));
         // A shorter hold does not end a longer one.

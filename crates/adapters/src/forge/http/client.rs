@@ -14,14 +14,15 @@ use serde::Serialize;
 use tokio::sync::OnceCell;
 
 use super::address::{BadForgeOptions, base_url};
+use super::budget::{Budgets, Window, spare_calls};
 use super::circuit::Circuit;
 use super::probe::{CallProbe, Moment};
-use super::rate_limit::{budget, clock, retry_after_s};
+use super::rate_limit::{clock, retry_after_s};
 use super::reply::{Reply, is_html, words};
 use super::{Api, ForgeOptions};
 use crate::certificate::with_remedy;
 use crate::forge::kept::Kept;
-use crate::forge::{ForgeError, ForgeResult, Symptom};
+use crate::forge::{ForgeCondition, ForgeError, ForgeResult, SpareCalls, Symptom};
 
 /// Largest body we take into memory.
 const BODY_LIMIT: usize = 8 * 1024 * 1024;
@@ -42,6 +43,7 @@ pub(crate) struct Client {
     /// The last answers with an `ETag`, by their paths.
     tagged: Kept<exchange::Received>,
     pub circuit: Circuit,
+    pub budgets: Budgets,
     probe: Option<Arc<dyn CallProbe>>,
 }
 
@@ -66,6 +68,7 @@ impl Client {
             calls: AtomicU64::new(0),
             tagged: Kept::default(),
             circuit: Circuit::default(),
+            budgets: Budgets::default(),
             probe: options.probe.clone(),
         })
     }
@@ -97,6 +100,19 @@ impl Client {
 
     pub fn calls(&self) -> u64 {
         self.calls.load(Ordering::Relaxed)
+    }
+
+    pub fn condition(&self, now: Instant) -> ForgeCondition {
+        ForgeCondition { budget: self.budgets.of_longest_period(now), ..self.circuit.condition(now) }
+    }
+
+    /// `others` are limits that the forge reports in headers of its own.
+    pub fn spare_calls(&self, others: Vec<Window>) -> SpareCalls {
+        let now = Instant::now();
+        match self.circuit.condition(now).hold_s {
+            0 => spare_calls(self.budgets.windows(now).into_iter().chain(others), now),
+            wait_s => SpareCalls::NoneFor { wait_s },
+        }
     }
 
     pub async fn get(&self, call: &'static str, route: &str) -> ForgeResult<Reply> {
@@ -166,9 +182,7 @@ impl Client {
         let answer = request.headers(headers).send().await;
         self.pass(call, Moment::After);
         let response = answer.map_err(|error| lost(self.call_timeout, error))?;
-        if let Some(budget) = budget(response.headers()) {
-            self.circuit.note_budget(budget);
-        }
+        self.budgets.note(Instant::now(), response.headers());
         Ok(response)
     }
 

@@ -1,6 +1,7 @@
 //! What the HTTP clients of all forges share: address, token, time limits, the circuit, and the answers that mean the same everywhere.
 
 pub(crate) mod address;
+pub(crate) mod budget;
 mod circuit;
 pub(crate) mod client;
 pub(crate) mod encoding;
