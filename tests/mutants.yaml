@@ -4804,6 +4804,13 @@
   replacement: "true"
   killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
 
+- id: R-project-number
+  what: "GitLab's answer about files counts only if it is for the project with the stored number"
+  file: crates/adapters/src/forge/gitlab/files.rs
+  text: 'project["id"] != format!("gid://gitlab/Project/{id}")'
+  replacement: "id == 0"
+  killers: [gitlab::files::a_new_project_with_the_old_path_does_not_hide_the_files]
+
 - id: R-calls-later-look
   what: "after a refused merge, the next look asks whether the start commit is on the target branch"
   file: crates/pipeline/src/settlement/look.rs

@@ -75,18 +75,35 @@ async fn run(app: &App, body: &[u8]) -> Answer {
     let mut found = Map::new();
     for project in only("project", &query.selection_set, "Query")? {
         let path = scope.argument(project, "fullPath")?;
-        let mut repositories = Map::new();
-        for repository in only("repository", &project.selection_set, "Project")? {
-            let mut all = Map::new();
-            for blobs in only("blobs", &repository.selection_set, "Repository")? {
-                all.insert(key(blobs), scope.blobs(blobs).await?);
-            }
-            repositories.insert(key(repository), Value::Object(all));
+        let id = project_id(app, path.as_str().unwrap_or_default());
+        let mut members = Map::new();
+        for field in fields(&project.selection_set)? {
+            let value = match field.name.as_str() {
+                "id" => json!(id.map(|id| format!("gid://gitlab/Project/{id}"))),
+                "repository" => {
+                    let mut all = Map::new();
+                    for blobs in only("blobs", &field.selection_set, "Repository")? {
+                        all.insert(key(blobs), scope.blobs(blobs, id).await?);
+                    }
+                    Value::Object(all)
+                }
+                other => return no_field(other, "Project"),
+            };
+            members.insert(key(field), value);
         }
-        let is_known = path.as_str() == Some(app.path(&app.world()));
-        found.insert(key(project), if is_known { Value::Object(repositories) } else { Value::Null });
+        found.insert(key(project), if id.is_some() { Value::Object(members) } else { Value::Null });
     }
     Ok(Value::Object(found))
+}
+
+/// The number of the project that has this path now.
+fn project_id(app: &App, path: &str) -> Option<u64> {
+    let world = app.world();
+    if path == app.path(&world) {
+        return Some(app.project.id);
+    }
+    let is_successor = world.knobs.old_path_is_taken && path == app.project.path;
+    is_successor.then_some(app.project.id + 1)
 }
 
 /// The values of the variables that the query declares.
@@ -146,7 +163,7 @@ impl Scope<'_> {
         }
     }
 
-    async fn blobs(&mut self, field: &Field) -> Answer {
+    async fn blobs(&mut self, field: &Field, project_id: Option<u64>) -> Answer {
         let reference = self.argument(field, "ref")?;
         let paths = self.argument(field, "paths")?;
         let paths: Vec<&str> = paths.as_array().into_iter().flatten().filter_map(Value::as_str).collect();
@@ -166,6 +183,8 @@ impl Scope<'_> {
             return refuse(format!("Query has complexity of {cost}, which exceeds max complexity of {most}"));
         }
         let found = match self.app.repo.commit_of(reference.as_str().unwrap_or("HEAD")).await? {
+            // GitLab does not check that an empty repository has the commit.
+            Some(_) if project_id != Some(self.app.project.id) => Vec::new(),
             // Gitaly's GetBlobs also returns folders and submodules, and GitLab shows them as blobs.
             Some(commit) => self.app.repo.entries_at(&commit, &paths).await?,
             None => Vec::new(),

@@ -97,6 +97,20 @@ async fn a_moved_project_is_found_by_its_number() {
 }
 
 #[tokio::test]
+async fn a_new_project_with_the_old_path_does_not_hide_the_files() {
+    let mut world = World::new().await;
+    world.project.id = Some(7);
+    let head = world.push("main", &[("a", Some("1"))], "One").await;
+    world.standin.set_knobs(|knobs| {
+        knobs.moved_to = Some("acme/moved".to_owned());
+        knobs.old_path_is_taken = true;
+    });
+    let found = world.gitlab.existing_paths(&world.project, &head, &[without_hash("a")]).await.unwrap();
+    assert_eq!(found.keys().collect::<Vec<_>>(), ["a"]);
+    assert_eq!(world.gitlab.read_many(&world.project, &head, &[("a".to_owned(), world.blob_id("1"))]).await.unwrap(), ["1"]);
+}
+
+#[tokio::test]
 async fn a_graphql_timeout_with_null_blobs_is_a_transient_error() {
     let world = World::new().await;
     let head = world.head().await;

@@ -60,7 +60,8 @@ pub(super) async fn read_many(client: &Client, project: &ProjectRef, commit: &st
     Ok(nodes.into_iter().filter_map(|node| node.raw_blob).collect())
 }
 
-/// These fields of the paths that exist. GraphQL finds a project only by its path. If `name` is unknown, the project's number gives the new one.
+/// These fields of the paths that exist. GraphQL finds a project only by its path. If no project or another one has the path `name`,
+/// the project's number gives the new one.
 async fn blobs(
     client: &Client,
     project: &ProjectRef,
@@ -70,15 +71,15 @@ async fn blobs(
     fields: &str,
 ) -> ForgeResult<Vec<Node>> {
     let query = format!(
-        "query($project: ID!, $ref: String!, $paths: [String!]!) {{ project(fullPath: $project) {{ repository {{ \
+        "query($project: ID!, $ref: String!, $paths: [String!]!) {{ project(fullPath: $project) {{ id repository {{ \
          blobs(ref: $ref, paths: $paths) {{ nodes {{ {fields} }} }} }} }} }}"
     );
     let body = |name: &str| json!({ "query": query, "variables": { "project": name, "ref": commit, "paths": paths } });
-    if let Some(nodes) = nodes_in(&client.graphql(CALL, &body(name)).await?)? {
+    if let Some(nodes) = nodes_in(&client.graphql(CALL, &body(name)).await?, project.id)? {
         return Ok(nodes);
     }
     *name = moved_to(client, project).await?.filter(|now| now != name).ok_or_else(|| unknown_project(project))?;
-    nodes_in(&client.graphql(CALL, &body(name)).await?)?.ok_or_else(|| unknown_project(project))
+    nodes_in(&client.graphql(CALL, &body(name)).await?, project.id)?.ok_or_else(|| unknown_project(project))
 }
 
 /// The project's current path; `None` if its number is unknown, too.
@@ -105,8 +106,8 @@ pub(super) async fn read_file(client: &Client, project: &ProjectRef, commit: &st
 }
 
 /// GraphQL answers 200 to a failed query, with an error beside partly null data. So `errors` are checked first.
-/// `None`: GitLab shows no project with this path.
-fn nodes_in(reply: &Reply) -> ForgeResult<Option<Vec<Node>>> {
+/// `None`: GitLab shows no project with this path, or one with another number.
+fn nodes_in(reply: &Reply, project_id: Option<u64>) -> ForgeResult<Option<Vec<Node>>> {
     if !reply.is_success() {
         return Err(reply.unexpected());
     }
@@ -120,6 +121,10 @@ fn nodes_in(reply: &Reply) -> ForgeResult<Option<Vec<Node>>> {
         });
     }
     let Some(project) = answer.pointer_mut("/data/project").filter(|project| !project.is_null()) else { return Ok(None) };
+    // A new project can take the old path. For its empty repository, GitLab answers that no file exists at any commit.
+    if project_id.is_some_and(|id| project["id"] != format!("gid://gitlab/Project/{id}")) {
+        return Ok(None);
+    }
     let nodes = project.pointer_mut("/repository/blobs/nodes").and_then(|nodes| Vec::<Option<Node>>::deserialize(nodes.take()).ok());
     // Null without an error is no answer: it does not say that the files are absent.
     let nodes = nodes.ok_or_else(|| ForgeError::unreachable("the GraphQL answer does not contain the requested blobs".into()))?;
@@ -147,7 +152,7 @@ mod tests {
 
     fn answered(body: &str) -> ForgeResult<Option<usize>> {
         let reply = Reply { call: CALL, status: 200, body: body.into(), next_page: None, clock: None };
-        nodes_in(&reply).map(|nodes| nodes.map(|nodes| nodes.len()))
+        nodes_in(&reply, None).map(|nodes| nodes.map(|nodes| nodes.len()))
     }
 
     #[test]
