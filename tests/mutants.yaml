@@ -837,6 +837,34 @@
   replacement: "false"
   killers: [places::by_hand::a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it]
 
+- id: R-return-closed-target
+  what: "a closed target does not turn a return into a revoke"
+  file: shared/src/transactions/admit/checks/grant.rs
+  text: "if !is_restore(member) {"
+  replacement: "if true {"
+  killers: [places::expiring::the_earlier_role_returns_in_a_closed_target]
+
+- id: R-return-missing-file
+  what: "a return waits for a missing file"
+  file: crates/pipeline/src/accesses/rejected_end.rs
+  text: "finding.lacks_list && is_open"
+  replacement: "finding.lacks_list && !is_open"
+  killers: [places::expiring::the_earlier_role_waits_for_a_file_that_has_left_the_places]
+
+- id: R-expiry-lasting-name
+  what: "an expiry leaves the own access of a linked name"
+  file: shared/src/read/claim/changes.rs
+  text: "granted.operation_id < expired.granted_by_operation_id"
+  replacement: "FALSE"
+  killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
+
+- id: R-leaver-older-grant
+  what: "a round refuses a grant that is older than the lock-out of its person"
+  file: shared/src/read/access/leavers.rs
+  text: "request.created_at < lockout.locked_at"
+  replacement: "FALSE"
+  killers: [places::leavers::reopen_gives_no_access_to_a_person_who_has_left_since]
+
 - id: R-hand-broken-return
   what: "a broken file does not turn a return into a revoke"
   file: functions/sweep/src/expiry.rs

@@ -1,5 +1,6 @@
 //! What each code of a batch or a request means. Answers, the page, the command and chat messages take their sentences from here.
 
+pub const OFFBOARDED: &str = "offboarded";
 pub const PARTITION_REMOVED: &str = "partition_removed";
 
 /// A sentence names no person and no file, so every caller may read it. It fits a batch and the requests that were in it.
@@ -79,7 +80,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("access_changed", "another request for the same access was admitted while the proposal was open"),
     ("forgotten", "an operator removed the data of a person in the proposal"),
     ("not_admitted", "the request had its approvals, but Muster could not admit it"),
-    ("offboarded", "an operator offboarded the subject or the requester"),
+    (OFFBOARDED, "an operator offboarded the subject or the requester"),
     ("rule_changed", "the rules changed while the proposal was open, and do not allow the request any more"),
     (PARTITION_REMOVED, "an operator removed the partition, so Muster no longer manages its files"),
     ("rules_off", "an operator turned the rules of the partition off"),

@@ -52,7 +52,7 @@ pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepRep
     Ok(rows.counted())
 }
 
-/// By target: the persons with an edited or unreadable entry. `None`: the forge did not answer.
+/// By target: the persons with an edited or unreadable entry, or a missing file. `None`: the forge did not answer.
 type Edited = BTreeMap<TargetKey, Option<BTreeSet<SubjectId>>>;
 
 /// A return that was rejected is not tried again while a person's commit may be the cause.

@@ -9,13 +9,14 @@ use shared::read::access::recorded;
 use shared::read::{partitions, targets};
 use shared::transactions::access::note_comparison::NoteComparison;
 
-use super::{Difference, compare};
+use super::{Difference, Finding, compare};
 use crate::branch::follow;
 use crate::forge::ProjectRef;
 use crate::relay::{EffectError, Relay};
 use crate::survey::{Known, Selection};
 
-/// The persons whose entry is not as granted, or cannot be read. The next read of the branch records the changed entries.
+/// The persons whose entry is not as granted, cannot be read, or is in a missing file. The next read of the branch records the changed
+/// entries.
 ///
 /// # Errors
 /// The database or the forge did not answer.
@@ -33,7 +34,10 @@ pub async fn edited_persons(relay: &Relay, target: &TargetKey) -> Result<BTreeSe
     let selection = Selection { places: &places, prefixes: &partition.settings.allowed_prefixes, selected: &selected, recorded: &recorded };
     let part = selection.read(project.at(&*relay.forge, &head), &Known::new()).await?;
     let mut findings = compare(store, &places, &part, recorded).await?;
-    findings.retain(|one| matches!(one.difference, Difference::Changed | Difference::Hidden));
+    // An operator closes a target to say that its file does not come back.
+    let is_open = targets::target(store, target).await?.is_some_and(|target| target.closed_at.is_none());
+    let may_come_back = |finding: &Finding| finding.difference == Difference::Absent && finding.lacks_list && is_open;
+    findings.retain(|finding| matches!(finding.difference, Difference::Changed | Difference::Hidden) || may_come_back(finding));
     if findings.iter().any(|one| one.difference == Difference::Changed) {
         store.run(&NoteComparison::Due { comparisons: vec![Comparison::of(OperationId::new(), home, target.clone())], delay_s: 0 }).await?;
     }

@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 
+use model::codes::OFFBOARDED;
 use model::decide::order::Mark;
-use model::decide::render::{BaseFiles, Members, Rendered};
+use model::decide::render::{BaseFiles, Expelled, Members, Rendered};
 use model::ids::{BatchId, PartitionKey};
 use model::secrets::Patterns;
 use places::Places;
+use shared::read::access::leavers;
 use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
 
 use super::order::Ordered;
@@ -46,6 +48,10 @@ impl Relay {
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
         refused.extend(unconfirmed);
+        for operation in leavers::older_grants(&self.store, members).await? {
+            let reason = "the person was offboarded after this grant was sent; only a new grant of an operator can give access".to_owned();
+            refused.push(Expelled { operation, code: OFFBOARDED, reason });
+        }
         let mut left = Cow::Borrowed(&*members);
         if !refused.is_empty() {
             left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));

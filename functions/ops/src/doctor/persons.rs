@@ -1,4 +1,4 @@
-//! The doctor's checks of persons: approvers who have left, and logins that are not linked.
+//! The doctor's checks of persons: approvers who have left, accesses of persons who have left, and logins that are not linked.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use api::ops::checks::Check;
 use api::ops::texts;
 use model::rules::{FILE, Persons, Rule, are_enough};
 use shared::StoreError;
-use shared::read::access::logins;
+use shared::read::access::{leavers, logins};
 use shared::read::persons::{AskedNames, with_lockouts};
 use shared::read::rules::rule_sets;
 use shared::read::sweep::obsolete_proposals::{OpenProposal, open_proposals};
@@ -26,9 +26,18 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     // The partitions of a branch share their rules.
     let deserted: BTreeSet<String> = sets.iter().flat_map(|set| &set.rules.rules).filter_map(|rule| deserted(rule, &persons)).collect();
     let mut checks: Vec<Check> = deserted.into_iter().map(|why| Check::warning("approvers", why, add.clone())).collect();
+    let rule_of = |one: &OpenProposal| {
+        let set = sets.iter().find(|set| set.partition == one.partition_key)?;
+        set.rules.named(&one.rule_name)
+    };
+    let without_rule =
+        texts(open.iter().filter(|one| rule_of(one).is_none()).map(|one| format!("{} ({})", one.proposal_id, one.rule_name)));
+    if !without_rule.is_empty() {
+        let problem = format!("nobody can approve these proposals, because their rule was renamed or removed: {}", first_of(&without_rule));
+        checks.push(Check::warning("proposals", problem, format!("give the rule its old name in {FILE}, or run `muster withdraw`")));
+    }
     let is_stuck = |one: &&OpenProposal| {
-        let rule = sets.iter().find(|set| set.partition == one.partition_key).and_then(|set| set.rules.named(&one.rule_name));
-        rule.is_none_or(|rule| {
+        rule_of(one).is_some_and(|rule| {
             !are_enough(&rule.approvers_of(&one.folded_requester, &one.subject_id, &persons), rule.needed().max(one.needed))
         })
     };
@@ -36,6 +45,12 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     if !stuck.is_empty() {
         let problem = format!("too few owners can approve these proposals: {}", first_of(&stuck));
         checks.push(Check::warning("proposals", problem, format!("{add}, or run `muster withdraw`")));
+    }
+    let kept = texts(leavers::active_accesses(store).await?.iter().map(|(person, target)| format!("{person} on {target}")));
+    if !kept.is_empty() {
+        let problem = format!("these persons are locked out, but have access: {}", first_of(&kept));
+        let todo = "end the accesses with `muster offboard PERSON`; if the person is back, run `muster unlock PERSON`";
+        checks.push(Check::warning("leavers", problem, todo));
     }
     if !unlinked.is_empty() {
         let pairs = texts(unlinked.iter().map(|(person, login)| format!("{login} ({person})")));

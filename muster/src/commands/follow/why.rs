@@ -119,6 +119,9 @@ fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
     }
     let owners = proposals::who_must_approve(proposal.needed, &proposal.deadline, &proposal.approvers);
     screen.state(&format!("{}: it has {} approvals. {owners}", proposal.status, proposals::approvals(proposal)));
+    if proposal.approvers.is_empty() {
+        screen.say(&format!("If the rule {} was renamed or removed, only a rule with that name can still approve it.", proposal.rule));
+    }
     if proposals::lacks_owners(proposal) {
         return screen.say(&format!("To withdraw it: muster withdraw {}", screen.id(&proposal.proposal_id)));
     }

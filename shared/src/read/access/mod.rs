@@ -3,6 +3,7 @@
 pub mod access_list;
 pub mod accesses;
 pub mod comparisons;
+pub mod leavers;
 pub mod logins;
 pub mod recorded;
 pub mod reviews;

@@ -65,6 +65,19 @@ const FIND_LATER_ENTRY: &str = "/* changes.find_later_entry */ \
     WHERE binding.subject_id = ? AND binding.granted_by_operation_id > ? \
         AND request.operation_id = ? AND request.requested_by <> 'muster:expiry' AND target.closed_at IS NULL LIMIT 1";
 
+/// Finds a row if the request is an expiry, and this name has an access of its own to the same target that has not expired. An entry that
+/// Muster has found after the expiring grant is none: it may be the same entry with a new name.
+const FIND_LASTING_ACCESS: &str = sql!(
+    "/* changes.find_lasting_access */ SELECT 1 FROM operation request FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN binding expired FORCE INDEX (PRIMARY) ON expired.subject_id = request.subject_id AND expired.target_key = request.target_key \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
+    STRAIGHT_JOIN binding other FORCE INDEX (PRIMARY) ON other.subject_id = spelling.spelled AND other.target_key = request.target_key \
+    STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = other.granted_by_operation_id \
+    WHERE request.operation_id = ? AND request.requested_by = 'muster:expiry' AND other.status = {AccessStatus::Active} \
+        AND (other.expires_at IS NULL OR other.expires_at > CURRENT_TIMESTAMP(6)) \
+        AND (granted.operation_id < expired.granted_by_operation_id OR NOT granted.code <=> 'adopted') LIMIT 1"
+);
+
 const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
     SELECT path, places FROM request_path WHERE operation_id = ? AND path NOT LIKE '/%' AND path NOT LIKE '.git/%'";
 
@@ -103,18 +116,24 @@ pub async fn changes(store: &Store, operations: &[&OperationId]) -> Result<Membe
     Ok(all)
 }
 
-/// Gives each revoke the names that its person has now. Only for members that are not rendered yet.
+/// Gives each revoke the names that its person has now. An expiry takes only what its grant gave, so it leaves a name with a lasting
+/// access. Only for members that are not rendered yet.
 pub async fn add_linked_names(store: &Store, members: &mut Members) -> Result<(), StoreError> {
-    let mut purposes: Vec<&mut Purpose> = Vec::new();
-    for (_, change) in members {
+    let mut purposes: Vec<(&OperationId, &mut Purpose)> = Vec::new();
+    for (operation, change) in members {
         if let Change::Revoke(revoke) = change {
-            purposes.extend(revoke.purpose.as_mut());
+            purposes.extend(revoke.purpose.as_mut().map(|purpose| (&*operation, purpose)));
         }
     }
-    let names = AskedNames::of(purposes.iter().map(|purpose| purpose.access.subject.as_str()));
+    let names = AskedNames::of(purposes.iter().map(|(_, purpose)| purpose.access.subject.as_str()));
     let persons = persons(store, &names).await?;
-    for purpose in purposes {
-        purpose.other_names = persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?);
+    for (operation, purpose) in purposes {
+        purpose.other_names.clear();
+        for name in persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?) {
+            if store.first::<i64>(FIND_LASTING_ACCESS, (name.folded(), operation)).await?.is_none() {
+                purpose.other_names.push(name);
+            }
+        }
     }
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
 mod by_hand;
+mod expiring;
+mod leavers;
 mod offboarding;
 mod reading;
 mod renaming;

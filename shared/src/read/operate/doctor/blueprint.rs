@@ -50,10 +50,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
     include_str!("../../../../../migrations/V51__edits_beside_a_request.sql"),
     include_str!("../../../../../migrations/V52__the_cause_of_a_pause.sql"),
+    include_str!("../../../../../migrations/V56__the_time_of_a_lockout.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 52;
+pub const VERSION: i64 = 56;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

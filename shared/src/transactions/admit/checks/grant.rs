@@ -14,7 +14,10 @@ use crate::transactions::admit::{AdmitOutcome, Member};
 pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Result<Admitted<'m>, AdmitOutcome> {
     let Routed { member, state, target, access, .. } = routed;
     let request = &member.request;
-    routed.check_open_target()?;
+    // A return gives no new access. Without it, the expiry would also take the permanent role.
+    if !is_restore(member) {
+        routed.check_open_target()?;
+    }
     if let Some(Seats { capacity, used }) = target.seats.filter(|seats| seats.used >= seats.capacity && !holds_seat(access)) {
         return Err(AdmitOutcome::SeatsExhausted { capacity, used });
     }
