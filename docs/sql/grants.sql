@@ -5,9 +5,9 @@
 -- Store them in the secrets. `muster migrate --serve-user` gives the user of `muster serve` the grants of all functions.
 --
 -- Only muster_migrate may change the schema. No function may change or delete rows of audit_record and binding_history, or
--- delete an operation, a binding, a batch, a member, a partition or a target. There is one exception: for the action
--- `forget`, ops may change the columns of audit_record and binding_history that contain names of persons. It cannot change what
--- happened, to which target, or when. SELECT … FOR UPDATE also needs the right UPDATE.
+-- delete an operation, a binding, a batch, a member, a partition or a target. There are two exceptions. For the action
+-- `forget`, ops may change the columns of audit_record and binding_history that contain names of persons. For a renamed file, the
+-- readers of the branch may change the target in binding_history. Nobody can change what happened, or when. SELECT … FOR UPDATE also needs the right UPDATE.
 
 CREATE USER IF NOT EXISTS 'muster_migrate'@'%' IDENTIFIED BY RANDOM PASSWORD REQUIRE SSL;
 CREATE USER IF NOT EXISTS 'muster_admit'@'%' IDENTIFIED BY RANDOM PASSWORD REQUIRE SSL;
@@ -77,6 +77,13 @@ GRANT INSERT ON muster.hand_edit TO 'muster_claim_round'@'%', 'muster_settle'@'%
 GRANT UPDATE (author, is_confirmed, version) ON muster.hand_edit TO 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.due_comparison TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.due_comparison TO 'muster_admit'@'%';
+
+-- They give the rows of a renamed target its new name. Each rename has an audit record, and each request keeps its first target.
+GRANT UPDATE (target_key) ON muster.binding_history TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (target_key) ON muster.review TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (target_key, version) ON muster.hand_edit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (target_key, access_key, partition_key) ON muster.proposal TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE (path, partition_key) ON muster.request_path TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- A round sends a replaced value again if its replacement does not land.
 GRANT INSERT, DELETE ON muster.place_mark TO 'muster_claim_round'@'%', 'muster_ops'@'%';

@@ -68,6 +68,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("path_encrypted", "Git encrypts a file of the request by a filter, and Muster would write it in clear text"),
     ("path_not_allowed", "the partition does not allow a path that the request writes"),
     ("path_obstructed", "a folder, a link or another object is in the way of a path that the request writes"),
+    ("renamed_target_refused", "the target has a new name, and the rules do not allow the grant there"),
     ("requirement_refused", "the access requires another access, which Muster cannot add"),
     ("change_alters_access", "the change would add, alter or remove an access, which only a grant or a revoke may do"),
     ("revoke_adds_access", "the change of the revoke would add an access"),

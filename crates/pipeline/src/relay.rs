@@ -21,6 +21,7 @@ mod own_merge;
 mod perform;
 mod publish;
 mod record;
+mod renamed;
 mod requirements;
 mod values;
 

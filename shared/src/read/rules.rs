@@ -1,6 +1,6 @@
 //! The stored rules of the partitions.
 
-use model::ids::OperationId;
+use model::ids::{OperationId, TargetKey};
 use model::rules::Clearance;
 use mysql_async::Deserialized;
 use serde_json::json;
@@ -34,6 +34,21 @@ const READ_CLEARANCES: &str = sql!(
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = j.operation_id WHERE request.clearance IS NOT NULL"
 );
 
+const READ_RENAMED_GRANTS: &str = sql!(
+    "/* rules.read_renamed_grants */ SELECT request.operation_id, request.first_target, request.target_key, request.clearance \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
+    WHERE request.clearance IS NOT NULL AND request.first_target <> request.target_key"
+);
+
+/// A grant that a rule has allowed for an earlier name of its target.
+pub struct RenamedGrant {
+    pub operation: OperationId,
+    pub first_target: TargetKey,
+    pub target: TargetKey,
+    pub clearance: Clearance,
+}
+
 /// One for each partition with rules.
 pub async fn rule_sets(store: &Store) -> Result<Vec<RuleSet>, StoreError> {
     store.rows(READ_RULE_SETS, ()).await
@@ -43,4 +58,11 @@ pub async fn rule_sets(store: &Store) -> Result<Vec<RuleSet>, StoreError> {
 pub async fn clearances(store: &Store, operations: &[&OperationId]) -> Result<Vec<(OperationId, Clearance)>, StoreError> {
     let rows = store.rows(READ_CLEARANCES, (json!(operations).to_string(),)).await?;
     Ok(rows.into_iter().map(|(operation, Deserialized(clearance))| (operation, clearance)).collect())
+}
+
+/// Those of these grants whose target was renamed after a rule had allowed them.
+pub async fn renamed_grants(store: &Store, grants: &[&OperationId]) -> Result<Vec<RenamedGrant>, StoreError> {
+    let rows = store.rows(READ_RENAMED_GRANTS, (json!(grants).to_string(),)).await?;
+    let grant = |(operation, first_target, target, Deserialized(clearance))| RenamedGrant { operation, first_target, target, clearance };
+    Ok(rows.into_iter().map(grant).collect())
 }

@@ -91,6 +91,7 @@ macro_rules! commands {
             Unlink: "unlink",
             Adopt: "adopt",
             EndAbsent: "end_absent",
+            RenameTarget: "rename_target",
             NoteComparison: "note_comparison",
             Claim: "claim",
             RecordRender: "record_render",

@@ -9,7 +9,7 @@ use model::decide::values::recording::ValueChange;
 use model::ids::Principal;
 use model::moment::Span;
 use model::proposal::Ending;
-use model::request::{self, FileChange, Request};
+use model::request::{self, FileChange, Rename, Request, TargetFile};
 use model::settings::PartitionWish;
 use model::state::{FailCause, ForgeState, OwnerVerdict, ReviewVerdict};
 use serde_json::{Value, json};
@@ -18,6 +18,7 @@ use shared::read::access::reviews::persons::Reviewer;
 use shared::read::standing::Account;
 use shared::transactions::access::adopt::{Adopt, Present};
 use shared::transactions::access::bind::Bind;
+use shared::transactions::access::by_hand::Committed;
 use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::drop_accesses::DropAccesses;
 use shared::transactions::access::end_absent::{Absent, EndAbsent};
@@ -25,6 +26,7 @@ use shared::transactions::access::forget::rows::{ForgetRows, TablePosition};
 use shared::transactions::access::forget::{EndForgetting, Forget};
 use shared::transactions::access::names::{LinkNames, LinkSource, UnlinkName};
 use shared::transactions::access::note_comparison::NoteComparison;
+use shared::transactions::access::rename_target::{RenameTarget, Share};
 use shared::transactions::access::review::{Review, Seen};
 use shared::transactions::access::set_lockout::SetLockout;
 use shared::transactions::admit::proposals::Decide;
@@ -145,6 +147,7 @@ impl Command {
                 spawned(store, NoteComparison::Begun(head))
             }
             Self::EndAbsent => spawned(store, end_absent(&own, cast)),
+            Self::RenameTarget => spawned(store, rename_target(cast)),
             Self::Claim => spawned(store, claim(&own)),
             Self::RecordRender | Self::RenderEmptying => {
                 let expelled = Expelled { operation: cast.member.clone(), code: "base_mismatch", reason: "changed".to_owned() };
@@ -355,6 +358,18 @@ fn adoption(own: &str, subject: &str, on: &str) -> Adopt {
         person: None,
         reason: "it was there".into(),
         compared: None,
+    }
+}
+
+/// Renames `db`, with the requests of its batch and the waiting one.
+fn rename_target(cast: &Cast) -> RenameTarget {
+    let file = |name: &str| TargetFile { target: target(name), path: format!("access/{name}/{}.json", cast.subject("alice")) };
+    RenameTarget {
+        rename: Rename { from: file("db"), to: file("database") },
+        partition: partition_key("default"),
+        share: Share::Whole,
+        by: Committed { commit: "5".repeat(40), author: None },
+        token: cast.token().0,
     }
 }
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 49] = [
+pub const ACTIONS: [&str; 50] = [
     "abort",
     "accept",
     "admit",
@@ -36,6 +36,7 @@ pub const ACTIONS: [&str; 49] = [
     "recover",
     "release",
     "remove_partition",
+    "rename",
     "reopen",
     "requeue",
     "reset_sequence",

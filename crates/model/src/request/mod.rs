@@ -9,6 +9,7 @@ mod json;
 mod limits;
 mod parse;
 mod purpose;
+mod renamed;
 mod replace;
 mod stored;
 pub mod subject;
@@ -29,6 +30,7 @@ pub use earlier::Earlier;
 pub use entries::{Implied, is_same_attribute};
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use purpose::{Purpose, Undoing};
+pub use renamed::{Rename, TargetFile};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 

@@ -12,7 +12,7 @@ use shared::read::access::leavers;
 use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
 
 use super::order::Ordered;
-use super::{EffectError, Relay, requirements};
+use super::{EffectError, Relay, renamed, requirements};
 use crate::contents::first_rendering;
 use crate::forge::ProjectRef;
 
@@ -46,6 +46,8 @@ impl Relay {
         require_files_of_later_entries(&self.store, members).await?;
         let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
+        let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), partition, members)).await?;
+        unconfirmed.append(&mut not_allowed);
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
         refused.extend(unconfirmed);
         for operation in leavers::older_grants(&self.store, members).await? {

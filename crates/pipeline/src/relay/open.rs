@@ -160,6 +160,10 @@ impl Relay {
                     self.give_up_commit(batch, code, format!("{code}: `muster doctor` lists them")).await?;
                     return Ok(Start::Ended);
                 }
+                if batch::has_renamed_member(&self.store, batch.id).await? {
+                    self.give_up_commit(batch, TARGET_MOVED, "a commit has moved the file of a request".into()).await?;
+                    return Ok(Start::Ended);
+                }
                 let scope = DraftScope {
                     batch: Some(batch.id),
                     partition: &batch.partition,

@@ -4,6 +4,7 @@ use model::decide::render::Members;
 use model::decide::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use model::layout::Layout;
+use model::request::Rename;
 use model::rows::FromRow;
 use model::secrets::Patterns;
 use model::state::{BatchStatus, FailCause};
@@ -168,9 +169,12 @@ const LIST_ACTIVE: &str = sql!(
     ORDER BY updated_at, id"
 );
 
+const FIND_RENAMED_MEMBER: &str =
+    "/* batch.find_renamed_member */ SELECT 1 FROM merge_batch_member WHERE batch_id = ? AND renames IS NOT NULL LIMIT 1";
+
 const LIST_MEMBERS_NOT_EXPELLED: &str = sql!(
     "/* batch.list_members_not_expelled */ \
-    SELECT operation_id FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> {MemberOutcome::Expelled}) \
+    SELECT operation_id, renames FROM merge_batch_member WHERE batch_id = ? AND (outcome IS NULL OR outcome <> {MemberOutcome::Expelled}) \
     ORDER BY position"
 );
 
@@ -242,11 +246,27 @@ pub async fn revokes(store: &Store, batch: BatchId) -> Result<Members, StoreErro
 
 /// The existing contents, and the id of one request without content, if there is one.
 async fn read_contents(store: &Store, batch: BatchId) -> Result<(Members, Option<OperationId>), StoreError> {
-    let ids: Vec<OperationId> = store.rows(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?;
-    let all = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
+    let members: Vec<(OperationId, Option<String>)> = store.rows(LIST_MEMBERS_NOT_EXPELLED, (batch,)).await?;
+    let ids: Vec<OperationId> = members.iter().map(|(id, _)| id.clone()).collect();
+    let mut all = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
+
+    // The commit of the batch has the targets and the paths from before a rename.
+    for (id, renames) in &members {
+        let Some(renames) = renames else { continue };
+        let Some((_, change)) = all.iter_mut().find(|(member, _)| member == id) else { continue };
+        for rename in serde_json::from_str::<Vec<Rename>>(renames)?.iter().rev() {
+            rename.reversed().apply(change);
+        }
+    }
+
     // Both lists have the same order.
     let gone = ids.into_iter().enumerate().find(|(at, id)| all.get(*at).is_none_or(|(read, _)| read != id)).map(|(_, id)| id);
     Ok((all, gone))
+}
+
+/// Whether the file of a member has moved since the claim.
+pub async fn has_renamed_member(store: &Store, batch: BatchId) -> Result<bool, StoreError> {
+    Ok(store.first::<i64>(FIND_RENAMED_MEMBER, (batch,)).await?.is_some())
 }
 
 /// Time until the batch's next undelivered effect is due; `None` if it has none.

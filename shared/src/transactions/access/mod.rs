@@ -8,5 +8,6 @@ pub mod end_absent;
 pub mod forget;
 pub mod names;
 pub mod note_comparison;
+pub mod rename_target;
 pub mod review;
 pub mod set_lockout;

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use model::decide::order::HELD;
 use model::decide::render::Idle;
 use model::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
-use model::ids::{BatchId, OperationId, Principal};
+use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, MemberOutcome, OperationStatus, TARGET_MOVED};
 use mysql_async::Row;
@@ -55,6 +55,8 @@ pub struct Member {
     pub changes: bool,
     /// A revoke of the same access was admitted after it.
     pub is_overtaken: bool,
+    /// The partition to which its file has moved during the batch.
+    pub next_partition: Option<PartitionKey>,
     #[mysql(deserialize_with = "model::columns::optional_sql_time")]
     pub expires_at: Option<String>,
 }
@@ -81,7 +83,9 @@ const READ_MEMBERS: &str = sql!(
             WHERE membership.batch_id = claimed.batch_id AND membership.operation_id = claimed.operation_id \
                 AND membership.outcome IS NULL AND membership.evidence LIKE 'idle%') AS idle, \
         request.changes, request.action = {Action::Grant} AND (request.changes = 1 OR request.withdraw_requested_at IS NOT NULL) \
-            AND binding.operation_id <> request.operation_id AS is_overtaken, request.expires_at \
+            AND binding.operation_id <> request.operation_id AS is_overtaken, request.expires_at, \
+        (SELECT NULLIF(membership.next_partition, claimed.partition_key) FROM merge_batch_member membership \
+            WHERE membership.batch_id = claimed.batch_id AND membership.operation_id = claimed.operation_id) AS next_partition \
     FROM merge_batch_request claimed \
     JOIN operation request ON request.operation_id = claimed.operation_id \
     LEFT JOIN binding ON request.action <> {Action::Change} AND binding.subject_id = request.subject_id \
@@ -112,6 +116,11 @@ const REQUEUE_SUSPECT_ROWS: &str = "/* members.requeue_suspect_claimed_rows */ \
 const DELETE_CLAIMED_ROWS: &str = "/* members.delete_claimed_rows */ \
     DELETE r FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id WHERE r.batch_id = ?";
+
+const PASS_ROW_ON: &str = "/* members.pass_row_on */ UPDATE merge_batch_request SET partition_key = ?, version = version + 1 WHERE id = ?";
+
+const PASS_OPERATION_ON: &str =
+    "/* members.pass_operation_on */ UPDATE operation SET partition_key = ?, version = version + 1 WHERE operation_id = ?";
 
 const MOVE_BATCHED_OPERATIONS: &str = sql!(
     "/* members.move_batched_operations */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
@@ -211,6 +220,12 @@ pub async fn end(
     // Within a table in ascending order of the key: operations first, then bindings.
     ends.sort_by(|a, b| a.member.operation.cmp(&b.member.operation));
     writes.extend(in_chunks(MOVE_BATCHED_OPERATIONS, ends.iter().map(operation_row), |rows| (rows, batch.id), Some(EXPECT_CHANGED)));
+    for MemberEnd { member, .. } in &ends {
+        if let Some(partition) = &member.next_partition {
+            writes.push((PASS_ROW_ON, (partition, member.waiting_row).into()));
+            writes.push((PASS_OPERATION_ON, (partition, &member.operation).into()));
+        }
+    }
     writes.extend(move_bindings(batch, actor, &ends));
     let outcome_row = |end: &MemberEnd| {
         let outcome = if expelled.contains(&end.member.operation) { MemberOutcome::Expelled } else { end.outcome };

@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 45] = [
+const STATELESS: [&str; 46] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -58,6 +58,7 @@ const STATELESS: [&str; 45] = [
     "record_merge_request",
     "release_hold",
     "remove_partition",
+    "rename_target",
     "reset_sequence",
     "set_lockout",
     "set_partition",

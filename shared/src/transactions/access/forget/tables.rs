@@ -134,12 +134,12 @@ pub(super) const TABLES: [Table; 15] = [
     },
     Table {
         name: "merge_batch_member",
-        columns: &[Text],
+        columns: &[Text, Json],
         first: "0",
         window: numbers_of!("merge_batch_member", "batch_id", "20"),
-        find: rows_of!("merge_batch_member", "evidence", "batch_id, operation_id", "batch_id"),
+        find: rows_of!("merge_batch_member", "evidence, renames", "batch_id, operation_id", "batch_id"),
         rewrite: "/* forget.rewrite_member */ \
-            UPDATE merge_batch_member SET evidence = ? WHERE batch_id = ? AND operation_id = ?",
+            UPDATE merge_batch_member SET evidence = ?, renames = ? WHERE batch_id = ? AND operation_id = ?",
     },
     Table {
         name: "merge_batch",

@@ -60,7 +60,8 @@ async fn each_function_has_its_rights_for_reviews() {
 
 #[tokio::test]
 async fn no_function_can_change_a_proposals_content_and_admit_cannot_change_rules() {
-    const ENDING: [&str; 5] = ["code", "ended_at", "message", "status", "version"];
+    const ENDING_AND_RENAMING: [&str; 8] =
+        ["access_key", "code", "ended_at", "message", "partition_key", "status", "target_key", "version"];
     const DECIDING: [&str; 8] = ["code", "ended_at", "given", "message", "needed", "operation_id", "status", "version"];
     let all = Divided::new().await;
     let columns = "SELECT CONCAT(table_name), CONCAT(column_name) FROM information_schema.columns \
@@ -79,7 +80,7 @@ async fn no_function_can_change_a_proposals_content_and_admit_cannot_change_rule
                 allowed.push(column.as_str());
             }
         }
-        assert_eq!(allowed, if user == "admit" { &DECIDING[..] } else { &ENDING[..] }, "{user}");
+        assert_eq!(allowed, if user == "admit" { &DECIDING[..] } else { &ENDING_AND_RENAMING[..] }, "{user}");
         let keeps_rules = matches!(user, "sweep" | "ops");
         for (statement, is_allowed) in [
             ("INSERT INTO decision SELECT * FROM decision", user == "admit"),

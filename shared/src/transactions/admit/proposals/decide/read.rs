@@ -128,8 +128,12 @@ pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person,
     names.extend(verdicts.iter().map(|one| &one.person).chain(&account_names).map(String::as_str));
     let names = AskedNames::of(names);
     let persons = persons_in(tx, &names).await?;
-    let content =
+    let mut content: Content =
         serde_json::from_str(&proposal.content).map_err(|why| StoreError::corrupt(format!("the content of proposal {id}: {why}")))?;
+    // A rename of the target leaves the content as it is.
+    if content.request.target != heading.target_key {
+        content.request = content.request.spelled(content.request.subject.clone(), heading.target_key.clone());
+    }
     let now = proposal.now;
     Ok(Some(State { heading, proposal, content, verdicts, account_names, names, persons, rules, now }))
 }
