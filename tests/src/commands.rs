@@ -127,7 +127,7 @@ impl Guarded for Admit {
 
 impl AdmitGroup {
     pub fn terms(&self) -> admit::Terms {
-        admit::Terms { strict_targets: self.strict_targets, asks_rounds: false }
+        admit::Terms { strict_targets: self.strict_targets, ..admit::Terms::default() }
     }
 }
 

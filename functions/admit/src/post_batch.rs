@@ -12,7 +12,7 @@ use model::state::Action;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use shared::transactions::admit::{Member, MemberAnswer, admit_or_rehearse};
+use shared::transactions::admit::{Member, MemberAnswer, Terms, admit_or_rehearse};
 
 use crate::answer::{self, Answered};
 use crate::body::unpacked;
@@ -81,8 +81,8 @@ async fn admit_part(
         });
     }
     let (positions, members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
-    let mut outcomes = admit_within(state, until, &members, dry_run).await;
-    repeat_unknown_revokes(state, until, &members, dry_run, &mut outcomes).await;
+    let mut outcomes = admit_within(state, until, &members, state.admissions.terms(), dry_run).await;
+    repeat_after_read(state, until, &members, dry_run, &mut outcomes).await;
     if !dry_run {
         for outcome in outcomes.iter().flatten().flatten() {
             post_request::note(outcome, api_request);
@@ -110,8 +110,8 @@ async fn admit_part(
     answers
 }
 
-/// Reads the branch for the revokes of unknown accesses, and admits them again. A revoke must not overtake a later grant of the same call.
-async fn repeat_unknown_revokes(
+/// Reads the branch for the requests of unknown accesses or targets, and admits them again. A revoke must not overtake a later grant of the same call.
+async fn repeat_after_read(
     state: &AdmitState,
     until: Instant,
     members: &[Member],
@@ -119,18 +119,18 @@ async fn repeat_unknown_revokes(
     outcomes: &mut [Result<MemberAnswer, Problem>],
 ) {
     let is_repeated = |at: &usize| {
-        let revoke = &members[*at];
+        let member = &members[*at];
         let follows =
-            |later: &Member| later.request.action == Action::Grant && folded(&later.request.access()) == folded(&revoke.request.access());
-        matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, revoke, outcome))
-            && !members[*at..].iter().any(follows)
+            |later: &Member| later.request.action == Action::Grant && folded(&later.request.access()) == folded(&member.request.access());
+        let would_overtake = || member.request.action == Action::Revoke && members[*at..].iter().any(follows);
+        matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, member, outcome)) && !would_overtake()
     };
     let positions: Vec<usize> = (0..members.len()).filter(is_repeated).collect();
     if positions.is_empty() {
         return;
     }
-    let revokes: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
-    let unread = unseen_entry::look_for(state, &revokes, until).await;
+    let repeated: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
+    let unread = unseen_entry::look_for(state, &repeated, until).await;
     let mut read = Vec::new();
     for at in positions {
         match unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at])) {
@@ -141,15 +141,21 @@ async fn repeat_unknown_revokes(
     if read.is_empty() {
         return;
     }
-    let revokes: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
-    let again = admit_within(state, until, &revokes, dry_run).await;
+    let repeated: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
+    let again = admit_within(state, until, &repeated, unseen_entry::terms_after_read(state), dry_run).await;
     for (at, outcome) in read.into_iter().zip(again) {
         outcomes[at] = outcome;
     }
 }
 
 /// Waits until `until` at most, so that the caller gets all answers before the invocation times out.
-async fn admit_within(state: &AdmitState, until: Instant, members: &[Member], dry_run: bool) -> Vec<Result<MemberAnswer, Problem>> {
+async fn admit_within(
+    state: &AdmitState,
+    until: Instant,
+    members: &[Member],
+    terms: Terms,
+    dry_run: bool,
+) -> Vec<Result<MemberAnswer, Problem>> {
     if Instant::now() >= until {
         return members
             .iter()
@@ -157,7 +163,7 @@ async fn admit_within(state: &AdmitState, until: Instant, members: &[Member], dr
             .collect();
     }
     // If the time is over, the connection of the transaction is closed. The server then rolls back, unless it has received the COMMIT.
-    match tokio::time::timeout_at(until.into(), admit_or_rehearse(&state.store, members, state.admissions.terms(), dry_run)).await {
+    match tokio::time::timeout_at(until.into(), admit_or_rehearse(&state.store, members, terms, dry_run)).await {
         Ok(answers) => answers.into_iter().map(Ok).collect(),
         Err(_) => members.iter().map(|_| Err(problems::cut_off())).collect(),
     }

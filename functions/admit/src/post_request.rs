@@ -12,7 +12,7 @@ use model::request::{self, BODY_BYTES_MAX};
 use model::state::Action;
 use shared::StoreError;
 use shared::hot_row::Unanswered;
-use shared::transactions::admit::{AdmitOutcome, Member};
+use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
 
 use crate::AdmitState;
 use crate::answer::{self, Answered};
@@ -54,14 +54,16 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
 
 async fn decide(state: &AdmitState, member: Member) -> Result<AdmitOutcome, Problem> {
     let deadline = Instant::now() + state.call_limit;
-    let revoke = (member.request.action == Action::Revoke).then(|| member.clone());
+    let again = (member.request.action != Action::Change).then(|| member.clone());
     let outcome = admit_in_group(state, member, deadline).await?;
-    let Some(revoke) = revoke.filter(|revoke| unseen_entry::may_explain(state, revoke, &outcome)) else { return Ok(outcome) };
-    let unread = unseen_entry::look_for(state, std::slice::from_ref(&revoke), deadline).await.map_err(problems::store)?;
-    if let Some(problem) = unread.problem(&revoke) {
+    let Some(member) = again.filter(|member| unseen_entry::may_explain(state, member, &outcome)) else { return Ok(outcome) };
+
+    let unread = unseen_entry::look_for(state, std::slice::from_ref(&member), deadline).await.map_err(problems::store)?;
+    if let Some(problem) = unread.problem(&member) {
         return Err(problem);
     }
-    admit_in_group(state, revoke, deadline).await
+    let admission = admit_one(&state.store, member, unseen_entry::terms_after_read(state));
+    tokio::time::timeout_at(deadline.into(), Box::pin(admission)).await.map_err(|_| problems::cut_off())?.map_err(problems::store)
 }
 
 /// Simultaneous requests for one target are admitted together.

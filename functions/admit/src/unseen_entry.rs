@@ -1,5 +1,5 @@
-//! A revoke may be for an entry that a person has pushed a moment ago. This function cannot ask the forge, so it asks the reader of the
-//! branch, and waits for it.
+//! A revoke may be for an entry that a person has pushed a moment ago, and a grant for a target that a person has just renamed. This
+//! function cannot ask the forge, so it asks the reader of the branch, and waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -13,20 +13,27 @@ use shared::read::partitions::{Partition, partitions};
 use shared::read::{spellings, targets};
 use shared::store::Store;
 use shared::transactions::access::note_comparison::NoteComparison;
-use shared::transactions::admit::{AdmitOutcome, Member};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms};
 
 use crate::{AdmitState, problems};
 
 const PAUSE: Duration = Duration::from_millis(50);
+/// A grant needs only the read of its branch. So a call with many new targets asks for no more comparisons than this.
+const GRANTED_TARGETS_MAX: usize = 10;
 
-/// Whether this is a revoke that is refused because Muster knows no such access.
+/// Whether this request is refused because Muster knows no such access or target.
 pub(crate) fn may_explain(state: &AdmitState, member: &Member, outcome: &AdmitOutcome) -> bool {
-    let is_unknown = match outcome {
-        AdmitOutcome::BindingHeld { status, .. } => status.is_none_or(AccessStatus::is_reappliable),
-        AdmitOutcome::UnknownTarget | AdmitOutcome::PartitionNotConfigured => true,
+    let is_unknown = match (member.request.action, outcome) {
+        (Action::Revoke, AdmitOutcome::BindingHeld { status, .. }) => status.is_none_or(AccessStatus::is_reappliable),
+        (Action::Revoke | Action::Grant, AdmitOutcome::UnknownTarget | AdmitOutcome::PartitionNotConfigured) => true,
         _ => false,
     };
-    is_unknown && member.request.action == Action::Revoke && state.rounds.is_some()
+    is_unknown && state.rounds.is_some()
+}
+
+/// The terms of the second admission.
+pub(crate) fn terms_after_read(state: &AdmitState) -> Terms {
+    Terms { doubts_unused_targets: false, ..state.admissions.terms() }
 }
 
 /// The partitions that may have a target, by its folded name.
@@ -36,6 +43,10 @@ pub(crate) struct Unread(BTreeMap<String, Vec<Partition>>);
 impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
     pub fn problem(&self, member: &Member) -> Option<Problem> {
+        // No outage of the forge blocks a grant.
+        if member.request.action != Action::Revoke {
+            return None;
+        }
         let name = |one: &Partition| {
             if member.is_operator {
                 format!("{} (partition {})", one.settings.project, one.key)
@@ -55,7 +66,9 @@ impl Unread {
 
 /// Each target of the members with each partition that may have it: its own, or else each one whose places fit its name.
 async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) -> Result<Vec<(TargetKey, &'p Partition)>, StoreError> {
-    let named = members.iter().map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
+    let (grants, revokes): (Vec<&Member>, Vec<&Member>) = members.iter().partition(|member| member.request.action == Action::Grant);
+    let asking = revokes.into_iter().chain(grants.into_iter().take(GRANTED_TARGETS_MAX));
+    let named = asking.map(|one| ((one.request.subject.clone(), one.request.target.clone()), ())).collect();
     let wanted: BTreeSet<TargetKey> = spellings::as_stored(store, named).await?.into_keys().map(|(_, target)| target).collect();
     let homes = BTreeMap::from_iter(targets::partitions_of(store, &Vec::from_iter(&wanted)).await?);
     let mut all = Vec::new();

@@ -14,11 +14,11 @@ use model::state::Action;
 
 use super::decide::{Admitted, Cleared};
 use super::stored_state::{Access, Partition, StoredState, Target};
-use super::{AdmitOutcome, Member};
+use super::{AdmitOutcome, Member, Terms};
 
 /// Checks a request, and finds the change that it makes.
-pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, strict_targets: bool) -> Result<Admitted<'m>, AdmitOutcome> {
-    let routed = Routed::of(member, state, strict_targets)?;
+pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, terms: Terms) -> Result<Admitted<'m>, AdmitOutcome> {
+    let routed = Routed::of(member, state, terms)?;
     match (member.request.action, &member.request.change) {
         (Action::Change, Some(Change::Value(own))) => value::judge(routed, own),
         (Action::Grant, Some(Change::Grant(own))) => grant::judge(routed, Some(own)),
@@ -41,12 +41,17 @@ struct Routed<'m, 's> {
 }
 
 impl<'m, 's> Routed<'m, 's> {
-    fn of(member: &'m Member, state: &'s StoredState, strict_targets: bool) -> Result<Self, AdmitOutcome> {
+    fn of(member: &'m Member, state: &'s StoredState, terms: Terms) -> Result<Self, AdmitOutcome> {
         let request = &member.request;
         let Some(target) = state.targets.get(&request.target) else { return Err(AdmitOutcome::UnknownTarget) };
         check_target_of_branch(request, target, state).map_err(|why| refused(vec![why]))?;
         let key = state.route(request, &request.target).map_err(|why| refused(vec![why]))?;
-        if target.is_new && strict_targets && state.partitions.contains_key(&key) {
+        if target.is_new && terms.strict_targets && state.partitions.contains_key(&key) {
+            return Err(AdmitOutcome::UnknownTarget);
+        }
+        let is_callers_grant = request.action == Action::Grant && member.caller.is_some();
+        let has_lists = state.partitions.get(&key).is_some_and(|partition| partition.layout.listing.is_some());
+        if terms.doubts_unused_targets && is_callers_grant && has_lists && !target.has_accesses {
             return Err(AdmitOutcome::UnknownTarget);
         }
         let access = (request.subject.clone(), request.target.clone());

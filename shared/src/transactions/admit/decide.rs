@@ -93,7 +93,7 @@ pub(super) fn checked<'m>(
     if member.request.action != Action::Change {
         state.proposals.check_slot(member)?;
     }
-    match judge(member, state, terms.strict_targets) {
+    match judge(member, state, terms) {
         Ok(admitted) if is_proposal && is_in_no_file(&admitted, state) => Err(AdmitOutcome::TargetInNoFile),
         // There is no access to revoke, but an approval must not give it later.
         Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {

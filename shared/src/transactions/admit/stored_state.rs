@@ -110,6 +110,8 @@ pub(super) struct KnownKey {
 pub(super) struct Target {
     /// No operator has set up this target, and no request has named it before.
     pub is_new: bool,
+    /// Also accesses that have ended.
+    pub has_accesses: bool,
     pub partition: PartitionKey,
     /// `None`: seats are not counted.
     pub seats: Option<Seats>,

@@ -10,6 +10,8 @@ macro_rules! target_columns {
         concat!(
             "CURRENT_TIMESTAMP(6) AS now, \
             target.partition_key, target.capacity, target.used, target.closed_at IS NOT NULL AS is_closed, \
+            (SELECT 1 FROM binding FORCE INDEX (idx_target_status) WHERE binding.target_key = target.target_key LIMIT 1) IS NOT NULL \
+                AS has_accesses, \
             settings.partition_key AS settings_key, \
             settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
             settings.entry_template, settings.priority_max, settings.waiting_max, settings.allowed_prefixes, settings.secret_patterns, \

@@ -18,6 +18,7 @@ pub(super) struct TargetRow {
     capacity: Option<u64>,
     used: Option<u64>,
     is_closed: bool,
+    has_accesses: bool,
     settings_key: Option<PartitionKey>,
     partition_version: Option<u64>,
     partition_is_closed: bool,
@@ -38,6 +39,7 @@ pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), S
             partition: row.partition_key.unwrap_or_else(|| first_home(&row.target_key)),
             seats: row.capacity.zip(row.used).map(|(capacity, used)| Seats { capacity, used }),
             is_closed: row.is_closed,
+            has_accesses: row.has_accesses,
         };
         if let (Some(version), Some(path_template), Some(prefixes), Some(priority_max), Some(waiting_max)) =
             (row.partition_version, row.path_template, row.allowed_prefixes, row.priority_max, row.waiting_max)

@@ -130,7 +130,7 @@ impl Api {
     fn new(url: &str, connections: usize) -> Result<Self> {
         let store = Store::new(StoreOptions { connections, ..StoreOptions::new(url) }).map_err(|why| anyhow!(why))?;
         // As in a deployment, each request checks whether it must ask for a round. No round starts here, so only the first one asks.
-        let admissions = Admissions::new(store.clone(), Terms { strict_targets: false, asks_rounds: true }, Some(Limits::default()));
+        let admissions = Admissions::new(store.clone(), Terms { asks_rounds: true, ..Terms::default() }, Some(Limits::default()));
         Ok(Self(AdmitState { admissions, dev_principal: Some(Principal::parse("bench")?), ..AdmitState::on(store) }))
     }
 
