@@ -188,7 +188,7 @@ fn row(record: &Record, screen: &Screen) -> [String; 6] {
     let asked = record.asked();
     let what = what(record, &asked);
     let (action, what) = match &asked.action {
-        Some(action) if record.action == ADMIT => (action.clone(), what),
+        Some(action) if record.action == ADMIT || record.after["by_hand"].is_object() => (action.clone(), what),
         Some(action) => (record.action.clone(), format!("{action} {what}")),
         None => (record.action.clone(), what),
     };

@@ -4,9 +4,10 @@ use api::ops::log::Record;
 use model::ids::{BatchId, OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::secrets::stored;
-use model::state::Action;
+use model::state::{Action, HandChange};
 use mysql_async::Value as Parameter;
-use serde_json::Value;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
@@ -94,6 +95,7 @@ macro_rules! person_of_record {
 }
 
 /// The subject and the target are those of the record's request, or else of its new state. The state of `bind` calls its subject the person.
+/// An edit by hand counts as an admission for the filters, and a renamed target is also found by its earlier name.
 macro_rules! select_records {
     ($name:literal, $before:literal, $index:literal, $key:literal) => {
         sql!(
@@ -105,20 +107,26 @@ macro_rules! select_records {
             person_of_record!(),
             ", 'subject_id', COALESCE(request.subject_id, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.subject_id')), \
                  CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END), \
-             'target_key', COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key')))), \
+             'target_key', COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key'))), \
+             'edit_kind', edit.kind, 'edit_commit', edit.commit_sha, 'edit_author', edit.author), \
              before_state, after_state FROM ",
             $before,
             "audit_record record FORCE INDEX (",
             $index,
-            ") LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = record.operation_id WHERE ",
+            ") LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = record.operation_id \
+             LEFT JOIN hand_edit edit FORCE INDEX (PRIMARY) \
+                 ON edit.operation_id = record.operation_id AND record.action = 'recover' AND edit.commit_sha IS NOT NULL WHERE ",
             $key,
-            "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) AND (? IS NULL OR record.action = ?) \
-             AND (? IS NULL OR JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.action')) = ?) \
+            "at >= ? AND at <= ? AND (at < ? OR dedup_key < ?) \
+             AND (? IS NULL OR ? IN (record.action, CASE WHEN edit.kind IS NOT NULL THEN 'admit' END)) \
+             AND (? IS NULL OR ? = CASE WHEN edit.kind IS NULL THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.action')) \
+                 WHEN request.action = {Action::Grant} THEN 'grant' ELSE 'revoke' END) \
              AND (? IS NULL OR record.partition_key = ?) AND (? IS NULL OR record.batch_id = ?) \
              AND (? IS NULL OR FIND_IN_SET(COALESCE(record.partition_key, '-'), ?)) \
              AND (? IS NULL OR LOWER(?) = LOWER(COALESCE(request.subject_id, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.subject_id')), \
                  CASE WHEN record.action = 'bind' THEN JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.person')) END))) \
-             AND (? IS NULL OR LOWER(?) = LOWER(COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key'))))) \
+             AND (? IS NULL OR LOWER(?) IN (LOWER(COALESCE(request.target_key, JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key')))), \
+                 LOWER(COALESCE(request.first_target, JSON_UNQUOTE(JSON_EXTRACT(before_state, '$.target_key')))))) \
              AND (? IS NULL OR CAST(? AS BINARY) = actor OR LOWER(?) = LOWER(",
             person_of_record!(),
             ")) ORDER BY at DESC, dedup_key DESC LIMIT ?"
@@ -148,6 +156,35 @@ const FIND_OF_SUBJECT: &str = sql!(
 const READ_END_OF_WINDOW: &str = "/* audit_log.read_end_of_window */ \
     SELECT at FROM audit_record FORCE INDEX (idx_at) \
     WHERE at >= ? AND at < ? ORDER BY at DESC LIMIT 1 OFFSET ?";
+
+/// The edit for which the request of a record stands, if there is one.
+#[derive(Deserialize)]
+struct HandEdit {
+    /// The code of a [`HandChange`].
+    edit_kind: Option<i64>,
+    edit_commit: Option<String>,
+    edit_author: Option<String>,
+}
+
+impl HandEdit {
+    fn describe(self, record: &mut Record) {
+        let kind = self.edit_kind.and_then(|code| HandChange::from_code(code).ok());
+        let (Some(kind), Some(commit)) = (kind, self.edit_commit) else { return };
+        let (action, what) = match kind {
+            HandChange::Added => (Action::Grant, "added"),
+            HandChange::Changed => (Action::Grant, "changed"),
+            HandChange::Moved | HandChange::Returned => (Action::Grant, "added again"),
+            HandChange::Removed | HandChange::ListRemoved => (Action::Revoke, "removed"),
+        };
+
+        let author = self.edit_author;
+        record.reason = Some(match &author {
+            Some(author) => format!("{what} by hand in commit {commit:.8} by {author}"),
+            None => format!("{what} by hand; commit {commit:.8} has this edit"),
+        });
+        record.after = json!({ "action": action.name(), "by_hand": { "commit": commit, "author": author } });
+    }
+}
 
 /// Time, key, the other plain columns as a JSON object, and the states before and after.
 type Row = (Moment, String, String, Option<String>, Option<String>);
@@ -208,7 +245,9 @@ fn cut(rows: Vec<Row>, limit: u32, end_of_window: Option<Moment>, patterns: &All
         let record: Record = serde_json::from_str(&columns)?;
         let hidden = |state: Value| stored::record(state, patterns.of(record.partition.as_deref().unwrap_or_default()));
         let state = |text: Option<String>| text.map_or(Ok(Value::Null), |text| serde_json::from_str(&text).map(hidden));
-        records.push(Record { audit_id: key.clone(), at: at.to_rfc3339(), before: state(before)?, after: state(after)?, ..record });
+        let mut record = Record { audit_id: key.clone(), at: at.to_rfc3339(), before: state(before)?, after: state(after)?, ..record };
+        serde_json::from_str::<HandEdit>(&columns)?.describe(&mut record);
+        records.push(record);
         last = Some(Cursor { at, key });
     }
     Ok(Page { records, next: end_of_window.map(Cursor::before) })
