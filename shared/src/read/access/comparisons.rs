@@ -1,6 +1,8 @@
 //! The targets that the reader of a branch must compare, although no new commit changes their files.
 
-use model::ids::{OperationId, PartitionKey, TargetKey};
+use std::collections::BTreeMap;
+
+use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::rows::FromRow;
 
@@ -42,6 +44,12 @@ const LIST_DUE: &str = sql!(
     ORDER BY due.operation_id LIMIT ?"
 );
 
+const READ_SUBJECTS: &str = sql!(
+    "/* comparisons.read_subjects */ SELECT awaited.operation_id, awaited.subject_id \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
+    STRAIGHT_JOIN operation awaited FORCE INDEX (PRIMARY) ON awaited.operation_id = asked.operation_id"
+);
+
 const FIND_OPEN: &str = "/* comparisons.find_open */ SELECT partition_key, target_key FROM due_comparison WHERE operation_id = ?";
 
 /// The first comparisons of a branch that were due at this time. `None`: now.
@@ -52,4 +60,10 @@ pub async fn due(store: &Store, project: &str, branch: &str, at: Option<Moment>)
 /// The comparisons with this id that are not made yet.
 pub async fn open(store: &Store, id: &OperationId) -> Result<Vec<(PartitionKey, TargetKey)>, StoreError> {
     store.rows(FIND_OPEN, (id,)).await
+}
+
+/// The persons of the awaited requests. The commit of a comparison has edited only the entry of that person.
+pub async fn subjects(store: &Store, comparisons: &[Comparison]) -> Result<BTreeMap<OperationId, SubjectId>, StoreError> {
+    let ids: Vec<&OperationId> = comparisons.iter().map(|comparison| &comparison.operation_id).collect();
+    Ok(store.rows::<(OperationId, SubjectId)>(READ_SUBJECTS, (serde_json::to_string(&ids)?,)).await?.into_iter().collect())
 }

@@ -3,7 +3,7 @@
 use api::accesses::ByHand;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
-use model::request::GrantChange;
+use model::request::{GrantChange, is_same_attribute};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, HandChange, OperationStatus};
 use mysql_async::Params;
@@ -31,7 +31,9 @@ macro_rules! recorded {
                 newest.status AS last_status, newest.code AS last_code, newest.created_at AS last_requested_at, \
                 newest.requested_by = 'muster:expiry' AS is_expiring, newest.expires_at AS requested_until, binding.unreviewed_since, \
                 granted.operation_id AS granted_by, granted.code <=> 'adopted' AS is_adopted, \
-                granted.requested_by <=> 'muster:expiry' AS is_restored, content.content, COALESCE(",
+                granted.requested_by <=> 'muster:expiry' AS is_restored, \
+                granted.expires_at IS NOT NULL AND granted.withdraw_requested_at IS NULL \
+                    AND granted.status = {OperationStatus::Merged} AS has_own_expiry, content.content, COALESCE(",
             in_force!("binding", "granted"),
             ", FALSE) AS in_force, written.kind AS written, removed.kind AS removed, \
                 written.operation_id AS written_by, granted.changes <=> 1 AS is_change, \
@@ -180,9 +182,11 @@ pub struct AccessRow {
     pub is_adopted: bool,
     /// Its grant has brought back an earlier state.
     pub is_restored: bool,
+    /// Its grant has set its expiry. A withdrawal or a revoke that came too late has not.
+    has_own_expiry: bool,
     /// Its grant has changed an access in force.
     pub is_change: bool,
-    /// A moved entry continues its grant.
+    /// Another entry continues its grant, for example under a linked name.
     pub is_carried: bool,
     content: Option<String>,
     /// The edit for which its grant stands, also if it is confirmed.
@@ -229,6 +233,11 @@ impl Recorded {
         self.row.last_action == Action::Revoke && self.row.last_status == OperationStatus::Merged && !self.is_absent()
     }
 
+    /// That revoke was Muster's own, at the expiry of its grant.
+    pub fn has_expired(&self) -> bool {
+        self.is_revoked() && self.row.is_expiring && self.row.has_own_expiry
+    }
+
     /// The edit by hand that `adopt` must confirm. A removal needs none if the entry has moved, or if it undoes an unconfirmed addition.
     pub fn unconfirmed(&self) -> Option<HandChange> {
         let row = &self.row;
@@ -259,11 +268,18 @@ impl Recorded {
     pub async fn end_lost_by_move(&self, store: &Store) -> Result<Option<Moment>, StoreError> {
         let Some(end) = self.row.expires_at else { return Ok(None) };
         let others = read(store, ACTIVE_OF_PERSON, (&self.row.subject_id,).into()).await?;
-        Ok(others.iter().any(|new| new.is_added_after(self) && new.may_continue(self)).then_some(end))
+        Ok(others.iter().any(|new| (new.is_added_after(self) || new.has_got_role_of(self)) && new.may_continue(self)).then_some(end))
     }
 
     fn is_added_after(&self, old: &Self) -> bool {
         self.row.granted_for == Some(HandChange::Added) && self.row.granted_by > old.row.granted_by
+    }
+
+    /// Whether a person has given this entry the role of `old`, after the grant of `old`.
+    fn has_got_role_of(&self, old: &Self) -> bool {
+        let role = |access: &Self| access.granted.listed.as_ref()?.get("role").cloned();
+        let is_same_role = role(self).zip(role(old)).is_some_and(|(own, other)| is_same_attribute(&own, &other));
+        self.row.granted_for == Some(HandChange::Changed) && self.row.granted_by > old.row.granted_by && is_same_role
     }
 
     /// Whether this access may continue `old` on the same target.
