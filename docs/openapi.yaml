@@ -1029,7 +1029,7 @@ paths:
       description: |
         Accepts the input of the function `ops`, with the caller as `actor`. The additional action `round` starts a round, as the
         function `claim-round` does. If the state does not allow an action, the answer has the outcome `refused` and a `reason`.
-        Callers who are no operators can use only the actions `get` and `try_rollback`, and readers also `log`.
+        Callers who are no operators can use only the actions `get`, `try_rollback` and `plan_promotion`, and readers also `log`.
       requestBody:
         required: true
         content:
@@ -1039,7 +1039,7 @@ paths:
               required: [action]
               properties:
                 action:
-                  enum: [status, show, why, plan, get, try_rollback, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
+                  enum: [status, show, why, plan, get, try_rollback, plan_promotion, doctor, trial, list_partitions, list_targets, log, set_partition, set_target, pause, resume,
                          list_rules, set_rules, split_partition, remove_partition, reset_sequence,
                          abort, requeue, unblock, accept, withdraw, recover, reopen, adopt, offboard,
                          unlock, bind, link, unlink, drift, audit, purge, forget, round]
@@ -1132,7 +1132,7 @@ paths:
         "400": { $ref: "#/components/responses/InvalidRequest" }
         "401": { $ref: "#/components/responses/NoPrincipal" }
         "403":
-          description: The caller is not an operator, or is locked out. Others may run only `get` and `try_rollback`, and readers also `log`.
+          description: The caller is not an operator, or is locked out. Others may run only `get`, `try_rollback` and `plan_promotion`, and readers also `log`.
           content:
             application/problem+json:
               schema:
@@ -1148,9 +1148,9 @@ paths:
   /ops/read:
     post:
       operationId: postOpsRead
-      summary: Read a value from the repository, or try a rollback
+      summary: Read a value from the repository, try a rollback, or plan a promotion
       description: |
-        Runs the actions `get` and `try_rollback`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
+        Runs the actions `get`, `try_rollback` and `plan_promotion`, with the same members, rights and answers as `POST /ops`. Jobs should use this route.
         On AWS it has its own function, so many reads at once do not delay the orders of operators.
       requestBody:
         required: true
@@ -1160,7 +1160,7 @@ paths:
               type: object
               required: [action]
               properties:
-                action: { enum: [get, try_rollback] }
+                action: { enum: [get, try_rollback, plan_promotion] }
             examples:
               get: { value: { action: get, target_key: production, path: apps/shop.yaml, at: [image, tag] } }
       responses:
@@ -1583,7 +1583,31 @@ components:
         new_values: { type: integer, description: "Of `adopt` with `only_values`: the keys that have got their first value." }
         later_keys: { type: array, items: { type: string }, description: "Of `try_rollback`: the other keys of the file that commits have changed later." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
+        services: { type: array, items: { $ref: "#/components/schemas/PromotedService" }, description: "Of `plan_promotion`, by name." }
+        candidates: { type: array, items: { type: string }, description: "Of `plan_promotion`: what an unknown or ambiguous name may mean." }
       additionalProperties: true
+    PromotedService:
+      type: object
+      required: [service, state, reason, notes, values, request]
+      properties:
+        service: { type: string }
+        state:
+          enum: [ready, same, missing, unapplied, rolled_back, refused]
+          description: To promote a service in the state `unapplied` or `rolled_back`, ask again with the member of that name.
+        reason: { type: [string, "null"], description: Why it has no request. Null for `ready` and `same`. }
+        notes: { type: array, items: { type: string }, description: Sentences that a person should read first. }
+        values: { $ref: "#/components/schemas/ChangedValues" }
+        request:
+          description: Only in the state `ready`. Send it to `POST /requests` with the action `change`.
+          oneOf:
+            - type: object
+              title: PlannedRequest
+              required: [subject_id, target_key, change]
+              properties:
+                subject_id: { type: string }
+                target_key: { type: string }
+                change: { type: string, description: The member `change` as a JSON text. }
+            - { type: "null" }
     Health:
       type: object
       required: [healthy]
@@ -2056,6 +2080,17 @@ components:
             required: [path, key, folders, values]
             properties:
               service: { type: string, description: A short name for people. }
+              is_version: { type: boolean, description: A promotion copies this key. }
+              differs:
+                description: The environments of production that lack the value of staging, or else of the last stage before them.
+                type: array
+                items:
+                  type: object
+                  title: Difference
+                  required: [environment, from]
+                  properties:
+                    environment: { type: string }
+                    from: { type: string }
               path: { type: string }
               key: { type: string }
               folders: { type: array, items: { type: string }, description: The environment of each value. Empty if Muster finds none. }

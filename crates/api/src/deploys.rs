@@ -1,10 +1,12 @@
 //! The answers of the routes below `/values`. Each value is a text for people, and `(none)` stands for a missing key.
 
+use model::decide::values::{NO_VALUE, environments, versions};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
+pub use model::decide::values::environments::Difference;
 pub use model::decide::values::rollback::Meaning;
 
 /// The value that Muster has seen last in one key.
@@ -79,7 +81,7 @@ pub struct Environment {
 
 impl Environment {
     pub fn named(name: &str) -> Self {
-        let (rank, stage) = model::decide::values::environments::stage(name).unzip();
+        let (rank, stage) = environments::stage(name).unzip();
         Self { rank, stage: stage.map(str::to_owned), name: name.to_owned() }
     }
 }
@@ -96,6 +98,28 @@ pub struct ValueRow {
     pub folders: Vec<String>,
     /// One for each environment, or a single one.
     pub values: Vec<Option<PresentValue>>,
+    /// A promotion copies this key.
+    #[serde(default)]
+    pub is_version: bool,
+    #[serde(default)]
+    pub differs: Vec<Difference>,
+}
+
+impl ValueRow {
+    /// Each value with its environment.
+    pub fn cells(&self) -> impl Iterator<Item = (Option<&str>, &PresentValue)> {
+        self.values.iter().enumerate().filter_map(|(at, value)| Some((self.folders.get(at).map(String::as_str), value.as_ref()?)))
+    }
+
+    /// Sets the members that follow from the values.
+    #[must_use]
+    pub fn compared(self) -> Self {
+        let mut known: Vec<(&str, &str)> = self.cells().filter_map(|(name, cell)| name.zip(cell.value.as_deref())).collect();
+        known.retain(|(_, value)| *value != NO_VALUE);
+        let differs = environments::differences(&known);
+        let is_version = self.cells().any(|(_, cell)| versions::is_version(&cell.path, &cell.key));
+        Self { is_version, differs, ..self }
+    }
 }
 
 /// The answer of `GET /values/history`.

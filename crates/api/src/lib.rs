@@ -18,6 +18,7 @@ pub mod ops;
 pub mod pace;
 mod pauses;
 pub mod problems;
+pub mod promotions;
 pub mod proposals;
 pub mod queue;
 pub mod repositories;

@@ -126,7 +126,9 @@ async fn section(
             key: row.key.clone(),
             folders: cells.iter().filter_map(|(environment, _)| environment.map(str::to_owned)).collect(),
             values: cells.iter().map(|(_, key)| value(key)).collect(),
+            ..ValueRow::default()
         }
+        .compared()
     };
     Ok((rows.iter().map(row).filter(|row| row.values.iter().any(Option::is_some)).collect(), count))
 }

@@ -138,6 +138,6 @@ fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns:
     }
 }
 
-fn refused(code: NoValue, reason: impl std::fmt::Display) -> OpsAnswer {
+pub fn refused(code: NoValue, reason: impl std::fmt::Display) -> OpsAnswer {
     OpsAnswer::refused(reason, Value::Null).with("code", json!(code))
 }

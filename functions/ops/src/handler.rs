@@ -29,6 +29,7 @@ mod partitions;
 mod pause;
 mod persons;
 mod plan;
+mod plan_promotion;
 mod recover;
 mod removal;
 mod renamed;
@@ -92,6 +93,7 @@ actions! { |relay, fields, stop_at|
     Reads "plan" => plan::show(relay, fields),
     Reads "get" => get::value(relay, fields, None),
     Reads "try_rollback" => try_rollback::run(relay, fields, None),
+    Reads "plan_promotion" => Box::pin(plan_promotion::run(relay, fields, None)),
     Reads "doctor" => doctor::examine(relay, fields, stop_at),
     Writes "trial" => trial::run(relay, fields, stop_at),
     Reads "list_partitions" => partitions::list(relay, fields),
@@ -169,7 +171,7 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
     })
 }
 
-/// Carries out the action `get` or `try_rollback` for a caller who is no operator.
+/// Carries out the action `get`, `try_rollback` or `plan_promotion` for a caller who is no operator.
 ///
 /// # Errors
 /// As [`handle`].
@@ -181,10 +183,12 @@ pub async fn get_for(
     let action = event.remove("action").unwrap_or_default();
     let mut fields = Fields::new(event);
     fields.skip_signature();
-    if action == "try_rollback" {
-        return Ok(Box::pin(try_rollback::run(relay, fields, Some(caller))).await.or_else(Halt::into_answer)?.into_value(action.as_str()));
-    }
-    Ok(Box::pin(get::value(relay, fields, Some(caller))).await.or_else(Halt::into_answer)?.into_value(Some("get")))
+    let (name, answered) = match action.as_str() {
+        Some(name @ "try_rollback") => (name, Box::pin(try_rollback::run(relay, fields, Some(caller))).await),
+        Some(name @ "plan_promotion") => (name, Box::pin(plan_promotion::run(relay, fields, Some(caller))).await),
+        _ => ("get", Box::pin(get::value(relay, fields, Some(caller))).await),
+    };
+    Ok(answered.or_else(Halt::into_answer)?.into_value(Some(name)))
 }
 
 /// Whether the due events are published after the action. `audit` writes, too, but it causes no events, and it runs each hour.

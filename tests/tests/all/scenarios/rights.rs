@@ -139,6 +139,9 @@ async fn actions(company: &Company, tried: &mut Tried) {
     tried.expect("get", OF_FILE, async |name| company.gets(name).await).await;
     let trial = json!({ "action": "try_rollback", "target_key": "production", "path": SHOP });
     tried.expect("try_rollback", OF_FILE, async |name| company.order(name, &trial).await.1.contains("rejection")).await;
+    let promotion = json!({ "action": "plan_promotion", "target_key": "production", "from": "staging", "to": "prod", "all": true });
+    // Only a caller who reads a file gets so far.
+    tried.expect("plan_promotion", OF_FILE, async |name| company.order(name, &promotion).await.1.contains("no environment")).await;
     tried.expect("log", "reader operator", async |name| company.order(name, &json!({ "action": "log" })).await.0 == 200).await;
     // ACTIONS.md: all others are for operators. The unknown member keeps the action from running.
     for action in ops::ACTIONS.iter().map(|(name, _)| *name).chain(["round", "GET /status"]) {

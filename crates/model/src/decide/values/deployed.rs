@@ -68,7 +68,7 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
 }
 
 /// A template or a variable does not say what is deployed.
-fn is_literal(value: &Value) -> bool {
+pub(super) fn is_literal(value: &Value) -> bool {
     value.is_number() || value.as_str().is_some_and(|text| !text.is_empty() && !text.contains(['{', '$']) && !text.starts_with("var."))
 }
 

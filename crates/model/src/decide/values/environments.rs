@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
+
 /// The usual names of environments, in the order in which a release passes them. The first word names the stage.
 const STAGES: [&[&str]; 10] = [
     &["local", "sandbox"],
@@ -25,7 +27,8 @@ const PARENTS: &[&str] = &["envs", "env", "environments", "overlays", "stages", 
 const SHARED: &[&str] = &["base", "_base", "common", "shared", "default", "defaults", "global", "secrets", "values", "kustomization"];
 /// These names do not tell services apart.
 const GENERAL: &str = "app apps applications services charts helm k8s kubernetes manifests deploy deployment deployments release releases \
-    helmrelease patch version versions image images tag tags newtag digest spec template containers terraform";
+    helmrelease patch version versions image images tag tags newtag digest spec template containers terraform chart helmcharts \
+    dependencies ref yaml image_tag chart_version";
 
 /// The position of an environment in the order of promotion, and the name of that stage.
 pub fn stage(environment: &str) -> Option<(usize, &'static str)> {
@@ -164,9 +167,49 @@ pub fn rows<'n>(names: &[(&'n str, &'n str)]) -> Vec<(Row, Option<&'n str>)> {
     names.iter().map(row).collect()
 }
 
+/// The service and the environment of a key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Location {
+    pub service: String,
+    pub environment: Option<String>,
+}
+
+/// The location of each pair of a file and a key, in the same order. A name such as `cart-prod/` shows its environment only beside another
+/// one, so a caller passes all its keys at once.
+pub fn locate(names: &[(&str, &str)]) -> Vec<Location> {
+    let location =
+        |(row, environment): (Row, Option<&str>)| Location { service: row.service(), environment: environment.map(str::to_owned) };
+    rows(names).into_iter().map(location).collect()
+}
+
+/// An environment of production that lacks the value of the stage before it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Difference {
+    pub environment: String,
+    pub from: String,
+}
+
+/// Compares production with staging, or else with the last stage before production. `values` has pairs of an environment and its value.
+pub fn differences(values: &[(&str, &str)]) -> Vec<Difference> {
+    let stage_name = |environment: &str| stage(environment).map(|(_, name)| name);
+    let in_stage = |name: &str| Vec::from_iter(values.iter().copied().filter(|(environment, _)| stage_name(environment) == Some(name)));
+
+    let last_before = values.iter().filter_map(|(environment, _)| stage(environment)).filter(|(_, name)| *name != "production").max();
+    let mut sources = in_stage("staging");
+    if sources.is_empty()
+        && let Some((_, name)) = last_before
+    {
+        sources = in_stage(name);
+    }
+    let Some((from, _)) = sources.first() else { return Vec::new() };
+
+    let differing = in_stage("production").into_iter().filter(|(_, value)| sources.iter().all(|(_, staged)| staged != value));
+    differing.map(|(environment, _)| Difference { environment: environment.to_owned(), from: (*from).to_owned() }).collect()
+}
+
 /// The name without its environment, if it tells services apart.
 fn telling(name: &str) -> Option<&str> {
-    let name = name.trim_matches(['*', '-', '_', '.', '"']);
+    let name = name.trim_matches(['*', '-', '_', '.', '"', '|']);
     let mut general = GENERAL.split(' ').chain(PARENTS.iter().chain(SHARED).copied());
     (!name.is_empty() && !general.any(|word| word.eq_ignore_ascii_case(name))).then_some(name)
 }
@@ -207,11 +250,11 @@ impl Row {
 
 #[cfg(test)]
 mod tests {
-    use super::{rows, stage};
+    use super::{differences, locate, rows, stage};
 
     /// Each key as `SERVICE ENVIRONMENT`.
     fn found(names: &[(&str, &str)]) -> Vec<String> {
-        rows(names).iter().map(|(row, environment)| format!("{} {}", row.service(), environment.unwrap_or("-"))).collect()
+        locate(names).iter().map(|found| format!("{} {}", found.service, found.environment.as_deref().unwrap_or("-"))).collect()
     }
 
     #[test]
@@ -224,6 +267,8 @@ mod tests {
             ("apps/ENV/APP.yaml", "image.tag"),
             ("apps/APP-ENV/values.yaml", "image.tag"),
             ("envs/APP/ENV.yaml", "image.tag"),
+            ("envs/ENV/APP/deployment.yaml", "spec.template.spec.containers[name=app].image.|tag"),
+            ("envs/ENV/APP/helmrelease.yaml", "spec.chart.spec.version"),
             ("envs/ENV.yaml", "services.APP.tag"),
             ("ENV/versions.json", "APP"),
             ("ENV/apps.yaml", "#Deployment/APP spec.template.spec.containers[name=app].image"),
@@ -253,6 +298,21 @@ mod tests {
             (("VERSION", ""), "VERSION -"),
         ];
         assert_eq!(found(&cases.map(|(name, _)| name)), cases.map(|(_, expected)| expected));
+    }
+
+    #[test]
+    fn production_is_compared_with_staging_or_else_with_the_stage_before_it() {
+        let cases: [(&[(&str, &str)], &str); 5] = [
+            (&[("dev", "3"), ("staging", "2"), ("canary", "1"), ("prod-eu", "2"), ("prod-us", "1")], "prod-us from staging"),
+            (&[("staging-a", "3"), ("staging-b", "2"), ("prod", "2")], ""),
+            (&[("dev", "1"), ("qa", "2"), ("prod", "1")], "prod from qa"),
+            (&[("dev", "2"), ("staging", "1")], ""),
+            (&[("blue", "2"), ("prod", "1")], ""),
+        ];
+        for (values, expected) in cases {
+            let found: Vec<String> = differences(values).iter().map(|one| format!("{} from {}", one.environment, one.from)).collect();
+            assert_eq!(found.join(", "), expected, "{values:?}");
+        }
     }
 
     #[test]

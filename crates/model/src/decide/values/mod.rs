@@ -5,9 +5,12 @@ pub mod deployed;
 pub mod differing;
 pub mod environments;
 mod items;
+pub mod promotion;
 pub mod recording;
 pub mod rollback;
 pub mod secrets;
+pub mod services;
+pub mod versions;
 
 use edits::{Action, Edit};
 use places::Places;

@@ -51,7 +51,7 @@ rights! {
     DecideProposal "approve or deny a proposal of other persons" ["POST /proposals/{id}/decisions"]
         => ApproverOfProposal,
     ReadValue "read a value of a file: now, in its history, or as the old value of a request or a proposal"
-        ["get", "try_rollback", "GET /values", "GET /values/history", "GET /values/rollback"]
+        ["get", "try_rollback", "plan_promotion", "GET /values", "GET /values/history", "GET /values/rollback"]
         => CallerWithoutRules | CallerOfRule | ApproverOfFile | Reader | Operator,
     ReadAccessInFile "read a value that is part of an access" []
         => Operator,

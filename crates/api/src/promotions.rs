@@ -1,0 +1,54 @@
+//! The input and the answer of the action `plan_promotion`.
+
+use serde::{Deserialize, Serialize};
+
+use super::deploys::ChangedValue;
+use super::named::Named;
+pub use model::decide::values::promotion::State;
+
+#[derive(Debug, Serialize)]
+#[serde(tag = "action", rename = "plan_promotion")]
+pub struct PlanPromotion {
+    pub target_key: String,
+    pub from: String,
+    pub to: String,
+    pub services: Vec<String>,
+    pub all: bool,
+    /// Also promote the versions that are not applied in the source.
+    pub unapplied: bool,
+    /// Also promote the versions that the destination has rolled back.
+    pub rolled_back: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Promotion {
+    pub from: String,
+    pub to: String,
+    /// The head of the target branch at which the files were read.
+    pub commit: String,
+    /// By name.
+    pub services: Vec<PromotedService>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PromotedService {
+    pub service: String,
+    pub state: Named<State>,
+    /// Why it has no request. `None` for the states `ready` and `same`.
+    pub reason: Option<String>,
+    /// Sentences that a person should read before the promotion.
+    pub notes: Vec<String>,
+    /// The keys of the destination.
+    pub values: Vec<ChangedValue>,
+    /// Only in the state `ready`.
+    pub request: Option<PlannedRequest>,
+}
+
+/// The caller sends it as an ordinary change.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct PlannedRequest {
+    pub subject_id: String,
+    pub target_key: String,
+    /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
+    pub change: String,
+}

@@ -1,0 +1,288 @@
+//! Compares the versions of one service in the files of two environments, and makes the edits that copy them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action, Edit, Step};
+use places::Places;
+use serde_json::Value;
+
+use super::{Direction, Pair, State};
+use crate::decide::order::ChangedPlace;
+use crate::decide::values::changed::ChangedValue;
+use crate::decide::values::deployed::is_literal;
+use crate::decide::values::versions::split_image;
+use crate::decide::values::{Kept, found};
+use crate::request::FileEdit;
+use crate::secrets::Patterns;
+
+/// Beside a version, these keys name the image or the chart.
+const NAME_KEYS: [&str; 8] = ["registry", "repository", "newName", "image", "imageName", "imageRepository", "repoURL", "chart"];
+
+/// A file at the head of the branch, with the settings of its partition.
+pub struct File<'f> {
+    pub text: &'f str,
+    pub layout: &'f Places,
+    pub patterns: &'f Patterns,
+}
+
+/// By path. An error says why the file is not available. A file that does not exist has no entry.
+pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
+
+/// One key of a promotion, with its values in the destination and in the source.
+#[derive(Debug, Clone)]
+pub struct Copied {
+    pub pair: Pair,
+    pub old: Kept,
+    pub new: Kept,
+}
+
+/// The promotion of one service.
+#[derive(Debug)]
+pub struct Plan {
+    pub state: State,
+    pub reason: Option<String>,
+    /// Whether the source has a version of the service.
+    pub has_source: bool,
+    pub values: Vec<Copied>,
+    pub notes: BTreeSet<String>,
+}
+
+impl Copied {
+    fn read(pair: Pair, files: &Files<'_>) -> Result<Self, String> {
+        Ok(Self { new: read_version(&pair.from, files)?, old: read_version(&pair.to, files)?, pair })
+    }
+
+    /// The text `"1.10"` and the number `1.10` are the same version.
+    pub fn stays(&self) -> bool {
+        self.old.in_words() == self.new.in_words()
+    }
+
+    pub fn shown(&self) -> ChangedValue {
+        let FileEdit { path, edit } = &self.pair.to;
+        let key = ChangedPlace(Some(edit)).key();
+        ChangedValue { path: path.clone(), key, old: self.old.in_words(), new: self.new.in_words(), ..ChangedValue::default() }
+    }
+
+    /// The old value is its condition. A key that stays has an edit too, so that nobody gets one tag with the digest of another.
+    pub fn edit(&self) -> FileEdit {
+        let old = value_of(&self.old);
+        let new = if self.stays() { old.clone() } else { value_of(&self.new) };
+        let edit = Edit { action: new.map_or(Action::Unset, Action::Set), was: Some(old), ..self.pair.to.edit.clone() };
+        FileEdit { path: self.pair.to.path.clone(), edit }
+    }
+}
+
+pub fn plan(pairs: &[Pair], files: &Files<'_>, direction: Direction<'_>) -> Plan {
+    let mut plan = Plan { state: State::Ready, reason: None, has_source: false, values: Vec::new(), notes: BTreeSet::new() };
+    if let Err(reason) = plan.fill(pairs, files, direction) {
+        return Plan { state: State::Refused, reason: Some(reason), values: Vec::new(), ..plan };
+    }
+    plan
+}
+
+impl Plan {
+    fn fill(&mut self, pairs: &[Pair], files: &Files<'_>, direction: Direction<'_>) -> Result<(), String> {
+        let Direction { from, to } = direction;
+        let mut seen = Vec::<FileEdit>::new();
+        let mut lacking = BTreeSet::new();
+        let mut is_in_both = false;
+        for pair in pairs {
+            let mut version = with_partners(pair, files)?;
+            version.retain(|one| !seen.iter().any(|other| is_same_place(other, &one.pair.to)));
+            seen.extend(version.iter().map(|one| one.pair.to.clone()));
+            if !version.iter().any(|one| is_set(&one.new)) {
+                continue;
+            }
+            self.has_source = true;
+
+            if version.iter().all(|one| one.old == Kept::Missing) {
+                lacking.insert(ChangedPlace(Some(&pair.to.edit)).in_words(&pair.to.path));
+                continue;
+            }
+            is_in_both = true;
+
+            self.notes.extend(other_names(pair, files, direction));
+            // A digest that only the destination has pins the same tag.
+            if version.iter().any(|one| is_set(&one.new) && !one.stays()) {
+                self.values.extend(version.into_iter().filter(|one| is_set(&one.old) || is_set(&one.new)));
+            }
+        }
+
+        let lacking = Vec::from_iter(lacking).join(", ");
+        if !is_in_both {
+            self.state = State::Missing;
+            self.reason = Some(if self.has_source { format!("{to} lacks {lacking}") } else { format!("{from} has no version of it") });
+            return Ok(());
+        }
+        if !lacking.is_empty() {
+            self.notes.insert(format!("{to} lacks {lacking}. Muster does not create it."));
+        }
+        if self.values.is_empty() {
+            self.state = State::Same;
+        }
+        try_edits(&self.values, files)
+    }
+}
+
+fn value_of(kept: &Kept) -> Option<Value> {
+    match kept {
+        Kept::Value(value) if !value.is_null() => Some(value.clone()),
+        Kept::Value(_) | Kept::Missing | Kept::Unknown | Kept::Digest(_) => None,
+    }
+}
+
+pub(super) fn is_set(kept: &Kept) -> bool {
+    value_of(kept).is_some_and(|value| value != "")
+}
+
+fn is_same_place(one: &FileEdit, other: &FileEdit) -> bool {
+    one.path == other.path && edits::collide(&one.edit, &other.edit)
+}
+
+/// The steps to the whole value, without the step to a part of its text.
+pub(super) fn whole_value(at: &[Step]) -> &[Step] {
+    match at {
+        [whole @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => whole,
+        _ => at,
+    }
+}
+
+fn with_steps(place: &FileEdit, at: Vec<Step>) -> FileEdit {
+    FileEdit { path: place.path.clone(), edit: Edit { at, ..place.edit.clone() } }
+}
+
+/// The map that has the key. `None`: the file has only one value.
+fn parent(place: &FileEdit) -> Option<FileEdit> {
+    let (_, above) = whole_value(&place.edit.at).split_last()?;
+    Some(with_steps(place, above.to_vec()))
+}
+
+impl Pair {
+    fn below(&self, key: &str) -> Self {
+        let step = [Step::Key(key.to_owned())];
+        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, [place.edit.at.as_slice(), &step].concat()));
+        Self { from, to }
+    }
+
+    fn whole(&self) -> Self {
+        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, whole_value(&place.edit.at).to_vec()));
+        Self { from, to }
+    }
+
+    fn parent(&self) -> Option<Self> {
+        Some(Self { from: parent(&self.from)?, to: parent(&self.to)? })
+    }
+
+    pub(super) fn is_image(&self) -> bool {
+        matches!(self.to.edit.at.last(), Some(Step::Key(key)) if key.to_lowercase().ends_with("image"))
+    }
+}
+
+fn read(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
+    let Some(file) = files.get(place.path.as_str()) else { return Ok(Kept::Missing) };
+    let file = file.as_ref().map_err(String::clone)?;
+    Ok(found(file.layout, &place.path, Some(file.text), &[&place.edit], file.patterns).pop().unwrap_or_default())
+}
+
+fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
+    let named = ChangedPlace(Some(&place.edit)).in_words(&place.path);
+    match read(place, files)? {
+        Kept::Unknown => Err(format!("Muster cannot read {named}")),
+        Kept::Digest(_) => Err(format!("{named} is a secret, a list or a map")),
+        // A setting such as `pinDigest: true`.
+        Kept::Value(Value::Bool(_)) => Ok(Kept::Missing),
+        Kept::Value(value) if value.is_string() && value != "" && !is_literal(&value) => {
+            Err(format!("{named} is no version, but {}", edits::in_words(&value)))
+        }
+        kept => Ok(kept),
+    }
+}
+
+/// The key, and the digest or the tag beside it in one of the files.
+fn with_partners(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> {
+    let mut pairs = vec![pair.clone()];
+    if let Some(map) = pair.parent() {
+        let keys: BTreeSet<String> = [&map.from, &map.to].into_iter().flat_map(|place| keys_of(place, files)).collect();
+        pairs.extend(keys.iter().map(|key| map.below(key)).filter(|other| edits::belong_together(&other.to.edit, &pair.to.edit)));
+    }
+
+    let mut version = Vec::new();
+    for pair in pairs {
+        let whole = pair.whole();
+        version.push(if whole.is_image() { of_image(whole, files)? } else { Copied::read(pair, files)? });
+    }
+    version.retain(|one| one.new != Kept::Missing || one.old != Kept::Missing);
+    Ok(version)
+}
+
+/// An image keeps its name. With only a digest, it has no step to its version, so the edit sets the whole text.
+fn of_image(pair: Pair, files: &Files<'_>) -> Result<Copied, String> {
+    let tags = Copied::read(pair.below(edits::TAG), files)?;
+    if is_set(&tags.old) && is_set(&tags.new) {
+        return Ok(tags);
+    }
+
+    let (Kept::Value(Value::String(source)), Kept::Value(Value::String(old))) = (read(&pair.from, files)?, read(&pair.to, files)?) else {
+        return Ok(tags);
+    };
+    let (_, version) = split_image(&source);
+    let (name, old_version) = split_image(&old);
+    if version.is_empty() || old_version.is_empty() {
+        return Ok(tags);
+    }
+    let whole = Copied::read(pair, files)?;
+    Ok(Copied { new: Kept::Value(format!("{name}{version}").into()), ..whole })
+}
+
+fn keys_of(map: &FileEdit, files: &Files<'_>) -> Vec<String> {
+    let Some(Ok(file)) = files.get(map.path.as_str()) else { return Vec::new() };
+    match edits::value_at(&map.path, file.text, &map.edit) {
+        Ok(Some(Value::Object(members))) => members.into_iter().map(|(key, _)| key).collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// A note for each name of the image or the chart that differs between the environments.
+fn other_names(pair: &Pair, files: &Files<'_>, Direction { from, to }: Direction<'_>) -> Vec<String> {
+    let Some(map) = pair.parent() else { return Vec::new() };
+    let own = map.is_image().then_some("name");
+    let present: BTreeSet<String> = [&map.from, &map.to].into_iter().flat_map(|place| keys_of(place, files)).collect();
+
+    let mut notes = Vec::new();
+    for key in NAME_KEYS.into_iter().chain(own).filter(|key| present.contains(*key)) {
+        let names = map.below(key);
+        let name = |place: &FileEdit| match read(place, files).ok()? {
+            Kept::Value(Value::String(image)) if names.is_image() => Some(split_image(&image).0.to_owned()),
+            other => other.in_words(),
+        };
+        if let (Some(source), Some(destination)) = (name(&names.from), name(&names.to))
+            && source != destination
+        {
+            let key = ChangedPlace(Some(&names.to.edit)).key();
+            notes.push(format!("{key} is {source} in {from}, and {destination} in {to}. That name stays."));
+        }
+    }
+    notes
+}
+
+/// The reason for which a round would reject these edits now.
+fn try_edits(values: &[Copied], files: &Files<'_>) -> Result<(), String> {
+    let mut by_path = BTreeMap::<String, Vec<Edit>>::new();
+    for FileEdit { path, edit } in values.iter().map(Copied::edit) {
+        by_path.entry(path).or_default().push(edit);
+    }
+
+    for (path, own) in by_path {
+        let Some(Ok(file)) = files.get(path.as_str()) else { continue };
+        if let Some(mistake) = edits::mistakes(&path, file.text, &[own.as_slice()]).pop().flatten() {
+            return Err(mistake.to_string());
+        }
+        match edits::apply(&path, Some(file.text), &[own]).outcomes.pop() {
+            Some(Err(refusal)) => return Err(refusal.to_string()),
+            // The number `1.1` does not replace `1.10`.
+            Some(Ok(result)) if !result.changed => return Err(format!("{path} reads both versions as one number; put them in quotes")),
+            Some(Ok(_)) | None => {}
+        }
+    }
+    Ok(())
+}

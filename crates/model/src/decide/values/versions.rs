@@ -1,0 +1,55 @@
+//! Tells the keys that hold a version from those that hold a setting.
+
+use super::environments;
+
+/// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
+const NAMES: [&str; 7] = ["version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::REF];
+/// Of a whole `image`, only the tag is the version.
+const ENDS: [&str; 3] = ["tag", "digest", "image"];
+/// Each entry of a map or a file with one of these names is a version.
+const COLLECTIONS: [&str; 2] = ["version", "versions"];
+
+/// `key` is written as in the history of values.
+pub fn is_version(path: &str, key: &str) -> bool {
+    if key.ends_with(']') {
+        return false;
+    }
+    let key = key.to_lowercase();
+    let mut steps = key.rsplit(['.', ' ']);
+    let last = steps.next().unwrap_or_default();
+    let parent = steps.next();
+    if NAMES.contains(&last) || ENDS.iter().any(|end| last.ends_with(end)) || parent == Some("versions") {
+        return true;
+    }
+
+    let file = path.rsplit('/').next().unwrap_or(path).to_lowercase();
+    let is_collection = file.split('.').next().is_some_and(|stem| COLLECTIONS.contains(&stem));
+    let is_environment = |step: &str| environments::stage(step).is_some();
+    is_collection && (parent.is_none_or(is_environment) || is_environment(last))
+}
+
+/// The name of an image, and the rest: `:tag`, `@digest`, both or nothing. A colon before the last slash belongs to the registry's port.
+pub(super) fn split_image(image: &str) -> (&str, &str) {
+    let without_digest = image.split('@').next().unwrap_or(image);
+    let last_part = without_digest.rfind('/').unwrap_or(0);
+    image.split_at(without_digest[last_part..].find(':').map_or(without_digest.len(), |colon| last_part + colon))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_version;
+
+    #[test]
+    fn tags_digests_and_chart_versions_are_versions_and_settings_are_not() {
+        for (path, versions, settings) in [
+            ("values.yaml", "image.tag imageTag image.digest spec.chart.spec.version versions.cart", "replicas image.repository cart"),
+            ("kustomization.yaml", "images[name=a.b/c].newTag resources[^=a].|ref", "images[name=a].newName resources[tag] apiVersion"),
+            ("all.yaml", "containers[name=a].image.|tag containers[name=a].image", "db.engine_version imagePullPolicy"),
+            ("versions.yaml", "cart prod.cart services.cart.prod", "prod.cart.replicas cart.image.repository"),
+        ] {
+            assert!(versions.split(' ').all(|key| is_version(path, key)), "{versions}");
+            assert!(!settings.split(' ').any(|key| is_version(path, key)), "{settings}");
+        }
+        assert!(is_version("prod/cart/VERSION", "") && !is_version("prod/cart/values.yaml", ""));
+    }
+}

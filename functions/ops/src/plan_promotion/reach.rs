@@ -1,0 +1,102 @@
+//! The files and keys of one branch that the caller of a promotion may read.
+
+use std::collections::BTreeMap;
+
+use model::decide::route::{Sibling, route};
+use model::decide::values::changed::Landed;
+use model::ids::TargetKey;
+use model::paths::is_allowed;
+use model::rules::Identity;
+use model::rules::rights::Rights;
+use shared::StoreError;
+use shared::read::partitions::{Partition, partition};
+use shared::read::rules::rule_sets;
+use shared::read::values::{self, Branches, KnownKey, Present};
+use shared::read::{siblings, spellings, targets};
+use shared::store::Store;
+
+/// A promotion looks at this many changes of a file.
+const CHANGES_MAX: u32 = 200;
+
+pub(super) struct Reach<'c> {
+    /// The partition of the target.
+    pub home: Partition,
+    /// The open partitions of the branch.
+    pub partitions: Vec<Partition>,
+    target: TargetKey,
+    siblings: Vec<Sibling>,
+    /// `None`: an operator.
+    rights: Option<Rights<'c>>,
+    /// By path.
+    keys: BTreeMap<String, Vec<KnownKey>>,
+}
+
+impl<'c> Reach<'c> {
+    /// `None`: there is no such target.
+    pub async fn of(store: &Store, caller: Option<&'c Identity>, target: &TargetKey) -> Result<Option<Self>, StoreError> {
+        let target = spellings::target(store, target).await?;
+        let Some(home) = targets::home(store, &target).await? else { return Ok(None) };
+        let Some(home) = partition(store, &home).await? else { return Ok(None) };
+
+        let mut partitions = siblings::others(store, &home.key).await?;
+        partitions.push(home.clone());
+        partitions.retain(|partition| !partition.settings.closed);
+
+        let rights = match caller {
+            Some(caller) => Some(Rights::new(caller, rule_sets(store).await?)),
+            None => None,
+        };
+        let siblings = siblings::of_target(store, &target).await?;
+        let mut reach = Self { home, partitions, target, siblings, rights, keys: BTreeMap::new() };
+        reach.read_keys(store).await?;
+        Ok(Some(reach))
+    }
+
+    pub async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
+        let branches = Branches::read(store).await?;
+        self.keys.clear();
+        for key in values::keys(store).await? {
+            if branches.of(&key.partition_key) == branches.of(&self.home.key) {
+                self.keys.entry(key.path.clone()).or_default().push(key);
+            }
+        }
+
+        let hidden: Vec<String> = self.keys.keys().filter(|path| self.partition_of(path).is_none()).cloned().collect();
+        for path in hidden {
+            self.keys.remove(&path);
+        }
+        Ok(())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.keys.is_empty()
+    }
+
+    /// `None`: no partition has the file, or the caller may not read it. As in `GET /values`, the target of a change of the file counts too.
+    pub fn partition_of(&self, path: &str) -> Option<&Partition> {
+        let owner = self.partitions.iter().find(|partition| is_allowed(path, &partition.settings.allowed_prefixes))?;
+        let Some(rights) = &self.rights else { return Some(owner) };
+
+        let reaches_file = route(&self.target, &self.home.key, &self.siblings, &[path]).is_ok();
+        let by_target = reaches_file && rights.reads_values(&owner.key, &self.target, path);
+        let by_change = self.keys.get(path).into_iter().flatten().any(|key| rights.reads_values(&owner.key, &key.target_key, path));
+        (by_target || by_change).then_some(owner)
+    }
+
+    /// The newest change of each key.
+    pub async fn present(&self, store: &Store) -> Result<Vec<Landed>, StoreError> {
+        let branches = Branches::read(store).await?;
+        let keys: Vec<&KnownKey> = self.keys.values().flatten().collect();
+        Ok(Present::read(store, &branches, &keys).await?.on_branch(branches.of(&self.home.key)))
+    }
+
+    /// The newest changes of a file, the newest first. A key that rarely changes has at least its change of `present`.
+    pub async fn history(&self, store: &Store, path: &str, present: &[Landed]) -> Result<Vec<Landed>, StoreError> {
+        let Some(keys) = self.keys.get(path) else { return Ok(Vec::new()) };
+        let mut history = values::history(store, keys, CHANGES_MAX).await?;
+        let older: Vec<Landed> = present.iter().filter(|change| change.path == path && !history.contains(change)).cloned().collect();
+        history.extend(older);
+        history.sort_by(|a, b| b.position().cmp(&a.position()));
+        Ok(history)
+    }
+}
