@@ -28,6 +28,13 @@ rules:
     paths: [apps/shop.yaml]
     callers:
       - claims: { iss: "JOB_ISSUER", repository: acme/shop }
+  - name: promote
+    actions: [change]
+    targets: [default]
+    subjects: ["*"]
+    paths: [apps/staging/, apps/prod/]
+    callers: [everyone]
+    approvers: [bob@example.com]
   - name: vault-operators
     actions: [change]
     targets: [default]

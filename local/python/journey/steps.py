@@ -218,6 +218,28 @@ def a_moved_folder_keeps_its_hold_and_its_history(site: Deployment) -> None:
 
 
 @step
+def a_promotion_lands_after_its_approval(site: Deployment) -> None:
+    ann = site.person("ann")
+    staging, production = "apps/staging/cart.yaml", "apps/prod/cart.yaml"
+    site.repository.create(staging, shop_with("c2") + "replicas: 1\n")
+    site.repository.create(production, shop_with("c1") + "replicas: 3\n")
+    eventually("the cart in Deploys", lambda: "differs from staging" in ann.muster("deploys --differing") or None)
+
+    # The check `deploy` applies staging, and Muster follows no check of a commit by hand.
+    promote = "promote cart --from staging --to prod -m tested --yes"
+    ann.muster(promote, exits=REFUSED, says="add --unapplied")
+    [cart] = ann.answer(f"{promote} --unapplied")["services"]
+    same(site.repository.text(production), shop_with("c1") + "replicas: 3\n")
+
+    proposal = cart["admitted"]["proposal_id"]
+    site.person("bob").muster(f"approve {proposal} --yes")
+    ann.muster(f"watch {proposal}", says="MERGED")
+    site.repository.report_on_head("deploy", "success")
+    same(site.repository.text(production), shop_with("c2") + "replicas: 3\n")
+    same(ann.muster("deploys --differing"), "")
+
+
+@step
 def an_operator_cannot_link_a_name_to_herself(site: Deployment) -> None:
     site.person("olga").muster("link olga@example.com bob-gh -m mine", exits=REFUSED, says="another operator")
 

@@ -17,6 +17,8 @@ pub async fn call(connection: &Connection, command: ClientCommand, screen: &Scre
         ClientCommand::Show(show) => follow::show::show(&client, &show, screen).await,
         ClientCommand::Watch(watch) => follow::watch::watch(&client, &watch, screen).await,
         ClientCommand::Withdraw(withdraw) => follow::withdraw::withdraw(&client, &withdraw, screen).await,
+        ClientCommand::Deploys(deploys) => deploy::deploys::deploys(&client, &deploys, screen).await,
+        ClientCommand::Promote(promote) => deploy::promote::promote(&client, promote, screen).await,
         ClientCommand::History(history) => deploy::history::history(&client, history, screen).await,
         ClientCommand::Rollback(rollback) => deploy::rollback::rollback(&client, rollback, screen).await,
         ClientCommand::Holds => deploy::holds::holds(&client, screen).await,

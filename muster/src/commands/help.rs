@@ -7,7 +7,7 @@ use super::Cli;
 /// Every command has one group.
 const GROUPS: [(&str, &str); 5] = [
     ("Start", "setup serve login whoami logout page init"),
-    ("Deploy", "set get submit history rollback holds release"),
+    ("Deploy", "set get submit deploys promote history rollback holds release"),
     ("Access", "grant revoke accesses inbox approve deny review import offboard unlock bind link unlink forget adopt drift"),
     ("Follow", "status list show watch why withdraw batches log"),
     (
@@ -43,6 +43,8 @@ set apps/shop.yaml replicas:=3 --dry-run
 set apps/shop.yaml image.tag=v41 --hold -m 'INCIDENT-8: checkout fails'
 get apps/shop.yaml image.tag
 submit apps/reports.yaml --wait
+deploys cart
+promote cart --from staging --to production --dry-run
 history apps/production/cart.yaml image.tag
 rollback apps/production/cart.yaml image.tag -m 'INCIDENT-9: the cart is empty' --yes
 holds

@@ -116,6 +116,10 @@ pub enum ClientCommand {
     Watch(follow::watch::Watch),
     /// Withdraw a request or a proposal
     Withdraw(follow::withdraw::Withdraw),
+    /// Show the version of each service in each environment
+    Deploys(deploy::deploys::Deploys),
+    /// Copy the versions of services to another environment
+    Promote(deploy::promote::Promote),
     /// Show how the values of a file have changed
     History(deploy::history::History),
     /// Return to the earlier value, and hold it against jobs

@@ -13,8 +13,8 @@ use serde_json::Value;
 use crate::examples::listed;
 use crate::running::{Done, Server, muster, run};
 
-/// The tests of changes compare the first three. The tests of `setup` have its dry run.
-const ELSEWHERE: [&str; 4] = ["set", "submit", "rollback", "setup"];
+/// The tests of changes compare the first four. The tests of `setup` have its dry run.
+const ELSEWHERE: [&str; 5] = ["set", "submit", "rollback", "promote", "setup"];
 /// Members that differ in each run.
 const NEW_EACH_TIME: &str = "audit_id operation_id proposal_id pseudonym dry_run created_at updated_at closed_at since";
 /// What a dry run calls the results of the real run.

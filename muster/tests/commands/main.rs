@@ -28,6 +28,7 @@ mod login;
 mod newcomer;
 mod operating;
 mod own_mysql;
+mod promoting;
 mod quick;
 mod reads;
 mod releasing;

@@ -21,6 +21,7 @@ mod local_server;
 mod objections;
 mod outages;
 mod people;
+mod promotions;
 mod protection;
 mod races;
 mod releases;

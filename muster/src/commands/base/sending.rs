@@ -36,10 +36,10 @@ pub struct Sending {
     pub wait: bool,
     /// Also wait until the check that applies the files has passed; exit 9 if it fails
     #[arg(long, requires = "wait")]
-    applied: bool,
+    pub applied: bool,
     /// Stop waiting after this time: 90s, 30m or 8h
     #[arg(long, value_parser = crate::moment::timeout, value_name = "DURATION", requires = "wait")]
-    timeout: Option<Duration>,
+    pub timeout: Option<Duration>,
 }
 
 pub fn not_blank(text: &str) -> Result<String, String> {

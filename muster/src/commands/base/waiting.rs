@@ -56,11 +56,14 @@ struct Watched<'w> {
 
 pub async fn follow(client: &Client, id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
     let stopped = format!("the command has stopped waiting, and Muster continues. Follow it again: muster watch {}", screen.id(id));
-    until_ctrl_c(&stopped, Box::pin(to_its_end(client, id, goal, timeout, screen))).await
+    let until = timeout.map(|limit| Instant::now() + limit);
+    let document = until_ctrl_c(&stopped, Box::pin(to_its_end(client, id, goal, until, screen))).await?;
+    screen.answer(&document, |_| {});
+    Ok(())
 }
 
-async fn to_its_end(client: &Client, first_id: &str, goal: Goal, timeout: Option<Duration>, screen: &Screen) -> Result<(), Failure> {
-    let until = timeout.map(|limit| Instant::now() + limit);
+/// Tells a person each step and the result. Returns the document for `--json`.
+pub async fn to_its_end(client: &Client, first_id: &str, goal: Goal, until: Option<Instant>, screen: &Screen) -> Result<Value, Failure> {
     let mut id = first_id.to_owned();
     let mut superseded = Vec::new();
     let mut pace = Pace::until(until);
@@ -145,7 +148,13 @@ async fn with_request(client: &Client, failure: Failure, request: &mut Value, fr
     failure.with(json!(Watched { request, followed_from: from, merge_sha: None }))
 }
 
-async fn end_merged(client: &Client, request: &Answer<RequestAnswer>, goal: Goal, from: &[String], screen: &Screen) -> Result<(), Failure> {
+async fn end_merged(
+    client: &Client,
+    request: &Answer<RequestAnswer>,
+    goal: Goal,
+    from: &[String],
+    screen: &Screen,
+) -> Result<Value, Failure> {
     let mut watched = Watched { request: &request.json, followed_from: from, merge_sha: None };
     if request.action == Action::Change {
         watched.merge_sha = Some(look::merge_commit(client, request).await);
@@ -161,7 +170,7 @@ async fn end_merged(client: &Client, request: &Answer<RequestAnswer>, goal: Goal
     if let Some(effect) = effect {
         screen.say(&format!("Effect: {effect}"));
     }
-    Ok(())
+    Ok(json!(watched))
 }
 
 /// Waits until all these requests have ended, and returns their documents in the same order.
@@ -211,7 +220,7 @@ fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) 
     for key in &request.details.skipped {
         screen.progress(&format!("This key has a later value, and keeps it: {key}"));
     }
-    screen.answer(&json!(watched), |screen| screen.state(&format!("{}{took}{url}{note}{commit}", request.status)));
+    screen.state(&format!("{}{took}{url}{note}{commit}", request.status));
 }
 
 fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {

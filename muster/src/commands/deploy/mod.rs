@@ -4,6 +4,7 @@
 
 mod applied;
 mod assignment;
+pub mod deploys;
 mod dry_run;
 mod echo;
 pub mod get;
@@ -15,6 +16,7 @@ mod operands;
 mod ordered;
 mod past;
 mod present;
+pub mod promote;
 pub mod release;
 pub mod rollback;
 pub mod set;

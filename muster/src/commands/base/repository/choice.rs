@@ -19,6 +19,8 @@ const ADOPT: &str = "An operator records the targets of a repository with `muste
 #[derive(Clone, Copy)]
 pub(super) enum Need<'n> {
     Files(Files<'n>),
+    /// A branch. Only the server knows the files.
+    Branch,
     /// A grant or a revoke. It always has a target.
     Access,
     /// One partition, which this option names.
@@ -103,7 +105,7 @@ impl<'s> Chooser<'s, '_> {
         match self.need {
             Need::Files(files) => files.belong_to(part),
             Need::Access | Need::PartitionWithAccesses => keeps_accesses(part),
-            Need::Partition(_) => is_open(part),
+            Need::Branch | Need::Partition(_) => is_open(part),
         }
     }
 
@@ -114,7 +116,7 @@ impl<'s> Chooser<'s, '_> {
     /// `None`: the command needs only a branch.
     fn partition_option(&self) -> Option<&'static str> {
         match self.need {
-            Need::Files(_) | Need::Access => None,
+            Need::Files(_) | Need::Branch | Need::Access => None,
             Need::Partition(option) => Some(option),
             Need::PartitionWithAccesses => Some("--partition"),
         }

@@ -61,7 +61,12 @@ impl Destination {
 
 impl WhichBranch {
     pub async fn choose(&self, client: &Client, files: Files<'_>, screen: &Screen) -> Result<Destination, Failure> {
-        self.among(&Served::read(client, self.target.as_deref()).await?, files, screen)
+        self.among(&Served::read(client, self.target.as_deref()).await?, Need::Files(files), screen)
+    }
+
+    /// As [`Self::choose`], for a command that names no file.
+    pub async fn choose_branch(&self, client: &Client, screen: &Screen) -> Result<Destination, Failure> {
+        self.among(&Served::read(client, self.target.as_deref()).await?, Need::Branch, screen)
     }
 
     /// As [`Self::choose`]. `None`: the server cannot be asked.
@@ -72,7 +77,7 @@ impl WhichBranch {
         } else {
             tokio::time::timeout(DRY_RUN_LIMIT, if_reachable(connection, target)).await.ok().flatten()
         };
-        served.map(|served| self.among(&served, files, screen)).transpose()
+        served.map(|served| self.among(&served, Need::Files(files), screen)).transpose()
     }
 
     /// The destination as the options give it.
@@ -89,9 +94,10 @@ impl WhichBranch {
         Ok(Some(siblings.map(|part| part.partition.clone()).collect()))
     }
 
-    fn among(&self, served: &Served, files: Files<'_>, screen: &Screen) -> Result<Destination, Failure> {
+    fn among(&self, served: &Served, need: Need<'_>, screen: &Screen) -> Result<Destination, Failure> {
+        let files = if let Need::Files(files) = need { files } else { Files(&[]) };
         let checkout = Checkout::read(served, files);
-        let choice = self.repository.choice(served, Need::Files(files), self.target.as_deref(), checkout.as_ref())?;
+        let choice = self.repository.choice(served, need, self.target.as_deref(), checkout.as_ref())?;
         let mut to = Destination { label: served.label(choice.part().map(|part| part.partition.as_str())), ..self.unchecked() };
         to.is_elsewhere = !checkout.as_ref().zip(choice.part()).is_some_and(|(checkout, part)| is_of(checkout, served, part));
         match choice {

@@ -43,6 +43,11 @@ async fn the_guide_to_deploy_jobs() {
 }
 
 #[tokio::test]
+async fn the_guide_to_promotions() {
+    follow(&["PROMOTE.md"], "").await;
+}
+
+#[tokio::test]
 async fn the_guide_to_access() {
     follow(&["ACCESS.md"], "").await;
 }

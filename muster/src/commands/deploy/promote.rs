@@ -1,0 +1,134 @@
+//! `muster promote`: shows the server's plan, and sends one ordinary change for each service.
+
+mod outcome;
+mod send;
+
+use api::promotions::{PlanPromotion, PromotedService, Promotion, State};
+use clap::Args;
+use clap::builder::NonEmptyStringValueParser;
+
+use super::{Options, present, wrong};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
+use crate::commands::base::confirm::agreed;
+use crate::commands::base::repository::{Destination, WhichBranch};
+use crate::commands::base::sending::Sending;
+use crate::commands::base::{options, wording};
+use crate::screen::Screen;
+use outcome::Outcome;
+
+#[derive(Debug, Args)]
+pub struct Promote {
+    /// The services, as `muster deploys` names them
+    #[arg(value_name = "SERVICE", required_unless_present = "all", conflicts_with = "all")]
+    services: Vec<String>,
+    /// Promote each service that both environments have
+    #[arg(long)]
+    all: bool,
+    /// The environment that has the versions
+    #[arg(long, value_name = "ENV", value_parser = NonEmptyStringValueParser::new())]
+    from: String,
+    /// The environment that gets them
+    #[arg(long, value_name = "ENV", value_parser = NonEmptyStringValueParser::new())]
+    to: String,
+    /// Also promote a version that the check of the source has not applied
+    #[arg(long)]
+    unapplied: bool,
+    /// Also promote a version that the destination has rolled back
+    #[arg(long)]
+    rolled_back: bool,
+    /// The subject of the request for one service, if a rule needs one [default: FILE:KEY]
+    #[arg(long)]
+    subject: Option<String>,
+    #[command(flatten)]
+    which: WhichBranch,
+    /// Do not ask for confirmation
+    #[arg(long, short)]
+    yes: bool,
+    /// Show the changes, and send nothing
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    sending: Sending,
+}
+
+pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Result<(), Failure> {
+    if promote.from == promote.to {
+        return Err(wrong("--from and --to name the same environment".to_owned()));
+    }
+    let to = promote.which.choose_branch(client, screen).await?;
+    let plan = read_plan(client, &promote, &to).await.map_err(|failure| to.label.explain(failure))?;
+
+    let ready = plan.services.iter().filter(|service| service.request.is_some()).count();
+    if ready > 1 && promote.subject.is_some() {
+        return Err(wrong("nothing was sent, because each service needs its own --subject; promote them one by one".to_owned()));
+    }
+    to.label.tell(screen);
+    show(&plan, promote.all, screen);
+    if ready > 0 && !promote.yes && !promote.dry_run {
+        let question = format!("Promote {} from {} to {}", wording::counted(ready, "service"), plan.from, plan.to);
+        agreed("this promotes", async || Ok(question)).await?;
+    }
+
+    let Promote { all, subject, which, dry_run, sending, .. } = promote;
+    let options = Options { subject, which, sequence: None, hold: false, overwrite: false, dry_run, sending };
+    let mut outcomes: Vec<Outcome<'_>> = plan.services.iter().map(|service| Outcome::new(service, obstacle(service, all))).collect();
+    send::all(client, &options, &to, &mut outcomes, screen).await?;
+    if options.sending.wait && !dry_run {
+        send::wait(client, &options.sending, &mut outcomes, screen).await?;
+    }
+    outcome::report(&plan, &outcomes, &options, &to, screen)
+}
+
+async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Result<Answer<Promotion>, Failure> {
+    let order = PlanPromotion {
+        target_key: to.target.clone(),
+        from: promote.from.clone(),
+        to: promote.to.clone(),
+        services: promote.services.clone(),
+        all: promote.all,
+        unapplied: promote.unapplied,
+        rolled_back: promote.rolled_back,
+    };
+    client.read_order(&order).await.map_err(|failure| {
+        let answer = failure.to_json();
+        if answer["code"] == "ambiguous" {
+            return wrong(failure.message().to_owned()).with(answer);
+        }
+        // Release 0.4.0 answers so.
+        if failure.message().contains("action must be get or try_rollback") {
+            return failure.reworded("the server is older than this command, and cannot plan a promotion; update it");
+        }
+        present::explained(failure)
+    })
+}
+
+/// Each old and new value. The question follows on standard error, so a person sees both even if the result goes into a pipe.
+fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
+    for service in &plan.services {
+        let name = &service.service;
+        let is_same = service.state == State::Same;
+        if is_same && is_for_all {
+            continue;
+        }
+        screen.progress(&match &service.reason {
+            _ if is_same => format!("{name}: {} has the versions of {} already", plan.to, plan.from),
+            Some(reason) => format!("{name}: left out, because {}", options::with_hints(reason)),
+            None => format!("{name}:"),
+        });
+        service.values.iter().for_each(|value| screen.progress(&format!("  {}", value.in_words())));
+        service.notes.iter().for_each(|note| screen.progress(&format!("  Note: {note}")));
+    }
+}
+
+/// Why the plan has no request for a service that the user wants to promote.
+fn obstacle(service: &PromotedService, is_for_all: bool) -> Option<Failure> {
+    let reason = options::with_hints(service.reason.as_deref()?);
+    Some(match service.state.known() {
+        Some(State::Missing) if is_for_all => return None,
+        Some(State::Missing) => Failure::new(Kind::NotFound, reason),
+        Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
+        Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),
+        Some(State::Refused | State::Ready | State::Same) | None => Failure::new(Kind::No, reason),
+    })
+}

@@ -1,0 +1,154 @@
+//! `muster deploys` and `muster promote`.
+
+use std::sync::Arc;
+
+use local::gitlab::PipelineStatus;
+use model::rules::FILE;
+use muster_tests::journey::Journey;
+use serde_json::json;
+
+use crate::issuer::Issuer;
+use crate::running::{Done, Server, muster, run};
+
+const RULES: &str = "rules:
+  - {name: on-call, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:olga@x.org', hold: true}
+  - {name: reviewed, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:ann@x.org', approvers: bob@x.org}
+  - {name: cart, actions: change, targets: default, subjects: '*', paths: [envs/prod/cart/, envs/staging/cart/], callers: 'person:cy@x.org'}
+";
+const DIRECTION: &str = "--from staging --to prod";
+
+struct Shop {
+    journey: Journey,
+    issuer: Arc<Issuer>,
+    server: Server,
+}
+
+/// `prod/cart` is the file of that service.
+fn path(service: &str) -> String {
+    format!("envs/{service}/values.yaml")
+}
+
+impl Shop {
+    async fn new(files: &[(&str, &str)]) -> Self {
+        let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+        journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "envs/"]'"#, ()).await;
+        journey.forge.push_as("dora", "main", &[(FILE, Some(RULES))], "Add the rules").await.expect("a push");
+        journey.world.set_rules(RULES).await;
+        let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
+        let operators = [("OPERATOR_CLAIM", "sub"), ("OPERATOR_VALUE", "olga")];
+        let server = Server::start(&journey, &[&sign_in[..], &operators[..]].concat()).await;
+
+        let shop = Self { journey, issuer, server };
+        for (service, text) in files {
+            shop.push(service, text).await;
+        }
+        shop.expect("olga", "adopt -m setup", 0, "").await;
+        shop
+    }
+
+    async fn push(&self, service: &str, text: &str) {
+        self.journey.forge.push_as("dora", "main", &[(path(service).as_str(), Some(text))], "By hand").await.expect("a push");
+    }
+
+    fn text(&self, service: &str) -> String {
+        self.journey.file_on_main(&path(service)).unwrap_or_default()
+    }
+
+    async fn expect(&self, person: &str, line: &str, code: i32, said: &str) -> Done {
+        let mut command = muster(&line.split(' ').chain(["--url", &self.server.url]).collect::<Vec<_>>());
+        let claims = json!({ "sub": person, "email": format!("{person}@x.org") });
+        command.current_dir("/").env("MUSTER_TOKEN", self.issuer.sign(&claims));
+        let done = run(command).await;
+        assert!(done.code == Some(code) && (done.out.contains(said) || done.err.contains(said)), "{line}: {done:?}");
+        done
+    }
+
+    async fn promote(&self, person: &str, words: &str, code: i32, said: &str) -> Done {
+        self.expect(person, &format!("promote {words} {DIRECTION}"), code, said).await
+    }
+}
+
+#[tokio::test]
+async fn the_services_that_differ_are_promoted_in_one_merge_request() {
+    let shop = Shop::new(&[
+        ("staging/cart", "image:\n  repository: a/cart\n  tag: 1.10\nreplicas: 1\n"),
+        ("prod/cart", "image:\n  repository: b/cart\n  tag: 1.9 # approved\nreplicas: 5\n"),
+        ("staging/mail", "image: mail:v2\n"),
+        ("prod/mail", "image: mail:v1\n"),
+        ("staging/new", "image: new:v1\n"),
+    ])
+    .await;
+    let listed = shop.expect("olga", "deploys mail --differing", 0, "").await.out;
+    let lines: Vec<&str> = listed.lines().map(str::trim_end).collect();
+    assert_eq!(
+        lines,
+        [
+            "mail\tstaging\tv2\tenvs/staging/mail/values.yaml\timage.|tag",
+            "mail\tprod\tv1\tenvs/prod/mail/values.yaml\timage.|tag\tdiffers from staging"
+        ]
+    );
+
+    shop.promote("olga", "crat", 4, "the closest names are: cart, ").await;
+    shop.expect("olga", "promote cart --from staging --to production", 4, "the closest names are: prod, staging").await;
+    shop.promote("olga", "new --yes", 4, "new: prod lacks envs/prod/new/values.yaml").await;
+    shop.promote("olga", "--all", 2, "add --yes").await;
+    shop.promote("olga", "cart --dry-run", 0, "image.repository is a/cart in staging, and b/cart in prod").await;
+    shop.promote("ann", "cart --dry-run", 0, "cart would wait for an approval").await;
+    assert_eq!(shop.journey.world.count("operation").await + shop.journey.world.count("proposal").await, 0);
+
+    // Neither the plan nor its candidates show a service that the caller may not read.
+    let hidden = shop.promote("cy", "--all --dry-run --json", 0, "cart").await;
+    assert!(!hidden.out.contains("mail"), "{hidden:?}");
+    assert!(shop.promote("cy", "mail", 4, "").await.err.ends_with("the closest names are: cart\n"));
+    shop.promote("eve", "--all", 4, "no service that you may read").await;
+
+    let done = shop.promote("olga", "--all --yes --wait --json -m release", 0, "cart/values.yaml image.tag 1.9 → 1.10").await.json();
+    let services = done["services"].as_array().expect("a list");
+    let results: Vec<_> = services.iter().map(|one| json!([one["service"], one["state"], one["merged"]["status"]])).collect();
+    assert_eq!(json!(results), json!([["cart", "ready", "MERGED"], ["mail", "ready", "MERGED"], ["new", "missing", null]]));
+    assert_eq!(shop.journey.forge.merge_requests().len(), 1);
+    assert_eq!(shop.text("prod/cart"), "image:\n  repository: b/cart\n  tag: 1.10 # approved\nreplicas: 5");
+    assert_eq!([shop.text("prod/mail"), shop.text("prod/new")], ["image: mail:v2", ""]);
+
+    assert_eq!(shop.expect("olga", "deploys --differing", 0, "").await.out, "");
+    shop.promote("olga", "cart", 0, "There is nothing to promote").await;
+}
+
+#[tokio::test]
+async fn a_promotion_keeps_a_value_that_the_destination_has_got_since() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    let sent = shop.promote("ann", "cart --yes --json --key release-7", 0, "").await.json();
+    let again = shop.promote("ann", "cart --yes --json --key release-7", 0, "").await.json();
+    let [proposal, same] = [&sent, &again].map(|answer| answer["services"][0]["admitted"]["proposal_id"].as_str().expect("a proposal"));
+    assert_eq!(proposal, same);
+    let change = sent["services"][0]["request"]["change"].as_str().expect("a text");
+    assert!(change.contains(r#""was":"v1""#), "{change}");
+
+    shop.push("prod/cart", "imageTag: hotfix\n").await;
+    shop.expect("bob", &format!("approve {proposal} --yes"), 0, "").await;
+    shop.expect("ann", &format!("watch {proposal}"), 1, "REJECTED").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: hotfix");
+}
+
+#[tokio::test]
+async fn a_version_that_is_not_applied_or_was_rolled_back_needs_an_option() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v1\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    shop.expect("olga", "partition set default --applied-by envs/staging/**=apply -m checks", 0, "").await;
+    let deploy = shop.expect("olga", &format!("set {} imageTag=v2 --wait --json", path("staging/cart")), 0, "").await.json();
+    shop.promote("olga", "cart --yes", 1, "v2 has not been applied in staging; to promote it anyway, add --unapplied").await;
+    shop.promote("olga", "cart --unapplied --dry-run", 0, "Note: v2 has not been applied in staging.").await;
+
+    let forge = &shop.journey.forge;
+    forge.report_status("main", &forge.git(&["rev-parse", "main"]).expect("a head"), "apply", PipelineStatus::Success);
+    shop.journey.world.age_seconds(600).await;
+    shop.expect("olga", &format!("watch {} --applied", deploy["operation_id"].as_str().expect("an id")), 0, "").await;
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service from staging to prod").await;
+
+    let production = path("prod/cart");
+    shop.expect("olga", &format!("rollback {production} imageTag --yes --wait"), 0, "v2 → v1").await;
+    shop.promote("olga", "cart --yes", 1, "v2 was rolled back in prod").await;
+    shop.promote("olga", "cart --yes --rolled-back", 8, "is held by olga@x.org").await;
+    shop.expect("olga", &format!("release {production}"), 0, "").await;
+    shop.promote("olga", "cart --yes --rolled-back --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v2");
+}
