@@ -11,6 +11,7 @@ from samtranslator.yaml_helper import yaml_parse
 
 from issuer import Issuer
 from journey.database import Database
+from journey.gateway import Gateway
 from journey.release import CHECKOUT, Release
 from journey.repository import FILES, Repository
 from journey.shell import Shell
@@ -44,6 +45,10 @@ class Deployment(abc.ABC):
         rules = pathlib.Path(__file__).with_name("rules.yaml").read_text().replace("JOB_ISSUER", self.jobs.url)
         self.repository = Repository(self.name, FILES | {"muster-rules.yaml": rules})
         self.installer = self.repository.clone(self.shell).given(HOME=str(self.folder / "installer"))
+        # `muster setup` takes the address of the forge from the remote. So Muster calls the gateway, and the steps call Gitea itself.
+        self.gateway = Gateway(self.repository.forge_url)
+        self.remote = f"{self.gateway.url}/{self.repository.project}.git"
+        self.installer.run("git", "remote", "set-url", "origin", self.remote)
         self.portal_token = self.shell.answer("token portal")
         self.running.enter_context(self.repository.with_ci())
 

@@ -41,7 +41,7 @@ def two_stacks_are_deployed_and_migrate_their_databases(site: OnStack) -> None:
     rarely = "rate(7 days)"
     site.production = site.deploy(PRODUCTION, RoundSchedule=rarely, SweepSchedule=rarely, AuditSchedule=rarely)
     people = {"JwtIssuer": site.people.url, "JwtAudience": site.people.audience, "PersonClaim": "email", "OperatorValue": OPERATORS}
-    site.staging = site.deploy(STAGING, CallersSignInWith="tokens", MemberClaims=f"hd={DOMAIN}", **people)
+    site.staging = site.deploy(STAGING, ForgeUrl=site.gateway.url, CallersSignInWith="tokens", MemberClaims=f"hd={DOMAIN}", **people)
     site.url = site.staging.url
 
 
@@ -66,11 +66,13 @@ def a_dry_run_or_a_refused_setup_changes_nothing(site: OnStack) -> None:
     installer.muster(f"{site.setup} --url '{site.production.url}' --yes", exits=WRONG, says="has the address")
     installer.muster(f"{site.setup} --profile production --yes", exits=WRONG, says="Choose another name")
     installer.muster(f"{site.setup} --forge-url {site.people.url} --yes", exits=WRONG, says="works with")
-    installer.muster(f"setup --stack {PRODUCTION} --dry-run --yes", says="joins the Muster of acme/production")
     installer.given(FORGE_TOKEN="wrong").muster(f"{site.setup} --yes", exits=WRONG, says="token")
     installer.run("git", "remote", "set-url", "origin", f"{site.people.url}/acme/stack.git")
-    installer.muster(f"{site.setup} --yes", exits=WRONG, says=f"--forge-url {site.repository.forge_url}")
+    installer.muster(f"{site.setup} --yes", exits=WRONG, says=f"--forge-url {site.gateway.url}")
+    # Production calls Gitea without the gateway.
     installer.run("git", "remote", "set-url", "origin", site.repository.clone_url)
+    installer.muster(f"setup --stack {PRODUCTION} --dry-run --yes", says="joins the Muster of acme/production")
+    installer.run("git", "remote", "set-url", "origin", site.remote)
     same((site.secrets(), profiles(site).read_text()), at_start)
     same(installer.run("git", "status", "--short"), "")
 

@@ -11,7 +11,7 @@ from typing import Any
 
 from journey.deployment import OWNER_ID, Deployment
 from journey.repository import BILLING, DIRECT, FILES, SHOP
-from journey.shell import HELD, LATE, NOT_ALLOWED, NOT_APPLIED, REFUSED, Shell, eventually, same
+from journey.shell import HELD, LATE, NOT_ALLOWED, NOT_APPLIED, REFUSED, UNAVAILABLE, Shell, eventually, same
 
 ALL: list[Callable[[Deployment], None]] = []
 step = ALL.append
@@ -237,6 +237,20 @@ def a_promotion_lands_after_its_approval(site: Deployment) -> None:
     site.repository.report_on_head("deploy", "success")
     same(site.repository.text(production), shop_with("c2") + "replicas: 3\n")
     same(ann.muster("deploys --differing"), "")
+
+
+@step
+def a_hotfix_during_a_partial_outage_is_read_later_without_a_command(site: Deployment) -> None:
+    olga = site.person("olga")
+    path = "apps/europe/values.yaml"
+    with site.gateway.without_files():
+        site.repository.commit(path, shop_with("hotfix"))
+        for _ in range(3):
+            olga.muster(f"get {path} image.tag", exits=UNAVAILABLE)
+        eventually("a status that names the unread commit", lambda: olga.answer("status").get("behind") or None)
+    eventually("the hotfix in the history", lambda: "hotfix" in olga.muster(f"history {path}") or None)
+    eventually("a status without unread commits", lambda: "behind" not in olga.answer("status") or None)
+    olga.muster(f"rollback {path} image.tag -m incident --dry-run", says="hotfix → e2")
 
 
 @step
