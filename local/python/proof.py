@@ -44,6 +44,7 @@ PARTS = {
     "deaths": ["sweeps", "SWEEPS=killed"],
     "faults": ["sweeps", "SWEEPS=fault_sweep"],
     "soak": ["soak"],
+    "renames": ["renames"],
     "histories": ["histories"],
     "histories-gitea": ["histories", "FORGE=gitea", f"SEED={os.environ.get('SEED', '0..11')}"],
     "growth": ["bench-growth", "ARGS=--counts"],

@@ -1,4 +1,4 @@
-//! `make test-release`: the binary of release 0.3.0 runs on today's schema, beside today's binary. Each version must continue with
+//! `make test-release`: the binary of release 0.4.0 runs on today's schema, beside today's binary. Each version must continue with
 //! what the other one has stored.
 
 use std::sync::Arc;

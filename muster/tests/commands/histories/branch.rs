@@ -26,6 +26,7 @@ pub struct State {
     pub files: Files,
     /// The differences from the state before.
     pub changed: BTreeSet<Place>,
+    pub moved: BTreeSet<File>,
     pub is_removed: bool,
 }
 
@@ -34,7 +35,15 @@ pub struct Branch(pub Vec<State>);
 
 impl Branch {
     pub fn new(commit: String, files: Files) -> Self {
-        Self(vec![State { at: 0, cause: Cause::Commit, commit, files, changed: BTreeSet::new(), is_removed: false }])
+        Self(vec![State {
+            at: 0,
+            cause: Cause::Commit,
+            commit,
+            files,
+            changed: BTreeSet::new(),
+            moved: BTreeSet::new(),
+            is_removed: false,
+        }])
     }
 
     pub fn head(&self) -> &State {
@@ -45,6 +54,19 @@ impl Branch {
         &self.head().files
     }
 
+    /// The newest state that has this file. So a deleted file keeps its last name.
+    pub fn last_with(&self, file: File) -> &Files {
+        &self.0.iter().rfind(|state| state.files.has(file)).expect("the first state").files
+    }
+
+    pub fn path(&self, file: File) -> String {
+        self.last_with(file).path(file)
+    }
+
+    pub fn target(&self, file: File) -> String {
+        self.last_with(file).stem(file)
+    }
+
     /// The first parent of the head.
     pub fn parent(&self) -> Option<&State> {
         self.0.iter().rev().find(|state| !state.is_removed && state.commit != self.head().commit)
@@ -52,10 +74,11 @@ impl Branch {
 
     pub fn add(&mut self, at: Time, cause: Cause, commit: String, files: Files) {
         let changed = self.files().differences(&files);
+        let moved = self.files().moves(&files);
         if cause == Cause::ForcePush {
             self.0.iter_mut().rev().take_while(|state| state.commit != commit).for_each(|state| state.is_removed = true);
         }
-        self.0.push(State { at, cause, commit, files, changed, is_removed: false });
+        self.0.push(State { at, cause, commit, files, changed, moved, is_removed: false });
     }
 
     pub fn state_of(&self, commit: &str) -> &State {
@@ -76,16 +99,10 @@ impl Branch {
         self.since(since).iter().any(|state| has(&state.files))
     }
 
-    /// Whether the entry has been absent at both paths of its file at once.
-    pub fn has_been_without(&self, entry: Place, since: Time) -> bool {
-        self.since(since).iter().any(|state| state.files.value(state.files.locate(entry)).is_none())
-    }
-
-    /// The states in which the place has got another value. It keeps its value if its file moves, or is deleted and comes back.
+    /// The states in which the place has got another value. It keeps its value if its file is deleted and comes back.
     pub fn edits_of(&self, place: Place) -> Vec<&State> {
-        let with_file: Vec<&State> = self.0.iter().filter(|state| state.files.has(state.files.locate(place).file)).collect();
-        let differs = |old: &Files, new: &Files| old.values(old.locate(place)) != new.values(new.locate(place));
-        with_file.windows(2).filter(|pair| differs(&pair[0].files, &pair[1].files)).map(|pair| pair[1]).collect()
+        let with_file: Vec<&State> = self.0.iter().filter(|state| state.files.has(place.file)).collect();
+        with_file.windows(2).filter(|pair| pair[0].files.values(place) != pair[1].files.values(place)).map(|pair| pair[1]).collect()
     }
 
     pub fn was_edited_by_hand(&self, place: Place, after: Time) -> bool {
@@ -94,6 +111,10 @@ impl Branch {
 
     pub fn has_lacked(&self, file: File, since: Time) -> bool {
         self.since(since).iter().any(|state| !state.files.has(file))
+    }
+
+    pub fn has_moved(&self, file: File, after: Time) -> bool {
+        self.after(after).any(|state| state.moved.contains(&file))
     }
 
     pub fn has_had_duplicate(&self, file: File, since: Time) -> bool {

@@ -11,6 +11,9 @@ pub const ITEM: &str = "preview";
 /// With this last line, no parser can read a file.
 pub const BROKEN: &str = "unfinished: [\n";
 
+/// The beginning of the name of a service that replaces another one.
+pub const STRANGER: &str = "till";
+
 const APP: &str = "# The deploy jobs of NAME set these values.
 image:
   name: 'registry/NAME'   # not the mirror
@@ -49,39 +52,37 @@ reader:
   - max
 ";
 
-/// One of [`FILES`], at its first path or at the path to which people move it.
+/// One of [`FILES`], wherever people move it. A move changes only its name, so the judge has nothing to carry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct File {
     pub name: &'static str,
-    pub is_moved: bool,
 }
 
 impl File {
     pub fn all() -> impl Iterator<Item = Self> {
-        FILES.iter().flat_map(|name| [false, true].map(|is_moved| Self { name, is_moved }))
+        FILES.iter().map(|name| Self { name })
     }
 
     pub fn is_app(self) -> bool {
         APPS.contains(&self.name)
     }
 
-    pub fn at_other_path(self) -> Self {
-        Self { is_moved: !self.is_moved, ..self }
+    /// Its first name, and the one to which people move it. For a team, these are the names of its target.
+    pub fn stems(self) -> [String; 2] {
+        [self.name.to_owned(), format!("{}-new", self.name)]
     }
 
-    /// For a team, this is the name of its target.
-    pub fn stem(self) -> String {
-        format!("{}{}", self.name, if self.is_moved { "-new" } else { "" })
-    }
-
-    pub fn path(self) -> String {
-        let folder = match self.name {
+    pub fn folder(self) -> &'static str {
+        match self.name {
             "shop" => "apps/eu",
             "cart" => "apps/us",
             "core" => "teams",
             _ => "groups",
-        };
-        format!("{folder}/{}.yaml", self.stem())
+        }
+    }
+
+    pub fn paths(self) -> [String; 2] {
+        self.stems().map(|stem| format!("{}/{stem}.yaml", self.folder()))
     }
 
     pub fn places(self) -> impl Iterator<Item = Place> {
@@ -103,17 +104,10 @@ impl Place {
     }
 
     pub fn of_access(subject: &str, target: &str) -> Option<Self> {
-        File::all().find(|file| file.stem() == target)?.places().find(|place| place.key.eq_ignore_ascii_case(subject))
-    }
-
-    /// The same key or entry at the first path of its file, and at the other one.
-    pub fn at_each_path(self) -> [Self; 2] {
-        [false, true].map(|is_moved| Self { file: File { is_moved, ..self.file }, ..self })
-    }
-
-    /// Stands for the place wherever people move its file.
-    pub fn at_first_path(self) -> Self {
-        self.at_each_path()[0]
+        File::all()
+            .find(|file| file.stems().iter().any(|stem| stem == target))?
+            .places()
+            .find(|place| place.key.eq_ignore_ascii_case(subject))
     }
 
     /// As commands name it.
@@ -137,7 +131,7 @@ impl Place {
 
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} in {}", self.key, self.file.path())
+        write!(f, "{} in {}", self.key, self.file.name)
     }
 }
 
@@ -152,29 +146,43 @@ impl Files {
             "web" => WEB.to_owned(),
             _ => APP.replace("NAME", name),
         };
-        Self(File::all().filter(|file| !file.is_moved).map(|file| (file.path(), text(file.name))).collect())
+        Self(File::all().map(|file| (file.paths()[0].clone(), text(file.name))).collect())
+    }
+
+    fn is_moved(&self, file: File) -> bool {
+        self.0.contains_key(&file.paths()[1])
+    }
+
+    pub fn path(&self, file: File) -> String {
+        file.paths()[usize::from(self.is_moved(file))].clone()
+    }
+
+    pub fn other_path(&self, file: File) -> String {
+        file.paths()[usize::from(!self.is_moved(file))].clone()
+    }
+
+    pub fn stem(&self, file: File) -> String {
+        file.stems()[usize::from(self.is_moved(file))].clone()
     }
 
     pub fn text(&self, file: File) -> Option<&String> {
-        self.0.get(&file.path())
+        self.0.get(&self.path(file))
     }
 
     pub fn has(&self, file: File) -> bool {
         self.text(file).is_some()
     }
 
-    /// The file with this name at its present path. A deleted file has its first path.
-    pub fn find(&self, name: &'static str) -> File {
-        File { name, is_moved: self.has(File { name, is_moved: true }) }
+    /// Whether a step makes this state only for a moment. No later step returns to it.
+    pub fn is_passing(&self) -> bool {
+        let is_broken = self.0.values().any(|text| text.ends_with(BROKEN));
+        let has_stranger = self.0.keys().any(|path| path.contains(STRANGER));
+        is_broken || has_stranger || File::all().any(|file| self.has_copy(file))
     }
 
-    /// The place at the present path of its file.
-    pub fn locate(&self, place: Place) -> Place {
-        Place { file: self.find(place.file.name), ..place }
-    }
-
-    pub fn is_broken(&self) -> bool {
-        self.0.values().any(|text| text.ends_with(BROKEN))
+    /// Whether the file is at both of its paths.
+    pub fn has_copy(&self, file: File) -> bool {
+        self.0.contains_key(&self.other_path(file))
     }
 
     pub fn value(&self, place: Place) -> Option<&str> {
@@ -199,7 +207,8 @@ impl Files {
         if self.values(place) == Vec::from_iter(value) {
             return;
         }
-        let Some(text) = self.0.get_mut(&place.file.path()) else { return };
+        let path = self.path(place.file);
+        let Some(text) = self.0.get_mut(&path) else { return };
         let old = text.lines().position(|line| place.is_on(line));
         let mut lines: Vec<String> = text.lines().filter(|line| !place.is_on(line)).map(str::to_owned).collect();
         if let Some(value) = value {
@@ -220,6 +229,11 @@ impl Files {
     pub fn differences(&self, other: &Self) -> BTreeSet<Place> {
         let places = File::all().filter(|file| self.text(*file) != other.text(*file)).flat_map(File::places);
         places.filter(|place| self.has(place.file) != other.has(place.file) || self.values(*place) != other.values(*place)).collect()
+    }
+
+    /// The files that both sides have, at different paths.
+    pub fn moves(&self, other: &Self) -> BTreeSet<File> {
+        File::all().filter(|file| self.has(*file) && other.has(*file) && self.is_moved(*file) != other.is_moved(*file)).collect()
     }
 
     pub fn without(&self, places: &BTreeSet<Place>) -> Self {

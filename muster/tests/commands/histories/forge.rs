@@ -1,7 +1,9 @@
 //! What people and the CI do on the forge: on the stand-in for GitLab, or with `FORGE=gitea` on a real Gitea.
 
+use std::time::Duration;
+
 use local::gitea::{Gitea, Repository, Status, User};
-use local::gitlab::{PipelinePlan, PipelineStatus, Webhook};
+use local::gitlab::{Fault, FaultEffect, PipelinePlan, PipelineStatus, RateLimits, Webhook};
 use muster_tests::forge::{GitLabServer, PROJECT, PROJECT_ID, PipelineEnd, TOKEN};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -10,6 +12,11 @@ use super::git::Git;
 use super::installation::http_client;
 
 const SECRET: &str = "secret-of-the-webhook";
+/// An outage ends by itself, because the team may wait for a command that needs the forge.
+const OUTAGE: Duration = Duration::from_secs(6);
+const DELAY_MS: u64 = 400;
+/// Sweeps and rounds run far more often than usual, so a minute is shorter too.
+const FEW_CALLS: RateLimits = RateLimits { calls_a_minute: 40, calls_an_hour: 100_000, minute_s: 4 };
 
 enum Host {
     GitLab(GitLabServer),
@@ -96,6 +103,39 @@ impl Forge {
                     repository.add_webhook(&format!("{url}/webhooks/gitea"), SECRET).await.expect("a webhook");
                 }
             }
+        }
+    }
+
+    /// Takes a word of the step `trouble`. Returns `false` on Gitea, which cannot fail on demand.
+    pub fn disturb(&self, trouble: &str) -> bool {
+        let Host::GitLab(stand_in) = &self.host else { return false };
+        let slow = |method| Fault::new(method, "", FaultEffect::Delay { ms: DELAY_MS });
+        let faults = match trouble {
+            "limited" => {
+                stand_in.set_rate_limits(Some(FEW_CALLS));
+                return true;
+            }
+            "slow" => vec![slow("GET"), slow("POST")],
+            "files" => vec![Fault::bad_gateway("POST", "/graphql"), Fault::bad_gateway("GET", "/repository/files")],
+            "trees" => vec![Fault::bad_gateway("GET", "/repository/compare"), Fault::bad_gateway("GET", "/repository/tree")],
+            _ => vec![Fault::bad_gateway("GET", "/repository/commits")],
+        };
+        faults.into_iter().for_each(|fault| stand_in.inject(fault.times(u32::MAX)));
+
+        let recovery = http_client().delete(format!("{}/_standin/faults", stand_in.url()));
+        tokio::spawn(async move {
+            tokio::time::sleep(OUTAGE).await;
+            // The history may have ended.
+            drop(recovery.send().await);
+        });
+        true
+    }
+
+    /// Ends an outage and a rate limit.
+    pub fn recover(&self) {
+        if let Host::GitLab(stand_in) = &self.host {
+            stand_in.clear_faults();
+            stand_in.set_rate_limits(None);
         }
     }
 

@@ -4,11 +4,13 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-use super::steps::{APPS, Choices, KINDS, Kind, PERSONS, Step, TEAMS};
+use super::steps::{APPS, Choices, KINDS, Kind, PERSONS, Step, TEAMS, TROUBLES};
 
 /// A scene is a row of steps that mostly concern one key or one access.
 const SCENES: usize = 4;
 const STEPS_IN_SCENE: usize = 14;
+/// So about five of six histories meet an unsteady forge.
+const SCENES_WITH_TROUBLE: f64 = 0.35;
 
 pub fn steps_of(seed: u64) -> Vec<Step> {
     let mut random = StdRng::seed_from_u64(seed);
@@ -20,7 +22,11 @@ fn scene(random: &mut StdRng) -> Vec<Step> {
     let focus = if is_about_access { [any(random, TEAMS), any(random, PERSONS)] } else { [any(random, APPS), "tag"] };
     let mut steps = Vec::new();
     let mut sequels = Vec::new();
-    for _ in 0..STEPS_IN_SCENE {
+    let trouble_at = random.random_bool(SCENES_WITH_TROUBLE).then(|| random.random_range(0..STEPS_IN_SCENE));
+    for number in 0..STEPS_IN_SCENE {
+        if trouble_at == Some(number) {
+            steps.extend(trouble(random, focus));
+        }
         let (kind, arguments, _) = KINDS.choose_weighted(random, |(.., weights)| weights[usize::from(is_about_access)]).expect("a kind");
         let words = arguments.iter().map(|choices| match focus.iter().find(|word| choices.contains(word)) {
             Some(word) if random.random_bool(0.7) => word,
@@ -42,6 +48,18 @@ fn scene(random: &mut StdRng) -> Vec<Step> {
     steps
 }
 
+/// People push while the forge has trouble, and then ask for a value.
+fn trouble(random: &mut StdRng, focus: [&'static str; 2]) -> [Step; 3] {
+    let app = any(random, APPS);
+    let push = match random.random_range(0..3) {
+        0 => Step::of(Kind::Burst),
+        1 => Step { kind: Kind::Move, words: vec![focus[0]] },
+        _ if APPS.contains(&focus[0]) => Step { kind: Kind::Commit, words: focus.into() },
+        _ => Step { kind: Kind::Entry, words: vec![focus[0], focus[1], "admin"] },
+    };
+    [Step { kind: Kind::Trouble, words: vec![any(random, TROUBLES)] }, push, Step { kind: Kind::Get, words: vec![app, "tag"] }]
+}
+
 /// Builds come in rows, and people revert what has just landed.
 fn reaction(step: Step, focus: [&'static str; 2]) -> Vec<Step> {
     match step.kind {
@@ -58,6 +76,8 @@ fn sequel(kind: Kind) -> Option<Kind> {
         Kind::Hold | Kind::Rollback => Some(Kind::Release),
         Kind::Pause | Kind::Freeze => Some(Kind::Resume),
         Kind::Offboard => Some(Kind::Unlock),
+        Kind::Close => Some(Kind::Reopen),
+        Kind::Shut => Some(Kind::Unshut),
         Kind::Delete => Some(Kind::Restore),
         _ => None,
     }

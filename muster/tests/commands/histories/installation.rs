@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::deploys::HistoryPage;
+use api::ops::checks::DoctorAnswer;
 use muster_tests::World;
 use reqwest::{Client, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::files::Place;
 use super::forge::Forge;
+use super::judge::{BEHIND, Verdict};
+use super::patience::Patience;
 use crate::issuer::Issuer;
 use crate::running::{Done, Server, command_of, run};
 
@@ -52,6 +54,11 @@ pub fn http_client() -> Client {
     Client::builder().no_proxy().tls_certs_only([]).build().expect("a client")
 }
 
+/// Whether an order was refused because the forge does not answer now.
+pub fn is_unavailable(answer: &Value) -> bool {
+    answer["code"] == "unavailable"
+}
+
 fn program() -> String {
     local::environment::variable("PROGRAM").unwrap_or_else(|| env!("CARGO_BIN_EXE_muster").to_owned())
 }
@@ -66,11 +73,13 @@ impl Installation {
     pub async fn start(forge: &Forge) -> Self {
         let world = World::new().await;
         world.sql("DELETE FROM merge_partition", ()).await;
+        if local::environment::variable("PROGRAM").is_some() {
+            // It may be newer than this test. An older one refuses, and runs on the schema as it is.
+            run(command_of(&program(), &["migrate", "--database", world.url()])).await;
+        }
         let issuer = Issuer::start().await;
         let own = [
             ("DATABASE_URL", world.url()),
-            // `PROGRAM` may be newer than this test.
-            ("MIGRATE", "true"),
             ("JWT_ISSUER", &issuer.url),
             ("JWT_AUDIENCE", "muster"),
             ("PERSON_CLAIM", "email"),
@@ -119,8 +128,8 @@ impl Installation {
         panic!("Muster stays unavailable for `muster {line}`");
     }
 
-    async fn call(&self, request: RequestBuilder) -> (StatusCode, String) {
-        let request = request.bearer_auth(&self.tokens[&Caller::Operator]);
+    async fn call(&self, caller: Caller, request: RequestBuilder) -> (StatusCode, String) {
+        let request = request.bearer_auth(&self.tokens[&caller]);
         for _ in 0..TRIES {
             match request.try_clone().expect("no stream").send().await {
                 Ok(answer) if answer.status() != StatusCode::SERVICE_UNAVAILABLE => {
@@ -133,7 +142,7 @@ impl Installation {
     }
 
     async fn read_text(&self, route: &str) -> String {
-        let (status, body) = self.call(self.http.get(format!("{}{route}", self.server.url))).await;
+        let (status, body) = self.call(Caller::Operator, self.http.get(format!("{}{route}", self.server.url))).await;
         assert!(status.is_success(), "{route}: {body}");
         body
     }
@@ -142,19 +151,41 @@ impl Installation {
         serde_json::from_str(&self.read_text(route).await).unwrap_or_else(|why| panic!("{route}: {why}"))
     }
 
-    pub async fn history(&self, place: Place) -> HistoryPage {
-        let url = format!("{}/values/history?limit=100&path={}&key={}", self.server.url, place.file.path(), place.full_key());
-        match self.call(self.http.get(url)).await {
-            (StatusCode::NOT_FOUND, _) => HistoryPage { present: Vec::new(), changes: Vec::new(), next_cursor: None },
+    /// The items of all pages. `list` is the member that has them.
+    pub async fn read_all<T: DeserializeOwned>(&self, route: &str, list: &str) -> Vec<T> {
+        let mut items = Vec::new();
+        let mut cursor = String::new();
+        loop {
+            let mut page: Value = self.read(&format!("{route}{cursor}")).await;
+            items.extend(serde_json::from_value::<Vec<T>>(page[list].take()).unwrap_or_else(|why| panic!("{route}: {why}")));
+            let Some(next) = page["next_cursor"].as_str() else { return items };
+            cursor = format!("&cursor={next}");
+        }
+    }
+
+    /// The answer, or the problem.
+    pub async fn ask(&self, route: &str) -> Value {
+        let (_, body) = self.call(Caller::Operator, self.http.get(format!("{}{route}", self.server.url))).await;
+        serde_json::from_str(&body).unwrap_or_else(|why| panic!("{route}: {why}: {body}"))
+    }
+
+    pub async fn post(&self, caller: Caller, route: &str, body: &Value) -> Value {
+        let (status, answer) = self.call(caller, self.http.post(format!("{}{route}", self.server.url)).json(body)).await;
+        assert!(!status.is_server_error(), "{route} {body}: {answer}");
+        serde_json::from_str(&answer).expect("JSON")
+    }
+
+    pub async fn history(&self, path: &str, key: &str) -> HistoryPage {
+        let url = format!("{}/values/history?limit=100&path={path}&key={key}", self.server.url);
+        match self.call(Caller::Operator, self.http.get(url)).await {
+            (StatusCode::NOT_FOUND, _) => serde_json::from_value(json!({ "present": [], "changes": [] })).expect("an empty page"),
             (_, body) => serde_json::from_str(&body).unwrap_or_else(|why| panic!("{why}: {body}")),
         }
     }
 
     pub async fn order(&self, action: &str, mut fields: Value) -> Value {
         fields["action"] = json!(action);
-        let (status, body) = self.call(self.http.post(format!("{}/ops", self.server.url)).json(&fields)).await;
-        assert!(!status.is_server_error(), "{action}: {body}");
-        serde_json::from_str(&body).expect("JSON")
+        self.post(Caller::Operator, "/ops", &fields).await
     }
 
     pub async fn must_order(&self, action: &str, mut fields: Value) {
@@ -163,9 +194,33 @@ impl Installation {
         assert!(answer["outcome"] == "done" || answer["outcome"] == "already", "{action}: {answer}");
     }
 
-    /// `get` first reads the new commits.
-    pub async fn read_branch(&self) {
-        self.order("get", json!({ "target_key": "default", "path": "apps/eu/shop.yaml", "at": ["image", "tag"] })).await;
+    /// The answer of the action `get`, which first reads the new commits.
+    pub async fn get(&self, path: &str, key: &str) -> Value {
+        self.order("get", json!({ "target_key": "default", "path": path, "at": Vec::from_iter(key.split('.')) })).await
+    }
+
+    /// The problems that `doctor` finds, by the names of their checks.
+    pub async fn failed_checks(&self) -> BTreeMap<String, String> {
+        let answer: DoctorAnswer = serde_json::from_value(self.order("doctor", json!({})).await).expect("the answer of doctor");
+        let failed = answer.doctor.checks.into_iter().filter(|check| check.is_wrong());
+        failed.map(|check| (check.name, check.problem.unwrap_or_default())).collect()
+    }
+
+    /// The database only says whether to wait. `status` names open work only after some seconds.
+    pub async fn has_unread_work(&self) -> bool {
+        self.world.count("unread_work").await > 0
+    }
+
+    /// Waits until Muster has read all commits.
+    pub async fn read_branch(&self) -> Verdict {
+        let mut patience = Patience::new();
+        loop {
+            let answer = self.get("apps/eu/shop.yaml", "image.tag").await;
+            if !is_unavailable(&answer) && !self.has_unread_work().await {
+                return Ok(());
+            }
+            patience.wait(self, BEHIND, &format!("`get` answers {answer}")).await?;
+        }
     }
 
     /// The number of sweeps since the start of the server.
@@ -174,25 +229,38 @@ impl Installation {
         metrics.lines().find_map(|line| line.strip_prefix("muster_sweeps_total ")?.parse().ok()).unwrap_or(0)
     }
 
-    /// The leases of the dead process end at once, so that the history need not wait for them.
     pub async fn kill_and_start(&mut self) {
         self.server.kill().await;
+        self.start_again(&[]).await;
+    }
+
+    /// The new server does nothing by the clock, so only a request or an order lets it read the branch.
+    pub async fn kill_and_start_idle(&mut self) {
+        self.server.kill().await;
+        self.start_again(&[("SWEEP_EVERY_S", "86400"), ("ROUND_EVERY_S", "86400")]).await;
+    }
+
+    /// The leases of the dead process end at once, so that the history need not wait for them.
+    pub async fn start_again(&mut self, changed: &[(&'static str, &str)]) {
         for table in ["outbox", "branch_position"] {
             self.world.sql(&format!("UPDATE {table} SET leased_until = CURRENT_TIMESTAMP(6) WHERE leased_until IS NOT NULL"), ()).await;
         }
-        self.server = serve(&self.settings).await;
+        self.world.sql("UPDATE unread_work SET taken_at = NULL, due_at = CURRENT_TIMESTAMP(6) WHERE taken_at IS NOT NULL", ()).await;
+        let mut settings = self.settings.clone();
+        settings.extend(changed.iter().map(|(name, value)| (*name, (*value).to_owned())));
+        self.server = serve(&settings).await;
     }
 
-    /// Moves the end of an access to now, if it has one. With a real wait, the speed of the machine would decide.
-    pub async fn bring_end_forward(&self, access: Place) {
+    /// Moves the ends of the accesses that fit these patterns of `LIKE` to now. With a real wait, the speed of the machine would decide.
+    pub async fn bring_ends_forward(&self, subject: &str, target: &str) {
         // An earlier role with the same end must not outlive it.
         let earlier = "UPDATE binding STRAIGHT_JOIN operation_content granted ON granted.operation_id = binding.granted_by_operation_id \
                        SET content = REPLACE(content, DATE_FORMAT(expires_at, '%Y-%m-%dT%T.%f'), DATE_FORMAT(NOW(6), '%Y-%m-%dT%T.%f')) \
-                       WHERE LOWER(subject_id) = ? AND target_key = ? AND expires_at IS NOT NULL";
-        self.world.sql(earlier, (access.key, access.file.stem())).await;
+                       WHERE LOWER(subject_id) LIKE ? AND target_key LIKE ? AND expires_at IS NOT NULL";
+        self.world.sql(earlier, (subject, target)).await;
         let update = "UPDATE binding SET expires_at = CURRENT_TIMESTAMP(6) \
-                      WHERE LOWER(subject_id) = ? AND target_key = ? AND expires_at IS NOT NULL";
-        self.world.sql(update, (access.key, access.file.stem())).await;
+                      WHERE LOWER(subject_id) LIKE ? AND target_key LIKE ? AND expires_at IS NOT NULL";
+        self.world.sql(update, (subject, target)).await;
     }
 
     /// Lets the batch exceed the limit `total_s`.

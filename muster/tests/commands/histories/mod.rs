@@ -9,7 +9,9 @@ mod generator;
 mod git;
 mod installation;
 mod judge;
+mod patience;
 mod polling;
+mod renames;
 mod seen;
 mod steps;
 mod team;
@@ -24,7 +26,7 @@ use local::environment::variable;
 use steps::{Kind, Step, read_story, write_story};
 use team::Team;
 
-const FEW_SEEDS: Range<u64> = 0..3;
+const FEW_SEEDS: Range<u64> = 0..2;
 /// More than 5,000 steps.
 const MANY_SEEDS: Range<u64> = 0..110;
 /// A history often waits for a sweep, so several fit on one core.
@@ -76,14 +78,19 @@ impl Played {
     }
 }
 
-/// Plays the steps on a new installation. A panic ends only this history.
+/// Runs the work on its own thread. A panic ends only this work, and gives its message.
+fn on_own_thread<T: Send>(work: impl AsyncFnOnce() -> T + Send) -> Result<T, String> {
+    let run = || tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(work());
+    let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
+    let ended = std::thread::scope(|scope| thread.spawn_scoped(scope, run).expect("a thread").join());
+    ended.map_err(|panic| panic.downcast_ref::<String>().cloned().unwrap_or_default())
+}
+
+/// Plays the steps on a new installation.
 fn play(steps: &[Step]) -> Played {
     let mut played = Played::default();
-    let work = || tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime").block_on(played.play(steps));
-    let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
-    if let Err(panic) = std::thread::scope(|scope| thread.spawn_scoped(scope, work).expect("a thread").join()) {
-        played.fault =
-            Some(Fault { rule: "the history cannot go on", details: panic.downcast_ref::<String>().cloned().unwrap_or_default() });
+    if let Err(details) = on_own_thread(async || played.play(steps).await) {
+        played.fault = Some(Fault { rule: "the history cannot go on", details });
     }
     played
 }

@@ -6,7 +6,7 @@ use api::batches::Member;
 use api::requests::RequestAnswer;
 
 use super::branch::{Branch, Time};
-use super::files::{Files, Place};
+use super::files::{File, Files, Place};
 use super::installation::Caller;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,6 +93,11 @@ impl Run {
         self.values.keys().copied()
     }
 
+    /// Whether its command names this path. A job that runs again names the path of its first run.
+    pub fn names(&self, path: &str) -> bool {
+        self.line.split(' ').any(|word| word == path)
+    }
+
     pub fn meets(&self, other: &Self) -> bool {
         self.places().any(|place| other.values.contains_key(&place))
     }
@@ -130,7 +135,6 @@ pub struct Seen {
     pub runs: Vec<Run>,
     /// By id, which is also by age. It includes the requests that Muster has made by itself.
     pub requests: BTreeMap<String, RequestAnswer>,
-    /// This field and the next two have each place at its first path.
     pub accesses: BTreeMap<Place, Access>,
     /// The accesses whose end has come, until a request for them is merged.
     pub due: BTreeSet<Place>,
@@ -139,12 +143,18 @@ pub struct Seen {
     /// When each name was last offboarded.
     pub offboarded: BTreeMap<&'static str, Time>,
     pub locked_out: BTreeSet<&'static str>,
+    /// The targets that are closed.
+    pub closed: BTreeSet<File>,
+    /// When each target was last opened again.
+    pub opened: BTreeMap<File, Time>,
     /// At these times, Muster had read all commits and had nothing left to do.
     pub rests: Vec<Time>,
     /// When a batch was last merged although people had touched a place of its members.
     pub disturbed_merge: Option<Time>,
     /// When `adopt` last ran.
     pub adopted: Time,
+    /// A commit has called itself a revert.
+    pub has_reverted: bool,
     pub is_linked: bool,
     pub is_split: bool,
 }
@@ -162,9 +172,12 @@ impl Seen {
             setbacks: BTreeMap::new(),
             offboarded: BTreeMap::new(),
             locked_out: BTreeSet::new(),
+            closed: BTreeSet::new(),
+            opened: BTreeMap::new(),
             rests: Vec::new(),
             disturbed_merge: None,
             adopted: 0,
+            has_reverted: false,
             is_linked: false,
             is_split: false,
         }
@@ -193,10 +206,10 @@ impl Seen {
     }
 
     pub fn requests_for(&self, access: Place) -> impl Iterator<Item = &RequestAnswer> {
-        let entries = self.entries_of(access.at_first_path());
+        let entries = self.entries_of(access);
         self.requests
             .values()
-            .filter(move |one| Place::of_access(&one.subject_id, &one.target_key).is_some_and(|own| entries.contains(&own.at_first_path())))
+            .filter(move |one| Place::of_access(&one.subject_id, &one.target_key).is_some_and(|own| entries.contains(&own)))
     }
 
     /// Whether the member is the request of this run, or may be one by which Muster sends its value again.
@@ -224,10 +237,14 @@ impl Seen {
         }
     }
 
+    pub fn was_closed(&self, team: File, since: Time) -> bool {
+        self.closed.contains(&team) || self.opened.get(&team).is_some_and(|at| *at > since)
+    }
+
     pub fn note_setback(&mut self, members: &[Member]) {
         let now = self.tick();
         for member in members {
-            self.setbacks.extend(self.places_of(member).into_iter().map(|place| (place.at_first_path(), now)));
+            self.setbacks.extend(self.places_of(member).into_iter().map(|place| (place, now)));
             for index in 0..self.runs.len() {
                 self.runs[index].had_setback |= self.may_carry(member, &self.runs[index]);
             }
@@ -235,6 +252,6 @@ impl Seen {
     }
 
     pub fn had_setback(&self, access: Place, after: Time) -> bool {
-        self.setbacks.get(&access.at_first_path()).is_some_and(|at| *at > after)
+        self.setbacks.get(&access).is_some_and(|at| *at > after)
     }
 }

@@ -17,6 +17,8 @@ pub enum Kind {
     Hold,
     Rollback,
     Release,
+    /// Several people read a value.
+    Get,
     Grant,
     /// A grant that needs an approval.
     Ask,
@@ -33,7 +35,9 @@ pub enum Kind {
     Withdraw,
     /// A person commits a new value.
     Commit,
-    /// The same, by the merge of an old side branch.
+    /// One push has many such commits.
+    Burst,
+    /// A new value comes by the merge of an old side branch.
     Side,
     /// A person commits the value that the key had before.
     Revert,
@@ -44,6 +48,10 @@ pub enum Kind {
     /// A person commits one of the changes of the open merge request.
     Copy,
     Move,
+    /// One commit deletes a service, and adds another one from the same template. The next one undoes that.
+    Replace,
+    /// A file moves, and then comes back to its first path as well.
+    Return,
     Delete,
     /// A person brings the deleted files back.
     Restore,
@@ -61,6 +69,11 @@ pub enum Kind {
     /// A person merges the merge request.
     Merge,
     Close,
+    /// An operator lets the requests of a closed merge request wait again.
+    Reopen,
+    /// An operator closes a target.
+    Shut,
+    Unshut,
     Pause,
     Freeze,
     /// A pause or a freeze ends.
@@ -69,6 +82,8 @@ pub enum Kind {
     Split,
     /// Webhooks are lost until the next rest.
     Mute,
+    /// The forge is slow, limited, or down for some routes.
+    Trouble,
     /// `kill -9`, and a new start.
     Kill,
     /// Everything lands that still can. Then the judge compares Muster's lists with Git.
@@ -89,6 +104,8 @@ pub const FILES: Choices = &["shop", "cart", "core", "web"];
 const HAND_EDITS: Choices = &["tag", "version", "add", "remove"];
 const ROLES: Choices = &["reader", "writer", "admin"];
 const HAND_ROLES: Choices = &["reader", "writer", "admin", "none"];
+/// The last three fail: the texts of files, their comparisons and lists, or the lists of commits.
+pub const TROUBLES: Choices = &["slow", "limited", "files", "trees", "commits"];
 /// `keep`: the grant names no end.
 const ENDS: Choices = &["keep", "for", "until", "never"];
 
@@ -102,6 +119,7 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Hold, &[APPS, KEYS], [4, 1]),
     (Kind::Rollback, &[APPS, KEYS], [8, 0]),
     (Kind::Release, &[], [2, 0]),
+    (Kind::Get, &[APPS, KEYS], [0, 0]),
     (Kind::Grant, &[TEAMS, PERSONS, ROLES, ENDS], [5, 70]),
     (Kind::Ask, &[TEAMS, PERSONS, ROLES, ENDS], [0, 10]),
     (Kind::Revoke, &[TEAMS, PERSONS], [1, 20]),
@@ -114,12 +132,15 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Deny, &[], [8, 8]),
     (Kind::Withdraw, &[], [8, 6]),
     (Kind::Commit, &[APPS, HAND_EDITS], [9, 1]),
+    (Kind::Burst, &[], [2, 0]),
     (Kind::Side, &[APPS, HAND_EDITS], [4, 0]),
     (Kind::Revert, &[APPS, KEYS], [14, 0]),
     (Kind::Entry, &[TEAMS, PERSONS, HAND_ROLES], [1, 12]),
     (Kind::Undo, &[], [5, 3]),
     (Kind::Copy, &[], [3, 2]),
-    (Kind::Move, &[FILES], [5, 5]),
+    (Kind::Move, &[FILES], [6, 8]),
+    (Kind::Replace, &[APPS], [3, 0]),
+    (Kind::Return, &[APPS], [2, 0]),
     (Kind::Delete, &[FILES], [2, 2]),
     (Kind::Break, &[FILES], [1, 2]),
     (Kind::Restore, &[], [0, 0]),
@@ -129,12 +150,16 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Rush, &[], [8, 8]),
     (Kind::Fail, &[], [10, 7]),
     (Kind::Merge, &[], [5, 5]),
-    (Kind::Close, &[], [3, 3]),
+    (Kind::Close, &[], [3, 7]),
+    (Kind::Reopen, &[], [0, 0]),
+    (Kind::Shut, &[TEAMS], [0, 4]),
+    (Kind::Unshut, &[], [0, 0]),
     (Kind::Pause, &[], [2, 2]),
     (Kind::Freeze, &[], [2, 1]),
     (Kind::Resume, &[], [0, 0]),
     (Kind::Split, &[], [2, 0]),
     (Kind::Mute, &[], [1, 1]),
+    (Kind::Trouble, &[TROUBLES], [0, 0]),
     (Kind::Kill, &[], [3, 3]),
     (Kind::Rest, &[], [5, 5]),
 ];

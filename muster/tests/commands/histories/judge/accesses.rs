@@ -10,17 +10,14 @@ use crate::histories::seen::{Access, Batch, Run, Seen, Wish};
 /// Whether the manual and the merged requests say exactly which end this access has, and what follows it.
 ///
 /// They do not after Muster had to undo a grant that was merged against a withdrawal or a revoke, if a person has two entries,
-/// or if people have edited the entry itself. A moved or restored file changes nothing.
+/// or if people have edited the entry itself. A restored file changes nothing.
 pub fn is_predictable(seen: &Seen, access: Place) -> bool {
     let is_undone = |run: &Run| {
         let is_merged = !run.landed.is_empty() || seen.request_of(run).is_some_and(|request| request.status == OperationStatus::Merged);
         let was_overtaken = run.lifted.is_some_and(|at| seen.had_setback(access, at));
-        run.places().any(|own| own.at_first_path() == access.at_first_path()) && (was_overtaken || (run.is_withdrawn && is_merged))
+        run.values.contains_key(&access) && (was_overtaken || (run.is_withdrawn && is_merged))
     };
-    let names = seen
-        .entries_of(access)
-        .into_iter()
-        .filter(|entry| seen.branch.0.iter().any(|state| state.files.value(state.files.locate(*entry)).is_some()));
+    let names = seen.entries_of(access).into_iter().filter(|entry| seen.branch.0.iter().any(|state| state.files.value(*entry).is_some()));
     let is_edited = seen.entries_of(access).into_iter().any(|entry| seen.branch.was_edited_by_hand(entry, 0));
     !is_edited && !seen.runs.iter().any(is_undone) && names.count() < 2
 }
@@ -33,7 +30,7 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     };
     let rest = seen.rest_before(seen.now);
     let is_revoke = request.action == Action::Revoke;
-    let entries: Vec<Place> = seen.entries_of(access).into_iter().flat_map(Place::at_each_path).collect();
+    let entries = seen.entries_of(access);
     let is_offboarded = entries.iter().any(|entry| seen.offboarded.get(entry.key).is_some_and(|at| *at > rest));
     let is_revoked = seen
         .accepted()
@@ -41,7 +38,6 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     if (is_revoke && (is_offboarded || is_revoked)) || !is_predictable(seen, access) {
         return Ok(());
     }
-    let access = access.at_first_path();
     if !seen.due.contains(&access) {
         return fault("Muster changes an access that nobody asked for", details);
     }
@@ -55,7 +51,7 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
 
 /// Notes what a MERGED grant or revoke means for its access.
 pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
-    let Some(access) = Place::of_access(&request.subject_id, &request.target_key).map(Place::at_first_path) else { return };
+    let Some(access) = Place::of_access(&request.subject_id, &request.target_key) else { return };
     let was_due = seen.due.remove(&access);
     let before = seen.accesses.remove(&access);
     let after = match seen.run_of(&request.operation_id) {
@@ -78,7 +74,7 @@ pub fn note_merged(seen: &mut Seen, request: &RequestAnswer) {
 pub fn judge_landing(seen: &Seen, batch: &Batch, entry: Place, role: Option<&str>) -> Verdict<Option<usize>> {
     for member in batch.members.iter().filter(|member| seen.places_of(member).contains(&entry)) {
         let index = seen.runs.iter().position(|run| run.request.as_ref() == Some(&member.operation_id));
-        let earlier = seen.accesses.get(&entry.at_first_path()).and_then(|access| access.earlier.as_ref());
+        let earlier = seen.accesses.get(&entry).and_then(|access| access.earlier.as_ref());
         let has_asked = match index {
             Some(index) => seen.runs[index].values.values().any(|wanted| wanted.as_deref() == role),
             None if member.action == Action::Revoke => role.is_none(),
@@ -98,10 +94,8 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     let (access, role) = run.values.first_key_value().expect("an access");
     match code {
         _ if run.id().is_none() => judge_refusal(seen, run, *access, details),
-        DONE if role.is_none() && !seen.branch.has_been_without(*access, run.sent) => {
-            fault("a revoke is MERGED, but its entry stays", details)
-        }
-        DONE if access.at_each_path().into_iter().any(|own| seen.branch.has_had(own, role.as_deref(), run.sent)) => Ok(()),
+        DONE if seen.branch.has_had(*access, role.as_deref(), run.sent) => Ok(()),
+        DONE if role.is_none() => fault("a revoke is MERGED, but its entry stays", details),
         DONE => fault("a request is MERGED, but never was on the branch", details),
         FAILED if may_fail(seen, run, *access) => Ok(()),
         _ => fault("a good grant or revoke was given up", details),
@@ -117,7 +111,8 @@ fn judge_refusal(seen: &Seen, run: &Run, access: Place, details: String) -> Verd
         // An access takes one request at a time, and no grant that changes nothing.
         let was_asked = seen.accepted().any(|other| other.sent > rest && other.places().any(|own| entries.contains(&own)));
         let was_changed = seen.branch.after(rest).any(|state| entries.iter().any(|entry| state.changed.contains(entry)));
-        has_entry || was_asked || was_changed || seen.offboarded.keys().any(|name| seen.names_of(name).contains(&access.key))
+        let has_left = seen.offboarded.keys().any(|name| seen.names_of(name).contains(&access.key));
+        has_entry || was_asked || was_changed || has_left || seen.closed.contains(&access.file)
     } else {
         let is_revoking = seen.requests_for(access).any(|request| request.action == Action::Revoke && is_unfinished(request));
         !has_entry || is_revoking || seen.had_setback(access, rest)
@@ -136,7 +131,8 @@ fn may_fail(seen: &Seen, run: &Run, access: Place) -> bool {
     // A grant does not overwrite what a person may have written after it.
     let is_edited =
         run.is_grant() && seen.entries_of(access).into_iter().any(|entry| branch.was_touched(entry, seen.rest_before(run.sent)));
-    run.had_setback || is_edited || run.lifted.is_some() || is_unreadable || is_replaced || branch.was_rewritten(run.sent)
+    let was_closed = run.is_grant() && seen.was_closed(access.file, run.sent);
+    run.had_setback || was_closed || is_edited || run.lifted.is_some() || is_unreadable || is_replaced || branch.was_rewritten(run.sent)
 }
 
 /// Nothing waits any more.
@@ -146,11 +142,10 @@ pub fn judge_rest(seen: &Seen) -> Verdict {
     }
     for entry in Place::all().filter(|entry| seen.branch.files().value(*entry).is_some()) {
         let Some(&at) = seen.offboarded.get(entry.key) else { continue };
-        let is_granted = seen.accepted().any(|run| {
-            run.is_grant() && run.sent > at && run.places().any(|own| seen.entries_of(entry.at_first_path()).contains(&own.at_first_path()))
-        });
+        let is_granted =
+            seen.accepted().any(|run| run.is_grant() && run.sent > at && run.places().any(|own| seen.entries_of(entry).contains(&own)));
         let has_returned =
-            seen.branch.was_edited_by_hand(entry, at) || (seen.branch.was_touched(entry, at) && seen.branch.has_been_without(entry, at));
+            seen.branch.was_edited_by_hand(entry, at) || (seen.branch.was_touched(entry, at) && seen.branch.has_had(entry, None, at));
         if !is_granted && !has_returned && !seen.had_setback(entry, at) {
             return fault("an entry stays after `offboard`", entry);
         }

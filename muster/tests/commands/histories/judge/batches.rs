@@ -146,7 +146,8 @@ pub fn judge_failure(seen: &Seen, batch: &Batch, ended: &BatchAnswer) -> Verdict
         Some("lost_merges") => seen.branch.was_rewritten(0),
         _ => batch.members.iter().any(|member| is_taken_back(seen, member)),
     };
-    if has_reason || is_disturbed(seen, &batch.start, &batch.members) {
+    let has_moved = places.iter().any(|place| seen.branch.has_moved(place.file, start));
+    if has_reason || has_moved || is_disturbed(seen, &batch.start, &batch.members) {
         return Ok(());
     }
     fault("a merge request was closed without a reason", format!("batch {}: {:?}", batch.id, ended.cause()))

@@ -2,7 +2,7 @@
 
 use api::accesses::Access;
 use api::requests::RequestAnswer;
-use model::state::OperationStatus;
+use model::state::{Action, OperationStatus};
 use serde_json::json;
 
 use super::{DONE, FAILED, Verdict, fault, lists};
@@ -10,6 +10,9 @@ use crate::histories::branch::{Cause, State};
 use crate::histories::files::Place;
 use crate::histories::installation::{Caller, Installation};
 use crate::histories::seen::Seen;
+
+/// The caller of the requests that an expiry causes.
+const EXPIRY: &str = "muster:expiry";
 
 /// Whether the request only records what is on the branch. It changes no file.
 pub fn is_record(request: &RequestAnswer) -> bool {
@@ -23,7 +26,7 @@ fn entries_in_git(seen: &Seen) -> impl Iterator<Item = Place> {
 /// The commit that has written the present role, if no request has ever asked for that role.
 fn unapproved_commit(seen: &Seen, entry: Place) -> Option<&State> {
     let role = seen.branch.files().value(entry);
-    let entries: Vec<Place> = seen.entries_of(entry).into_iter().flat_map(Place::at_each_path).collect();
+    let entries = seen.entries_of(entry);
     let was_asked = seen.accepted().any(|run| run.values.iter().any(|(own, wanted)| entries.contains(own) && wanted.as_deref() == role));
     let mut adopted = seen.branch.0.iter().filter(|state| state.at <= seen.adopted);
     if was_asked || adopted.any(|state| entries.iter().any(|own| state.files.value(*own) == role)) {
@@ -64,7 +67,7 @@ pub fn must_show_beside_request(seen: &Seen, entry: Place, role: &str) -> bool {
         && waiting.iter().all(|wanted| wanted.as_deref() != Some(role))
         && seen.branch.files().value(entry).is_some_and(|present| present != role)
         && seen.entries_of(entry).len() == 1
-        && !seen.due.contains(&entry.at_first_path())
+        && !seen.due.contains(&entry)
         && !seen.branch.was_rewritten(seen.rest_before(seen.now))
 }
 
@@ -82,6 +85,15 @@ fn returned_entry(seen: &Seen) -> Option<Place> {
         let is_granted = seen.accepted().any(|run| run.is_grant() && run.sent > left && run.places().any(|own| names.contains(&own.key)));
         !is_granted && !seen.had_setback(*entry, left) && seen.branch.was_edited_by_hand(*entry, left)
     })
+}
+
+/// Whether the entry may count as an ended access that has come back. After an expiry, an ordinary commit does not count.
+fn may_have_returned(seen: &Seen, entry: Place) -> bool {
+    let may_be_revert = seen.has_reverted || seen.branch.was_rewritten(0);
+    let mut revokes = seen.requests_for(entry).filter(|request| request.action == Action::Revoke && !is_record(request));
+    let has_ended = revokes.any(|revoke| revoke.requested_by != EXPIRY || may_be_revert);
+    let has_left = seen.names_of(entry.key).iter().any(|name| seen.offboarded.contains_key(name));
+    seen.branch.was_touched(entry, 0) && (has_ended || has_left)
 }
 
 pub async fn judge_returns(seen: &Seen, muster: &Installation) -> Verdict {
@@ -102,8 +114,7 @@ pub fn judge_adoption(seen: &Seen, adopt: i32, drift: i32) -> Verdict {
         (DONE, _) if returned_entry(seen).is_some() => fault("`adopt` takes the entry of a leaver without a question", details),
         (DONE, DONE) => Ok(()),
         (FAILED, FAILED) if has_edit_beside_failure(seen) => Ok(()),
-        // An ended entry may have come back.
-        (FAILED, FAILED) if entries_in_git(seen).any(|entry| seen.branch.was_touched(entry, 0)) => Ok(()),
+        (FAILED, FAILED) if entries_in_git(seen).any(|entry| may_have_returned(seen, entry)) => Ok(()),
         _ => fault("`drift` has the wrong result after `adopt`", details),
     }
 }

@@ -6,6 +6,7 @@ pub mod accesses;
 pub mod batches;
 pub mod by_hand;
 pub mod lists;
+pub mod moves;
 pub mod values;
 
 /// Exit codes.
@@ -16,6 +17,8 @@ pub const NOT_FOUND: i32 = 4;
 pub const STILL_WAITS: i32 = 6;
 pub const LATE: i32 = 7;
 pub const HELD: i32 = 8;
+
+pub const BEHIND: &str = "Muster stays behind the branch";
 
 #[derive(Debug, Clone)]
 pub struct Fault {

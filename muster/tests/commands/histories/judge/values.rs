@@ -21,10 +21,8 @@ fn is_later(seen: &Seen, one: &Run, other: &Run) -> bool {
     age(seen, one) > age(seen, other)
 }
 
-/// The accepted runs for this key, each with the place at which the key was then.
-fn runs_for(seen: &Seen, place: Place) -> impl Iterator<Item = (&Run, Place)> {
-    let is_same = move |own: &Place| own.at_first_path() == place.at_first_path();
-    seen.accepted().filter_map(move |run| Some((run, run.places().find(is_same)?)))
+fn runs_for(seen: &Seen, place: Place) -> impl Iterator<Item = &Run> {
+    seen.accepted().filter(move |run| run.values.contains_key(&place))
 }
 
 /// A commit that Muster had not read at the admission may count as later.
@@ -34,16 +32,15 @@ fn may_have_met_commit(seen: &Seen, run: &Run, place: Place) -> bool {
 
 /// Whether the place has had the value of this run, or a later one.
 fn has_arrived(seen: &Seen, run: &Run, place: Place) -> bool {
-    runs_for(seen, place).any(|(other, own)| {
+    runs_for(seen, place).any(|other| {
         let counts = other.is_same_job(run) || is_later(seen, other, run);
-        counts && seen.branch.has_had(own, other.values[&own].as_deref(), other.sent)
+        counts && seen.branch.has_had(place, other.values[&place].as_deref(), other.sent)
     })
 }
 
 /// A value that is later than a higher number counts as later, even if that number has never landed.
 fn is_served(seen: &Seen, run: &Run, place: Place) -> bool {
-    has_arrived(seen, run, place)
-        || runs_for(seen, place).any(|(other, _)| has_higher_number(other, run) && has_arrived(seen, other, place))
+    has_arrived(seen, run, place) || runs_for(seen, place).any(|other| has_higher_number(other, run) && has_arrived(seen, other, place))
 }
 
 /// The batch puts this value on the branch. Returns the index of the run that has asked for it.
@@ -67,8 +64,8 @@ fn may_land(seen: &Seen, run: &Run, place: Place) -> Verdict {
         return fault("an older change has replaced a commit", details);
     }
     let last_change = seen.branch.after(0).filter(|state| state.changed.contains(&place)).last().map(|state| state.at);
-    for (other, own) in runs_for(seen, place) {
-        let Some(landed) = other.landed.get(&own) else { continue };
+    for other in runs_for(seen, place) {
+        let Some(landed) = other.landed.get(&place) else { continue };
         let details = format!("{details} after `{}`", other.line);
         // A force-push can remove a merge before Muster has seen it.
         if seen.branch.was_rewritten(*landed) && other.exit.is_none_or(|(code, _)| code != DONE) {
@@ -108,6 +105,12 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     }
 }
 
+/// Whether the run names a path that its file has left, before or after it was sent.
+fn has_met_move(seen: &Seen, run: &Run) -> bool {
+    let rest = seen.rest_before(age(seen, run));
+    run.places().any(|place| !run.names(&seen.branch.path(place.file)) || seen.branch.has_moved(place.file, rest))
+}
+
 /// Whether something has happened that lets this run exit 1.
 fn may_fail(seen: &Seen, run: &Run) -> bool {
     let rest = seen.rest_before(age(seen, run));
@@ -123,12 +126,12 @@ fn may_fail(seen: &Seen, run: &Run) -> bool {
     // A rollback expects the value that it has shown. After a force-push, Muster cannot tell who has changed a value.
     let is_outdated = has_changed && (run.wish == Wish::Rollback || seen.branch.was_rewritten(rest));
     let replaces = |other: &Run| other.sent != run.sent && other.meets(run) && (other.is_same_job(run) || is_later(seen, other, run));
-    had_setback || has_met_person || is_outdated || (run.lacks_approval() && seen.accepted().any(replaces))
+    had_setback || has_met_move(seen, run) || has_met_person || is_outdated || (run.lacks_approval() && seen.accepted().any(replaces))
 }
 
 /// Whether another hold of one of its places may have been in force since this run began.
 fn has_met_hold(seen: &Seen, run: &Run) -> bool {
-    run.places().flat_map(|place| runs_for(seen, place)).any(|(hold, _)| {
+    run.places().flat_map(|place| runs_for(seen, place)).any(|hold| {
         let has_failed = hold.exit.is_some_and(|(code, at)| code != DONE && at < run.sent) && !seen.branch.was_rewritten(hold.sent);
         hold.is_hold() && hold.sent != run.sent && !has_failed && hold.lifted.is_none_or(|at| at > run.sent)
     })
@@ -139,7 +142,8 @@ pub fn judge_acceptance(seen: &Seen, run: &Run) -> Verdict {
     let is_newest = seen.runs.iter().all(|other| other.sent == run.sent || other.number() < run.number());
     for proposal in seen.accepted().filter(|other| other.sent != run.sent && other.waits() && other.lacks_approval()) {
         let is_replaced = is_newest && proposal.places().eq(run.places());
-        if is_replaced || (run.is_hold() && proposal.meets(run)) {
+        let has_same_paths = !has_met_move(seen, proposal) && !has_met_move(seen, run);
+        if has_same_paths && (is_replaced || (run.is_hold() && proposal.meets(run))) {
             return fault("a replaced proposal stays open", format!("`{}` after `{}`", proposal.line, run.line));
         }
     }
@@ -149,7 +153,7 @@ pub fn judge_acceptance(seen: &Seen, run: &Run) -> Verdict {
 fn judge_rollback(seen: &Seen, run: &Run) -> Verdict {
     for (place, value) in &run.values {
         let details = format!("{place} returns to {value:?}");
-        if !place.at_each_path().into_iter().any(|own| seen.branch.has_had(own, value.as_deref(), 0)) {
+        if !seen.branch.has_had(*place, value.as_deref(), 0) {
             return fault("a rollback goes to a value that never was on the branch", details);
         }
         let Some([before, last]) = seen.branch.0.windows(2).rfind(|pair| pair[1].changed.contains(place)) else { continue };

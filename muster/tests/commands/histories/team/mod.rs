@@ -5,17 +5,18 @@
 
 mod commits;
 mod looks;
+mod moves;
 mod operators;
-mod patience;
 mod pipelines;
 mod requests;
+mod troubles;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jsonwebtoken::get_current_timestamp;
 
 use super::branch::Branch;
-use super::files::{Files, Place};
+use super::files::{File, Files, Place};
 use super::forge::Forge;
 use super::installation::{Caller, Installation, RULES};
 use super::judge::{Verdict, fault};
@@ -35,6 +36,8 @@ pub struct Team {
     decided: BTreeSet<String>,
     /// The merge commit of each batch.
     merges: BTreeMap<String, String>,
+    /// The last batch whose merge request a person has closed.
+    closed_batch: Option<Batch>,
     has_active_batch: bool,
     is_paused: bool,
     is_frozen: bool,
@@ -62,6 +65,7 @@ impl Team {
             open: BTreeMap::new(),
             decided: BTreeSet::new(),
             merges: BTreeMap::new(),
+            closed_batch: None,
             has_active_batch: false,
             is_paused: false,
             is_frozen: false,
@@ -96,7 +100,8 @@ impl Team {
             Kind::Deploy | Kind::Late | Kind::Set | Kind::Propose | Kind::Hold => self.change(*kind, words).await?,
             Kind::Retry => self.retry().await?,
             Kind::Rollback => self.roll_back(self.place(words)).await?,
-            Kind::Release => self.release().await,
+            Kind::Release => self.release().await?,
+            Kind::Get => self.get(self.place(words)).await?,
             Kind::Grant => self.grant(Caller::Operator, words).await?,
             Kind::Ask => self.grant(Caller::Proposer, words).await?,
             Kind::Revoke => self.revoke(self.place(words)).await?,
@@ -108,23 +113,30 @@ impl Team {
             Kind::Link => self.link().await,
             Kind::Adopt => self.adopt().await?,
             Kind::Commit => self.commit_values(self.new_values(words)).await,
+            Kind::Burst => self.push_many().await,
             Kind::Side => self.merge_side_branch(self.new_values(words)).await,
             Kind::Revert => self.revert(self.place(words)).await,
             Kind::Entry => self.edit_entry(self.place(words), Some(words[2]).filter(|role| *role != "none")).await?,
             Kind::Undo => self.undo().await,
             Kind::Copy => self.copy().await?,
-            Kind::Move => self.move_file(words[0]).await,
-            Kind::Delete => self.delete(words[0]).await,
+            Kind::Move => self.move_file(File { name: words[0] }).await,
+            Kind::Replace => self.replace_service(File { name: words[0] }).await?,
+            Kind::Return => self.move_and_return(File { name: words[0] }).await?,
+            Kind::Delete => self.delete(File { name: words[0] }).await,
             Kind::Restore => self.restore().await,
-            Kind::Break => self.break_file(words[0]).await?,
+            Kind::Break => self.break_file(File { name: words[0] }).await?,
             Kind::Force => self.force_push().await,
             Kind::Open => drop(self.open_batch().await?),
             Kind::Pass | Kind::Rush | Kind::Fail | Kind::Merge | Kind::Close => self.end_batch(*kind).await?,
+            Kind::Reopen => self.reopen().await?,
+            Kind::Shut => self.set_closed(File { name: words[0] }, true).await?,
+            Kind::Unshut => self.open_target().await?,
             Kind::Pause => self.pause().await,
             Kind::Freeze => self.set_frozen(true).await,
             Kind::Resume => self.resume().await,
             Kind::Split => self.split().await,
             Kind::Mute => self.mute().await,
+            Kind::Trouble => self.disturb_forge(words[0]),
             Kind::Kill => self.kill().await,
             Kind::Rest => self.rest().await?,
         }
@@ -133,7 +145,7 @@ impl Team {
 
     /// The key or the entry that the first two words of a step name.
     fn place(&self, words: &[&'static str]) -> Place {
-        Place { file: self.seen.branch.files().find(words[0]), key: words[1] }
+        Place { file: File { name: words[0] }, key: words[1] }
     }
 
     /// Notes what the team sees.

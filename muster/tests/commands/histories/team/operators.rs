@@ -1,14 +1,15 @@
 //! The steps of operators and of the machine, and what an operator does about a stop.
 
-use api::batches::BatchAnswer;
+use api::batches::{BatchAnswer, Member};
 use model::state::{Action, OperationStatus};
 use serde_json::json;
 
 use super::Team;
-use super::patience::Patience;
-use crate::histories::files::Place;
+use crate::histories::files::{File, Place};
 use crate::histories::installation::Caller::Operator;
 use crate::histories::judge::{DONE, Verdict, batches, by_hand, fault};
+use crate::histories::patience::Patience;
+use crate::histories::seen::Run;
 
 const BAD_ADVICE: &str = "the advice of `why` does not end a stop";
 
@@ -50,6 +51,59 @@ impl Team {
         }
     }
 
+    pub(super) async fn set_closed(&mut self, team: File, is_closed: bool) -> Verdict {
+        if !self.seen.branch.files().has(team) || self.seen.closed.contains(&team) == is_closed {
+            return Ok(());
+        }
+        // The order would create a target that Muster does not know yet.
+        self.muster.read_branch().await?;
+        let target = self.seen.branch.target(team);
+        self.act(&format!("an operator {} the target {target}", if is_closed { "closes" } else { "opens" }));
+        self.muster.must_order("set_target", json!({ "target_key": target, "closed": is_closed })).await;
+
+        if is_closed {
+            self.seen.closed.insert(team);
+        } else {
+            let now = self.seen.tick();
+            self.seen.closed.remove(&team);
+            self.seen.opened.insert(team, now);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn open_target(&mut self) -> Verdict {
+        let Some(team) = self.seen.closed.first().copied() else { return Ok(()) };
+        self.set_closed(team, false).await
+    }
+
+    /// The grants and revokes of a merge request that a person has closed wait again.
+    pub(super) async fn reopen(&mut self) -> Verdict {
+        let Some(batch) = self.closed_batch.take() else { return Ok(()) };
+        // The manual does not say whether a grant can return after its person was offboarded and unlocked.
+        let is_forgiven = |run: &Run| run.lifted.is_some() && run.places().all(|access| !self.seen.locked_out.contains(access.key));
+        let is_unclear =
+            |member: &Member| member.action == Action::Change || self.seen.run_of(&member.operation_id).is_none_or(is_forgiven);
+        if batch.members.iter().any(is_unclear) {
+            return Ok(());
+        }
+
+        let mut patience = Patience::new();
+        while self.state_of_batch(&batch.id).await.settled_at.is_none() {
+            self.look_at_batches().await?;
+            patience.wait(&self.muster, "a batch does not end", "a person has closed its merge request").await?;
+        }
+        self.look_at_runs().await?;
+
+        self.command(Operator, &format!("reopen {} --reason mistake", batch.id)).await;
+        self.read_requests().await?;
+        for run in &mut self.seen.runs {
+            if run.request.as_ref().and_then(|id| self.seen.requests.get(id)).is_some_and(|request| !request.has_ended()) {
+                run.exit = None;
+            }
+        }
+        Ok(())
+    }
+
     pub(super) async fn mute(&mut self) {
         self.act("webhooks are lost from now on");
         self.forge.send_webhooks_to(None).await;
@@ -70,14 +124,12 @@ impl Team {
         let ending: Vec<Place> =
             seen.accesses.iter().filter(|(_, access)| access.has_end).map(|(place, _)| *place).filter(is_calm).collect();
         for access in ending {
-            // A real end never changes between the read and the write that carry it to another target.
-            if self.seen.branch.has_lacked(access.file, 0) {
-                self.muster.read_branch().await;
+            // A real end never changes between the read and the write that carry or restore it.
+            if self.seen.branch.has_lacked(access.file, 0) || self.seen.branch.has_moved(access.file, 0) {
+                self.muster.read_branch().await?;
             }
             self.act(&format!("the end of {access} has come"));
-            for place in access.at_each_path() {
-                self.muster.bring_end_forward(place).await;
-            }
+            self.muster.bring_ends_forward(access.key, &format!("{}%", access.file.name)).await;
             self.seen.due.insert(access);
         }
         Ok(())

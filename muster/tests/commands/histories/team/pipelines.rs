@@ -4,9 +4,9 @@ use api::requests::RequestAnswer;
 use muster_tests::forge::PipelineEnd;
 
 use super::Team;
-use super::patience::Patience;
 use crate::histories::judge::batches::{self, Merger};
-use crate::histories::judge::{Fault, Verdict, accesses, fault, lists};
+use crate::histories::judge::{BEHIND, Fault, Verdict, accesses, fault, lists};
+use crate::histories::patience::Patience;
 use crate::histories::seen::Batch;
 use crate::histories::steps::Kind;
 
@@ -72,6 +72,7 @@ impl Team {
             Kind::Close => {
                 self.act(&format!("a person closes batch {}", batch.id));
                 self.forge.try_close(batch.merge_request).await;
+                self.closed_batch = Some(batch.clone());
             }
             _ => return self.pass(&batch).await,
         }
@@ -140,6 +141,8 @@ impl Team {
                 self.pass(&batch).await?;
                 patience = Patience::new();
             }
+            // Requests must land under a rate limit. Only the lists may wait for its end.
+            self.forge.recover();
             let Err(Fault { rule, details }) = self.judge_rest().await else { break };
             patience.wait(&self.muster, rule, &details).await?;
         }
@@ -158,6 +161,10 @@ impl Team {
             return fault("a request does not end", &run.line);
         }
         accesses::judge_rest(&self.seen)?;
-        lists::judge(&self.seen, &self.muster).await
+        lists::judge(&self.seen, &self.muster).await?;
+        if self.muster.has_unread_work().await {
+            return fault(BEHIND, "its lists are true, but its work does not end");
+        }
+        Ok(())
     }
 }

@@ -42,8 +42,9 @@ impl Team {
         };
         let mut line = "set".to_owned();
         for (place, value) in &values {
-            if !line.contains(&place.file.path()) {
-                line += &format!(" {}", place.file.path());
+            let path = self.seen.branch.path(place.file);
+            if !line.contains(&path) {
+                line += &format!(" {path}");
             }
             line += &match (place.key, value) {
                 (ITEM, Some(_)) => format!(" hosts[+]={ITEM}"),
@@ -66,7 +67,7 @@ impl Team {
     }
 
     pub(super) async fn roll_back(&mut self, place: Place) -> Verdict {
-        let line = format!("rollback {} {} --yes --reason incident", place.file.path(), place.full_key());
+        let line = format!("rollback {} {} --yes --reason incident", self.seen.branch.path(place.file), place.full_key());
         let sent = self.seen.runs.len();
         self.send(Run::new(Caller::Operator, line.clone(), Wish::Rollback, BTreeMap::new())).await?;
         if self.seen.runs.get(sent).and_then(|run| run.exit).is_some_and(|(code, _)| code == AMBIGUOUS) {
@@ -80,7 +81,7 @@ impl Team {
 
     /// The operator takes one of the two values that the refusal of a rollback names.
     async fn choose_reading(&mut self, place: Place, line: &str) -> Verdict {
-        if !self.seen.branch.was_edited_by_hand(place, 0) && !self.seen.branch.has_lacked(place.at_first_path().file, 0) {
+        if !self.seen.branch.was_edited_by_hand(place, 0) && !self.seen.branch.has_lacked(place.file, 0) {
             return fault("a rollback has two readings without a commit by hand", line);
         }
         let refusal = self.muster.command(Caller::Operator, &format!("{line} --dry-run")).await.err;
@@ -92,19 +93,20 @@ impl Team {
     }
 
     /// If Muster answers that there is no hold, that must stay true as well.
-    pub(super) async fn release(&mut self) {
+    pub(super) async fn release(&mut self) -> Verdict {
         let is_held = |run: &Run| run.is_hold() && run.lifted.is_none();
-        let Some(place) = self.seen.accepted().filter(|run| is_held(run)).flat_map(Run::places).next() else { return };
-        let mut paths = vec![place];
-        if self.seen.branch.has_lacked(place.file, 0) {
+        let Some(place) = self.seen.accepted().filter(|run| is_held(run)).flat_map(Run::places).next() else { return Ok(()) };
+        let mut paths = vec![self.seen.branch.path(place.file)];
+        if self.seen.branch.has_moved(place.file, 0) {
             // A hold that has landed moves with its file. One that waits stays at the old path.
-            self.muster.read_branch().await;
-            paths = place.at_each_path().into();
+            self.muster.read_branch().await?;
+            paths = place.file.paths().into();
         }
-        for own in &paths {
-            self.command(Caller::Operator, &format!("release {} {} --reason repaired", own.file.path(), own.full_key())).await;
+        for path in &paths {
+            self.command(Caller::Operator, &format!("release {path} {} --reason repaired", place.full_key())).await;
         }
-        self.lift(|run| run.is_hold() && run.places().any(|own| paths.contains(&own)));
+        self.lift(|run| run.is_hold() && run.values.contains_key(&place));
+        Ok(())
     }
 
     pub(super) fn lift(&mut self, is_meant: impl Fn(&Run) -> bool) {
@@ -121,12 +123,12 @@ impl Team {
             "never" => " --until never",
             _ => "",
         };
-        let line = format!("grant {person} {} --role {role}{option}", access.file.stem());
+        let line = format!("grant {person} {} --role {role}{option}", self.seen.branch.target(access.file));
         self.send(Run::new(caller, line, Wish::Grant { end }, [(access, Some(role.to_owned()))].into())).await
     }
 
     pub(super) async fn revoke(&mut self, access: Place) -> Verdict {
-        let line = format!("revoke {} {}", access.key, access.file.stem());
+        let line = format!("revoke {} {}", access.key, self.seen.branch.target(access.file));
         self.send(Run::new(Caller::Operator, line, Wish::Revoke, [(access, None)].into())).await
     }
 
@@ -178,7 +180,8 @@ impl Team {
             run.values = [(chosen, run.values[&access].clone())].into();
         }
         for value in request.values {
-            let place = Place::all().find(|place| place.file.path() == value.path && place.full_key() == value.key).expect("a known key");
+            let place =
+                Place::all().find(|place| place.file.paths().contains(&value.path) && place.full_key() == value.key).expect("a known key");
             run.values.insert(place, value.new.filter(|new| new != NONE));
         }
         Ok(())

@@ -22,6 +22,7 @@ const PARTS: &[(&str, &str)] = &[
     ("crash-matrix", "a killed function at each call of the forge or a queue"),
     ("storm", "many rounds, admissions and settlements at once"),
     ("soak", "random transactions, compared with a model"),
+    ("renames", "each kind of move in each state of an access or a key"),
     ("histories", "a random team on the stand-in for GitLab"),
     ("histories-gitea", "a random team on a real Gitea"),
     ("close-races", "a close during a merge, on the stand-in for GitLab"),

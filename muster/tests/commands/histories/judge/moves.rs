@@ -1,0 +1,40 @@
+//! Judges what only looks like a move, by `docs/reference/DEPLOYS.md`.
+
+use api::holds::Holds;
+use serde_json::json;
+
+use super::{Verdict, fault};
+use crate::histories::installation::{Caller, Installation};
+
+/// The tag with which a new service begins. No other service has it.
+pub const FIRST_TAG: &str = "t1";
+
+pub async fn is_held(muster: &Installation, path: &str) -> bool {
+    muster.read::<Holds>("/holds").await.holds.iter().any(|hold| hold.path == path)
+}
+
+/// It has no history, no number and no hold of the service that it replaces.
+pub async fn judge_new_service(muster: &Installation, path: &str) -> Verdict {
+    let history = muster.history(path, "image.tag").await;
+    if let Some(change) = history.changes.iter().find(|change| change.value.new.as_deref() != Some(FIRST_TAG)) {
+        return fault("a new service has the history of another", format!("{path}: {:?}", change.value.new));
+    }
+
+    let first_build = json!({
+        "idempotency_key": "first-build", "action": "change", "target_key": "default", "subject_id": format!("{path}:image.tag"),
+        "sequence": 1, "sequence_of_place": true, "change": { "edits": [{ "path": path, "at": ["image", "tag"], "set": "t2" }] },
+    });
+    let answer = muster.post(Caller::Job, "/requests/batch", &json!({ "dry_run": true, "requests": [first_build] })).await;
+    if answer["results"][0]["request"].is_null() {
+        return fault("a new service has the numbers or the hold of another", answer);
+    }
+    Ok(())
+}
+
+/// A held file has moved, and has come back. Its first path is held again, or `doctor` names it.
+pub async fn judge_returned_file(muster: &Installation, path: &str) -> Verdict {
+    if is_held(muster, path).await || muster.failed_checks().await.values().any(|problem| problem.contains(path)) {
+        return Ok(());
+    }
+    fault("a file that has come back has lost its hold in silence", path)
+}
