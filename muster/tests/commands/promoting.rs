@@ -54,11 +54,15 @@ impl Shop {
         self.journey.file_on_main(&path(service)).unwrap_or_default()
     }
 
-    async fn expect(&self, person: &str, line: &str, code: i32, said: &str) -> Done {
+    async fn run(&self, person: &str, line: &str) -> Done {
         let mut command = muster(&line.split(' ').chain(["--url", &self.server.url]).collect::<Vec<_>>());
         let claims = json!({ "sub": person, "email": format!("{person}@x.org") });
         command.current_dir("/").env("MUSTER_TOKEN", self.issuer.sign(&claims));
-        let done = run(command).await;
+        run(command).await
+    }
+
+    async fn expect(&self, person: &str, line: &str, code: i32, said: &str) -> Done {
+        let done = self.run(person, line).await;
         assert!(done.code == Some(code) && (done.out.contains(said) || done.err.contains(said)), "{line}: {done:?}");
         done
     }
@@ -102,6 +106,8 @@ async fn the_services_that_differ_are_promoted_in_one_merge_request() {
     assert!(shop.promote("cy", "mail", 4, "").await.err.ends_with("the closest names are: cart\n"));
     shop.promote("eve", "--all", 4, "no service that you may read").await;
 
+    // No round may start between the two admissions.
+    shop.journey.world.sql("UPDATE merge_partition SET min_requests = 2, max_wait_s = 3600", ()).await;
     let done = shop.promote("olga", "--all --yes --wait --json -m release", 0, "cart/values.yaml image.tag 1.9 → 1.10").await.json();
     let services = done["services"].as_array().expect("a list");
     let results: Vec<_> = services.iter().map(|one| json!([one["service"], one["state"], one["merged"]["status"]])).collect();
@@ -125,8 +131,9 @@ async fn a_promotion_keeps_a_value_that_the_destination_has_got_since() {
     assert!(change.contains(r#""was":"v1""#), "{change}");
 
     shop.push("prod/cart", "imageTag: hotfix\n").await;
-    shop.expect("bob", &format!("approve {proposal} --yes"), 0, "").await;
-    shop.expect("ann", &format!("watch {proposal}"), 1, "REJECTED").await;
+    // The approval or the round finds the commit.
+    shop.run("bob", &format!("approve {proposal} --yes")).await;
+    shop.expect("ann", &format!("watch {proposal}"), 1, "envs/prod/cart/values.yaml").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: hotfix");
 }
 
