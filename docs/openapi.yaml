@@ -1930,6 +1930,7 @@ components:
           type: string
           description: Of an open grant without a role. The places give a new person this role. Omitted in lists, and if it depends on the files.
         values: { $ref: "#/components/schemas/ChangedValues" }
+        summary: { $ref: "#/components/schemas/Summary" }
         sequence: { type: integer }
         shortens: { type: boolean, description: An approval now would end the access earlier than it ends without one. }
         waits:
@@ -1994,6 +1995,16 @@ components:
         may_decide: { type: boolean, description: Muster would accept a decision of this caller now. }
         may_approve: { type: boolean, description: "As `may_decide`, but false while the rules are unconfirmed." }
         may_withdraw: { type: boolean, description: Muster would accept a withdrawal by this caller now. }
+    Summary:
+      description: The values of a change for people, by service and environment. The wording can change, so programs read `values`.
+      type: array
+      items:
+        type: object
+        title: SummaryLine
+        required: [name, change]
+        properties:
+          name: { type: string, description: "Such as `cart · dev, staging`. A key that is no version follows." }
+          change: { type: string, description: Such as `1.4.0 → 1.5.0`. }
     ChangedValues:
       description: The keys of a change. Each value is a text for people, `(none)` for a missing key, or null if Muster does not know or keep it.
       type: array
@@ -2131,6 +2142,13 @@ components:
       properties:
         passed_over: { $ref: "#/components/schemas/ChangedValues", description: "The changes to whose values it does not return, because they failed to apply." }
         undoes_rollback: { type: boolean, description: It brings back a value that a rollback has just taken away. }
+        approval:
+          description: What the rules need if the caller sends it now. Omitted if they refuse it, and with `was_sent`.
+          type: object
+          required: [needed, approvers]
+          properties:
+            needed: { type: integer }
+            approvers: { type: array, items: { type: string } }
         was_sent: { type: boolean, description: The caller has sent this change with `idempotency_key`. }
         values: { $ref: "#/components/schemas/ChangedValues" }
         subject_id: { type: string }
@@ -2152,6 +2170,7 @@ components:
               partition: { $ref: "#/components/schemas/PartitionKey" }
               path: { type: string }
               keys: { type: array, items: { type: string }, description: Empty if the whole file is held. }
+              name: { type: string, description: "Their service and environment for people, such as `cart · prod`." }
               target_key: { type: string }
               may_release: { type: boolean }
               holder: { type: string }
@@ -2272,6 +2291,8 @@ components:
           type: array
           items: { type: string }
         values: { $ref: "#/components/schemas/ChangedValues" }
+        summary: { $ref: "#/components/schemas/Summary" }
+        is_rollback: { type: boolean, description: "It was sent with a hold, by the plan of `GET /values/rollback`. Omitted after its content was purged." }
         skipped:
           description: "The places that a merged change has left as they were, because they had later values. Not in lists."
           type: array
@@ -2487,6 +2508,7 @@ components:
         action: { $ref: "#/components/schemas/Action" }
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
         target_key: { $ref: "#/components/schemas/RelationshipId" }
+        summary: { $ref: "#/components/schemas/Summary" }
     RequestGroup:
       type: object
       required: [count, requests]

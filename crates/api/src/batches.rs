@@ -3,6 +3,7 @@
 use model::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 use serde::{Deserialize, Serialize};
 
+use super::deploys::SummaryLine;
 use super::named::Named;
 use crate::MergeRequestView;
 use crate::lists::Listed;
@@ -56,6 +57,9 @@ pub struct Member {
     pub action: Named<Action>,
     pub subject_id: String,
     pub target_key: String,
+    /// Of a change: its first values by service and environment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub summary: Vec<SummaryLine>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

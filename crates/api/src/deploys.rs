@@ -8,6 +8,7 @@ use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
 pub use model::decide::values::environments::Difference;
 pub use model::decide::values::rollback::Meaning;
+pub use model::decide::values::summary::SummaryLine;
 
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -166,10 +167,20 @@ pub struct Rollback {
     /// It brings back a value that a rollback has just taken away.
     #[serde(default)]
     pub undoes_rollback: bool,
+    /// `None`: the rules refuse this request of the caller.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<NeededApproval>,
     pub subject_id: String,
     pub target_key: String,
     /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
     pub change: String,
+}
+
+/// Who must approve a request, by the present rules.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct NeededApproval {
+    pub needed: u8,
+    pub approvers: Vec<String>,
 }
 
 /// One thing that a rollback may mean, in the problem `two-readings`.

@@ -16,6 +16,8 @@ pub struct Hold {
     pub path: String,
     /// Empty: the whole file.
     pub keys: Vec<String>,
+    /// Their service and environment, such as `cart · prod`.
+    pub name: String,
     pub holder: String,
     pub reason: Option<String>,
     pub created_at: String,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
 use super::Waits;
-use super::deploys::ChangedValue;
+use super::deploys::{ChangedValue, SummaryLine};
 use super::named::Named;
 use crate::lists::Listed;
 
@@ -50,6 +50,9 @@ pub struct ProposalAnswer {
     /// Of a change: its first keys, with their old and new values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<ChangedValue>,
+    /// `values` by service and environment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub summary: Vec<SummaryLine>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sequence: Option<u64>,
     #[serde(serialize_with = "as_written")]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::apply::Apply;
-use super::deploys::ChangedValue;
+use super::deploys::{ChangedValue, SummaryLine};
 use super::named::Named;
 use super::{FailedJob, Waits};
 use crate::MergeRequestView;
@@ -58,6 +58,12 @@ pub struct RequestAnswer {
     /// Of a change: its first keys, with their old and new values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<ChangedValue>,
+    /// `values` by service and environment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub summary: Vec<SummaryLine>,
+    /// The change was planned as a rollback, and its content is still stored.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
     #[serde(flatten)]
     pub details: Details,
 }

@@ -3,10 +3,13 @@
 use adapters::Request;
 use api::batches::{BatchAnswer, BatchPage, Member};
 use api::lists::Listed;
+use model::decide::values::summary::summary;
 use model::ids::{BatchId, PartitionKey};
-use model::state::BatchStatus;
-use shared::read::settle::batches as read;
+use model::state::{Action, BatchStatus};
+use shared::read::settle::batches::{self as read, MemberView};
+use shared::read::values;
 use shared::read::view::Page;
+use shared::{Store, StoreError};
 
 use crate::answer::{self, Answered};
 use crate::caller::Caller;
@@ -35,8 +38,26 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answe
     let sight = Sight::of(state, caller).await?;
     let mut members = read::members(&state.store, id).await.map_err(problems::store)?;
     members.retain(|member| sight.sees(&member.about(&batch)));
-    let members = Some(members.into_iter().map(Member::from).collect());
+    let members = Some(with_summaries(&state.store, &sight, &batch, members).await.map_err(problems::store)?);
     answer::ok(&BatchAnswer { members, ..redact::batch(&sight, batch) })
+}
+
+async fn with_summaries(
+    store: &Store,
+    sight: &Sight<'_>,
+    batch: &BatchAnswer,
+    members: Vec<MemberView>,
+) -> Result<Vec<Member>, StoreError> {
+    let changes = members.iter().filter(|member| member.action == Action::Change).map(|member| member.operation_id.as_str()).collect();
+    let mut found = values::of_requests(store, &changes).await?;
+
+    let mut shown = Vec::new();
+    for member in members {
+        let mut values = found.remove(member.operation_id.as_str()).unwrap_or_default().values;
+        redact::hide_values(sight, member.about(batch), member.target_key.as_str(), &mut values);
+        shown.push(Member { summary: summary(&values), ..Member::from(member) });
+    }
+    Ok(shown)
 }
 
 pub(crate) async fn status(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {

@@ -5,6 +5,7 @@ use adapters::problem::Problem;
 use api::holds::{Hold, Holds};
 use http::{Response, StatusCode};
 use model::decide::order::Mark;
+use model::decide::values::summary::name_of_keys;
 use model::request::check_reason;
 use shared::read::marks;
 use shared::transactions::values::release_hold::ReleaseHold;
@@ -26,6 +27,7 @@ fn listed(sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem
         partition: hold.partition_key.to_string(),
         path: hold.path.clone(),
         keys: hold.keys(),
+        name: name_of_keys(&hold.path, &hold.keys()),
         holder: hold.asked_by.clone(),
         reason: hold.reason.clone(),
         created_at: hold.created_at.to_rfc3339(),

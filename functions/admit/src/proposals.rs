@@ -6,6 +6,7 @@ use adapters::Request;
 use adapters::problem::Problem;
 use api::lists::Listed;
 use api::proposals::{ProposalAnswer, ProposalPage};
+use model::decide::values::summary::summary;
 use model::ids::{IdPart, PartitionKey, ProposalId};
 use model::proposal::Ending;
 use model::state::{Action, ProposalStatus};
@@ -54,9 +55,10 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
     let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let patterns = all.of(&proposal.row.partition);
-        let values = found.remove(id(&proposal)).unwrap_or_default();
+        let values = found.remove(id(&proposal)).unwrap_or_default().values;
         let mut answer = shown(sight, proposal, values, patterns);
         redact::values_of_proposal(sight, &mut answer);
+        answer.summary = summary(&answer.values);
         answer
     };
     Ok(proposals.into_iter().map(answer).collect())

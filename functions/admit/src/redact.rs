@@ -101,7 +101,7 @@ pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswe
 }
 
 /// Returns whether it has removed a whole entry.
-fn hide_values(sight: &Sight<'_>, about: About<'_>, target: &str, values: &mut Vec<ChangedValue>) -> bool {
+pub(crate) fn hide_values(sight: &Sight<'_>, about: About<'_>, target: &str, values: &mut Vec<ChangedValue>) -> bool {
     let target = TargetKey::parse(target).ok();
     let about = About { target: target.as_ref(), ..about };
     let all = values.len();

@@ -117,7 +117,7 @@ async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &st
         let values = values::of_requests(store, &changes).await?;
         for one in part {
             let mut names = vec![one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
-            for value in values.get(one.operation_id.as_str()).into_iter().flatten() {
+            for value in values.get(one.operation_id.as_str()).into_iter().flat_map(|asked| &asked.values) {
                 if sight.may(Act::ReadSentValue, &one.about().in_file(&value.path)) {
                     names.extend([value.path.as_str(), value.key.as_str(), value.new.as_deref().unwrap_or_default()]);
                 }

@@ -1,11 +1,14 @@
 //! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
 
+use std::collections::BTreeMap;
+
 use adapters::Request;
 use adapters::problem::Problem;
 use api::lists::Listed;
 use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
 use http::StatusCode;
 use model::decide::values::secrets::origin_by_values;
+use model::decide::values::summary::summary;
 use model::decide::words::asked_from;
 use model::ids::{IdPart, OperationId, PartitionKey};
 use model::layout::attributes::attributes;
@@ -20,7 +23,7 @@ use shared::read::claim::changes::{changes, skipped};
 use shared::read::operate::waits::waits_for;
 use shared::read::secrets::AllPatterns;
 use shared::read::values;
-use shared::read::values::apply;
+use shared::read::values::{Asked, apply};
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use shared::{Store, StoreError};
 
@@ -55,11 +58,26 @@ pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestV
 async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
     let mut found = values::of_requests(store, &changes).await?;
+    let rollbacks = rollbacks_among(store, &found).await?;
     for request in requests {
-        request.values = found.remove(&request.operation_id).unwrap_or_default();
+        request.values = found.remove(&request.operation_id).unwrap_or_default().values;
         redact::values_of_request(sight, request);
+        request.summary = summary(&request.values);
+        request.is_rollback = !request.values.is_empty() && rollbacks.contains(&request.operation_id);
     }
     Ok(())
+}
+
+/// A content can be large, so this reads only those of the holds that change a value.
+async fn rollbacks_among(store: &Store, all: &BTreeMap<String, Asked>) -> Result<Vec<String>, StoreError> {
+    let held = all.iter().filter(|(_, asked)| asked.is_hold && asked.values.iter().any(|value| value.old != value.new));
+    let ids: Vec<OperationId> = held.filter_map(|(id, _)| OperationId::parse(id.as_str()).ok()).collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let contents = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
+    Ok(contents.into_iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id.to_string()).collect())
 }
 
 /// The newest requests that the caller may see, and whose ids begin or end with `part`.
@@ -154,7 +172,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let mut kept = Vec::new();
     if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
         let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
-        kept.extend(found.into_values().flatten());
+        kept.extend(found.into_values().flat_map(|asked| asked.values));
     }
     let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();
     let all = AllPatterns::for_rows(&state.store, &edits).await.map_err(problems::store)?;

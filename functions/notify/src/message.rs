@@ -226,12 +226,12 @@ mod tests {
             for value in ["1.5.0", "registry.example/shop:v1.5-rc.a", "@acme/shop"] {
                 for form in [Form::Slack, Form::Teams] {
                     let text = body(form, &event(kind, value)).to_string();
-                    assert!(text.contains(&format!("a.yaml image.tag 1.4.0 → {value}")) && !text.contains('\u{2060}'), "{text}");
+                    assert!(text.contains(&format!("a · 1.4.0 → {value}")) && !text.contains('\u{2060}'), "{text}");
                 }
             }
         }
         let text = body(Form::Slack, &event("proposal.opened", "~1.* `<!here>\u{202e} https://a")).to_string();
-        assert!(text.contains("`a.yaml image.tag 1.4.0 → ~1.* '&lt;!here&gt;\u{fffd} https[:]//a`."), "{text}");
+        assert!(text.contains("`a · 1.4.0 → ~1.* '&lt;!here&gt;\u{fffd} https[:]//a`."), "{text}");
     }
 
     #[test]

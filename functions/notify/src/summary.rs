@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::deploys::ChangedValue;
+use api::deploys::{ChangedValue, SummaryLine};
 use model::decide::route::{NO_TARGET, partition_in};
+use model::decide::values::summary::summary as summary_of_values;
 use model::invisible::{is_direction_mark, is_invisible};
 use serde_json::Value;
 
@@ -17,7 +18,7 @@ const MENTIONS_MAX: usize = 10;
 /// Longest value in a list, after escaping. It keeps a message below the 28 KB that Teams accepts.
 const LISTED_VALUE_BYTES_MAX: usize = 200;
 
-/// Values of one change that a message names, and their length after escaping.
+/// Lines of one change that a message names, and their length after escaping.
 const VALUES_MAX: usize = 3;
 pub const VALUES_BYTES_MAX: usize = 1_000;
 
@@ -73,19 +74,20 @@ pub fn requester(event: &Value) -> &str {
     event["requester"].as_str().unwrap_or_else(|| field(event, "requested_by"))
 }
 
-/// Such as `apps/shop.yaml image.tag v41 → v42`, as escaped code. People copy these values, so they get no invisible character.
+/// Such as `cart · prod · v41 → v42`, as escaped code. People copy these values, so they get no invisible character.
 pub fn values(event: &Value, escape: Escape, bytes_max: usize) -> String {
     let values: Vec<ChangedValue> = serde_json::from_value(event["values"].clone()).unwrap_or_default();
-    let named: Vec<String> = values.iter().take(VALUES_MAX).map(ChangedValue::in_words).collect();
+    let lines = summary_of_values(&values);
+    let named: Vec<String> = lines.iter().take(VALUES_MAX).map(SummaryLine::in_words).collect();
     let mut code = String::new();
-    for c in named.join(", ").chars() {
+    for c in named.join("; ").chars() {
         if code.len() >= bytes_max {
             code.push('…');
             break;
         }
         (escape.in_code)(if c.is_control() || is_invisible(c) { '\u{fffd}' } else { c }, &mut code);
     }
-    let more = if values.len() > VALUES_MAX { ", and more" } else { "" };
+    let more = if lines.len() > VALUES_MAX { ", and more" } else { "" };
     let place = match field(event, "target_key") {
         NO_TARGET => String::new(),
         target => format!(" in {}", approvals::unlinked(target, escape, LISTED_VALUE_BYTES_MAX)),
@@ -200,8 +202,12 @@ fn sentence(event: &Value, escape: Escape, value_bytes_max: usize) -> String {
     let target = text("target_key");
     let status = text("status");
     if let Some(result) = field(event, "type").strip_prefix("request.").and_then(apply_result) {
-        let what = if field(event, "action") == "change" { format!("{subject} in {target}") } else { format!("{target} for {subject}") };
-        return format!("The merged {} of {what}: {result} (check {}).", text("action"), text("check"));
+        let what = match field(event, "action") {
+            "change" if event["values"].is_array() => values(event, escape, value_bytes_max.min(VALUES_BYTES_MAX)),
+            "change" => format!("of {subject} in {target}"),
+            _ => format!("of {target} for {subject}"),
+        };
+        return format!("The merged {} {what}: {result} (check {}).", text("action"), text("check"));
     }
     let news = match (field(event, "type"), field(event, "action")) {
         ("access.ending", _) => {
@@ -274,6 +280,12 @@ mod tests {
         let mut unapplied = request("request.apply_failed", "revoke", "MERGED");
         unapplied["check"] = json!("terraform");
         assert_eq!(said(&unapplied), "The merged revoke of db for ann: failed to apply (check terraform).");
+        let value =
+            |environment: &str| json!({ "path": format!("envs/{environment}/cart.yaml"), "key": "image.tag", "old": "1", "new": "2" });
+        let deploy = json!({
+            "type": "request.applied", "action": "change", "target_key": "default", "check": "cd", "values": [value("staging"), value("dev")],
+        });
+        assert_eq!(said(&deploy), "The merged change `cart · dev, staging · 1 → 2`: applied (check cd).");
         let mut ending = request("access.ending", "", "ACTIVE");
         ending["expires_at"] = json!("2027-01-31T09:00:00.000000Z");
         assert_eq!(said(&ending), "The grant of db for ann ends on 2027-01-31 09:00 UTC.");

@@ -73,7 +73,7 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
     shop.push("tag: hotfix\n").await;
     let bad = shop.deploy("tag=v3 --sequence 3 -m release").await;
     shop.expect("job", &format!("show {bad}"), 0, "FILE tag hotfix → v3").await;
-    shop.told("shop.yaml tag hotfix → v3` is MERGED").await;
+    shop.told(" · hotfix → v3` is MERGED").await;
     let history = shop.expect("job", "history FILE tag", 0, "").await.out;
     let cells: Vec<Vec<&str>> = history.lines().map(|line| line.split('\t').skip(2).take(5).collect()).collect();
     assert_eq!(
@@ -146,7 +146,7 @@ async fn a_release_is_rolled_back_as_a_whole_and_its_approver_reads_the_present_
     };
     let first = propose("4").await;
     shop.expect("bob", &format!("approve {first}"), 2, "FILE replicas 3 → 4 (3 was merged ").await;
-    shop.told("replicas 3 → 4`, requested by ann@x.org").await;
+    shop.told("replicas · 3 → 4`, requested by ann@x.org").await;
     shop.push(&format!("{}\n", before.replace("replicas: 2", "replicas: 7"))).await;
     let second = propose("5").await;
     shop.expect("ann", &format!("show {second}"), 0, "FILE replicas 7 → 5 (7 was merged ").await;

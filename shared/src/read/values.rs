@@ -19,7 +19,7 @@ use crate::error::StoreError;
 use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
-pub use asked::{LISTED_MAX, of_requests};
+pub use asked::{Asked, LISTED_MAX, of_requests};
 #[doc(hidden)]
 pub use model::decide::values::changed::Landed;
 

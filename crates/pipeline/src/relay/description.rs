@@ -1,4 +1,4 @@
-//! The description of a merge request: who asked for what and why, who approved it, and which files change.
+//! The title and the description of a merge request: who asked for what and why, who approved it, and which files change.
 //!
 //! Text from requesters stands only in code, where a forge shows no links, mentions or HTML, and runs no commands.
 
@@ -6,13 +6,18 @@ mod values;
 
 use model::decide::message::ISSUE_VERBS;
 use model::decide::render::{BaseFiles, Members};
+use model::decide::route::is_no_target;
+use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
+use model::decide::values::summary::{SummaryLine, services_in_words, summary};
 use model::invisible::is_direction_mark;
+use model::request::Change;
 use model::state::Action;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::requesters::Requested;
-use values::Values;
+use values::{Described, Values};
 
+use super::message::with_short_hashes;
 use super::open::trailer;
 
 /// Most files and request ids that are listed; the rest is counted.
@@ -20,8 +25,20 @@ const NAMED_MAX: usize = 100;
 /// Longest text in a cell of the table, in characters.
 const CELL_MAX: usize = 255;
 
-const HEADING: &str = "| No. | Action | Subject | Target | Role or values | Ends (UTC) | Requested by | Approved by | Reference | Reason |\n\
-                       |-|-|-|-|-|-|-|-|-|-|\n";
+/// Longest title with values, in characters.
+const TITLE_MAX: usize = 100;
+/// More values fit no title.
+const TITLE_VALUES_MAX: usize = 30;
+
+const HEADING_OF_CHANGES: &str = "| No. | Change | Requested by | Approved by | Reference | Reason |\n|-|-|-|-|-|-|\n";
+const HEADING_OF_ACCESSES: &str = "| No. | Action | Subject | Target | Role | Ends (UTC) | Requested by | Approved by | Reference | Reason |\n\
+                                   |-|-|-|-|-|-|-|-|-|-|\n";
+
+pub(super) struct Description {
+    /// Such as `Change cart · dev, staging · 1.4.0 → 1.5.0`, if the batch only sets values.
+    pub title: Option<String>,
+    pub text: String,
+}
 
 /// The text has less than `bytes_max` bytes, and always ends with the trailer. `base` has the files at the start commit.
 pub(super) fn description(
@@ -32,26 +49,67 @@ pub(super) fn description(
     secrets: &SecretFiles,
     changes: &[String],
     bytes_max: usize,
-) -> String {
+) -> Description {
     let mut values = Values::new(&batch.layout, base, secrets);
-    let rows = requested.iter().zip(1..).map(|(one, number)| {
-        let change = members.iter().find(|(operation, _)| *operation == one.operation_id);
-        row(number, one, change.map(|(_, change)| values.cell(one, change)).unwrap_or_default())
-    });
-    let rows = listed(rows, requested.len(), bytes_max / 3 * 2, "requests");
+    let mut described = Vec::new();
+    let mut change_rows = Vec::new();
+    let mut access_rows = Vec::new();
+    for (one, number) in requested.iter().zip(1..) {
+        let change = members.iter().find(|(operation, _)| *operation == one.operation_id).map(|(_, change)| change);
+        if one.action == Action::Change {
+            let own = change.map(|change| values.describe(change)).unwrap_or_default();
+            change_rows.push(change_row(number, one, &own));
+            described.push(Some(own));
+        } else {
+            let roles = change.and_then(Change::as_grant).map(|grant| values.roles(one, grant));
+            access_rows.push(access_row(number, one, roles.unwrap_or_default()));
+            described.push(None);
+        }
+    }
+
+    // If not all rows fit, the accesses come first: the list of files below has the values, too.
+    let table_bytes = bytes_max / 3 * 2;
+    let accesses = table(HEADING_OF_ACCESSES, access_rows, table_bytes);
+    let tables = table(HEADING_OF_CHANGES, change_rows, table_bytes.saturating_sub(accesses.len())) + &accesses;
     // No line can end the code block, because each line has a path, a colon and more text.
     let files = listed(changes.iter().take(NAMED_MAX).map(|line| inert(line)), changes.len(), bytes_max / 5, "files");
     // A column for the ids would make each row of the table several lines high.
     let ids = requested.iter().take(NAMED_MAX).zip(1..).map(|(one, number)| format!("{number}. `muster withdraw {}`", one.operation_id));
     let ids = listed(ids, requested.len(), bytes_max / 9, "requests");
-    format!(
-        "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{HEADING}{rows}\n~~~text\n{files}~~~\n\n\
+    let text = format!(
+        "Opened by Muster for batch {} of partition `{}`. Merged when its pipeline passes.\n\n{tables}~~~text\n{files}~~~\n\n\
          To take a request out, its requester or an operator runs `muster withdraw ID`. Muster then makes the batch again without it.\n\n\
          <details><summary>The command for each row</summary>\n\n{ids}\n</details>\n\n{}\n",
         batch.id,
         batch.partition,
         trailer(batch.token)
-    )
+    );
+    Description { title: title(&described), text }
+}
+
+/// `None`: a request is for an access, or changes more than values.
+fn title(described: &[Option<Described>]) -> Option<String> {
+    let mut values: Vec<ChangedValue> = Vec::new();
+    for change in described {
+        let change = change.as_ref().filter(|change| change.other_lines.is_empty() && !change.values.is_empty())?;
+        values.extend(change.values.iter().cloned());
+    }
+
+    let mut titles = Vec::new();
+    if values.len() <= TITLE_VALUES_MAX {
+        titles.push(with_short_hashes(&summary(&values).iter().map(SummaryLine::in_words).collect::<Vec<_>>().join("; ")));
+    }
+    titles.push(services_in_words(&values));
+    titles.into_iter().map(|text| inert(&format!("Change {text}"))).find(|title| title.chars().count() <= TITLE_MAX)
+}
+
+/// Empty if it has no rows.
+fn table(heading: &str, rows: Vec<String>, bytes_max: usize) -> String {
+    let count = rows.len();
+    if count == 0 {
+        return String::new();
+    }
+    format!("{heading}{}\n", listed(rows.into_iter(), count, bytes_max, "requests"))
 }
 
 /// The first lines that fit into `bytes_max`, and the number of the others.
@@ -68,26 +126,30 @@ pub fn listed(lines: impl Iterator<Item = String>, total: usize, bytes_max: usiz
     if left == 0 { text } else { format!("{text}\nand {left} more {what}\n") }
 }
 
-fn row(number: usize, one: &Requested, values: String) -> String {
-    let action = match one.action {
-        Action::Grant if one.changes => "change",
-        Action::Grant => "grant",
-        Action::Revoke => "**revoke**",
-        Action::Change => "set",
+fn change_row(number: usize, one: &Requested, described: &Described) -> String {
+    let target = if is_no_target(&one.target_key) { String::new() } else { format!("<br>in {}", code(&one.target_key)) };
+    row(number, &[described.cell() + &target], one)
+}
+
+fn access_row(number: usize, one: &Requested, roles: String) -> String {
+    let action = if one.action == Action::Revoke {
+        "**revoke**"
+    } else if one.changes {
+        "change"
+    } else {
+        "grant"
     };
-    let cells = [
-        number.to_string(),
-        action.to_owned(),
-        code(&one.subject_id),
-        code(&one.target_key),
-        values,
-        one.ends_at.clone().unwrap_or_default(),
+    row(number, &[action.to_owned(), code(&one.subject_id), code(&one.target_key), roles, one.ends_at.clone().unwrap_or_default()], one)
+}
+
+fn row(number: usize, content: &[String], one: &Requested) -> String {
+    let origin = [
         code(one.requester()),
         approval(one),
         code(one.approval_ref.as_deref().unwrap_or_default()),
         code(one.reason.as_deref().unwrap_or_default()),
     ];
-    format!("| {} |", cells.join(" | "))
+    format!("| {number} | {} | {} |", content.join(" | "), origin.join(" | "))
 }
 
 /// What Muster has checked. A caller's `approval_ref` is not checked, so it has its own column.

@@ -88,7 +88,7 @@ fn short_summaries(lines: &[String], verb: &str) -> Vec<String> {
     all
 }
 
-fn with_short_hashes(line: &str) -> String {
+pub(super) fn with_short_hashes(line: &str) -> String {
     let mut text = String::new();
     for part in line.split_inclusive(|character: char| !character.is_ascii_hexdigit()) {
         let digits = part.bytes().take_while(u8::is_ascii_hexdigit).count();

@@ -77,7 +77,7 @@ impl Relay {
         let usual = format!("Muster: {} for {}", message::counted(&requested), batch.partition);
         let value_changes = message::value_changes(&self.store, &requested).await?;
         let message = message::text(&batch, &requested, &value_changes, &secrets, usual);
-        let title = message.title();
+        let commit_title = message.title();
         let plan = commit_plan(&batch, start_sha, &requested, rendered.files, message);
         let head_sha = match self.forge.ensure_commit(&project, &plan).await? {
             CommitAnswer::Committed { head_sha } => head_sha,
@@ -109,11 +109,13 @@ impl Relay {
             return Ok(Performed::Done);
         }
         let description = description(&batch, &requested, &members, &base, &secrets, &changes, self.forge.features().description_bytes_max);
+        // A template also decides the title, because a project can check it.
+        let title = description.title.filter(|_| batch.message_template.is_none()).unwrap_or(commit_title);
         let request = MergeRequestPlan {
             branch: batch.branch(),
             head_sha: head_sha.clone(),
             title,
-            description,
+            description: description.text,
             labels: batch.labels.clone(),
             reviewers: batch.reviewers.clone(),
             repeats_faults: !delivery.attempts.is_multiple_of(ATTEMPTS_FOR_REVIEWERS),

@@ -36,7 +36,7 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
     let body_of = |event: &Delivery| {
         let request = event.operation.as_ref().and_then(|id| requests.get(id));
         let mut members = approvals.members(event);
-        members.push(("values", json!(change_of(event).and_then(|id| values.get(id)))));
+        members.push(("values", json!(change_of(event).and_then(|id| values.get(id)).map(|asked| &asked.values))));
         members.push(("mention", json!(mentions.get(&event.key))));
         let kind = event.payload["type"].as_str().unwrap_or_default();
         if has_several || WITH_REPOSITORY.contains(&kind) {

@@ -103,6 +103,7 @@ pub(super) fn shown(
         sequence: request.sequence,
         change: request.change.as_ref().map(|change| in_form_of_request(change, &values, patterns)),
         values,
+        summary: Vec::new(),
         current: current
             .map(|access| CurrentAccess { attributes: access.attributes, expires_at: access.expires_at.map(Moment::to_rfc3339) }),
         shortens,

@@ -2,14 +2,16 @@
 
 use adapters::Request;
 use adapters::problem::Problem;
-use api::deploys::{ChangedValue, Reading, Rollback};
+use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::rollback::{self, Obstacle, Step, values_of};
-use model::ids::{OperationId, RequestKey, TargetKey};
+use model::ids::{OperationId, PartitionKey, RequestKey, TargetKey};
 use model::input_error::InputError;
+use model::moment::Moment;
 use model::request::{Change, FileEdit, WrittenIn, subject};
-use serde_json::json;
+use model::rules::JudgedRequest;
+use serde_json::{Value, json};
 use shared::read::values::{self as read, Branches, rollbacks};
 
 use super::file::NamedFile;
@@ -42,7 +44,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let of_file = file.with_all_keys().history(store, &sight, &branches).await?;
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
-            planned(&steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)
+            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)
         }
         (None, Some(operation)) if to.is_none() => {
             let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
@@ -63,7 +65,7 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
             let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
-            planned(&steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
+            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
         }
         _ => Err(problems::invalid(vec![InputError::general("the query needs either path or request, and only path allows to")])),
     }
@@ -95,18 +97,38 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
     answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
 }
 
-fn planned(steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Answered {
+fn planned(sight: &Sight<'_>, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Answered {
     let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) = steps.iter().filter_map(Step::edit).unzip();
     let failed = |change: &&Landed| {
         let (old, new) = Kept::pair_in_words(&change.old, &change.new);
         ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None }
     };
+    let request = request_for(&edits, &written_in, target);
     answer::ok(&Rollback {
+        approval: steps.first().and_then(|step| needed_approval(sight, &step.present.partition_key, &request)),
         values: steps.iter().map(changed_value).collect(),
         undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
         passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(failed).collect(),
-        ..request_for(&edits, &written_in, target)
+        ..request
     })
+}
+
+/// What the rules will say if the caller sends the rollback with a hold and a reason.
+fn needed_approval(sight: &Sight<'_>, partition: &PartitionKey, rollback: &Rollback) -> Option<NeededApproval> {
+    let Some(set) = sight.rule_set(partition.as_str()) else { return Some(NeededApproval::default()) };
+
+    let change: Value = serde_json::from_str(&rollback.change).ok()?;
+    let body = json!({
+        "action": "change", "subject_id": rollback.subject_id, "target_key": rollback.target_key,
+        "change": change, "hold": true, "reason": "rollback",
+    });
+    let request = model::request::Request::parse(body.to_string().as_bytes()).ok()?;
+
+    // A change has no expiry, so the time does not matter.
+    let asked = JudgedRequest { request: &request, now: Moment::EPOCH, persons: &sight.persons };
+    let rule = set.rules.judge(sight.identity, &asked).ok()?;
+    let approvers = rule.approvers_of(sight.identity.name(), &request.subject, &sight.persons);
+    Some(NeededApproval { needed: rule.needed(), approvers: approvers.into_iter().map(ToString::to_string).collect() })
 }
 
 fn changed_value(Step { present, to, .. }: &Step<'_>) -> ChangedValue {

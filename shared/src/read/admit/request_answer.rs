@@ -45,6 +45,8 @@ impl RequestView {
             binding: self.binding.map(Binding::from),
             may_withdraw,
             values: Vec::new(),
+            summary: Vec::new(),
+            is_rollback: false,
             details,
         }
     }

@@ -160,6 +160,7 @@ impl From<MemberView> for Member {
             action: view.action.into(),
             subject_id: view.subject_id.to_string(),
             target_key: view.target_key.to_string(),
+            summary: Vec::new(),
         }
     }
 }

@@ -23,7 +23,7 @@ pub const LISTED_MAX: usize = 20;
 /// A request that waits again still names its last batch, whose old values may be outdated.
 const READ_RENDERED: &str = sql!(
     "/* values.read_rendered */ SELECT changed.operation_id, changed.partition_key, changed.path, changed.key_name, changed.place, \
-        COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value \
+        changed.is_hold, COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
     STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) ON changed.batch_id = request.batch_id \
@@ -39,15 +39,23 @@ struct RenderedRow {
     key_name: String,
     #[mysql(json)]
     place: Option<Edit>,
+    is_hold: bool,
     #[mysql(json)]
     old_value: Kept,
     #[mysql(json)]
     new_value: Kept,
 }
 
+/// What one change asks for.
+#[derive(Debug, Default)]
+pub struct Asked {
+    pub values: Vec<ChangedValue>,
+    pub is_hold: bool,
+}
+
 /// The first values of each of these changes, by the id of its request or proposal. A change without any known value has no entry.
-pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Vec<ChangedValue>>, StoreError> {
-    let mut found = BTreeMap::<String, Vec<ChangedValue>>::new();
+pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Asked>, StoreError> {
+    let mut found = BTreeMap::<String, Asked>::new();
     if ids.is_empty() {
         return Ok(found);
     }
@@ -58,20 +66,25 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         row.old_value.hide_secret(&row.path, row.place.as_ref(), patterns);
         row.new_value.hide_secret(&row.path, row.place.as_ref(), patterns);
         let (old, new) = Kept::pair_in_words(&row.old_value, &row.new_value);
-        found.entry(row.operation_id).or_default().push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
+        let asked = found.entry(row.operation_id).or_default();
+        asked.is_hold = row.is_hold;
+        asked.values.push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
     if !others.is_empty() {
-        for (id, value) in of_marks(store, &marks::of_ids(store, &others).await?).await? {
-            found.entry(id).or_default().push(value);
+        let marks = marks::of_ids(store, &others).await?;
+        for (mark, value) in of_marks(store, &marks).await? {
+            let asked = found.entry(mark.operation_id.to_string()).or_default();
+            asked.is_hold = mark.holds;
+            asked.values.push(value);
         }
     }
-    found.retain(|_, values| values.iter().any(|value| value.new.is_some()));
-    found.values_mut().for_each(|values| values.truncate(LISTED_MAX));
+    found.retain(|_, asked| asked.values.iter().any(|value| value.new.is_some()));
+    found.values_mut().for_each(|asked| asked.values.truncate(LISTED_MAX));
     Ok(found)
 }
 
-async fn of_marks(store: &Store, marks: &[Mark]) -> Result<Vec<(String, ChangedValue)>, StoreError> {
+async fn of_marks<'m>(store: &Store, marks: &'m [Mark]) -> Result<Vec<(&'m Mark, ChangedValue)>, StoreError> {
     let is_open = |mark: &Mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch);
     let keys: Vec<(&Mark, usize, String)> =
         marks.iter().flat_map(|mark| mark.each_place().enumerate().map(move |(at, place)| (mark, at, place.key()))).collect();
@@ -87,7 +100,7 @@ async fn of_marks(store: &Store, marks: &[Mark]) -> Result<Vec<(String, ChangedV
         let landed = if is_open(mark) { present.get(branches.of(&mark.partition_key), &mark.path, &key) } else { None };
         let (old, old_since) = old_value(mark, at, landed);
         let (old, new) = Kept::pair_in_words(old, mark.new_values.get(at).unwrap_or(&Kept::Unknown));
-        values.push((mark.operation_id.to_string(), ChangedValue { path: mark.path.clone(), key, old, new, old_since }));
+        values.push((mark, ChangedValue { path: mark.path.clone(), key, old, new, old_since }));
     }
     Ok(values)
 }

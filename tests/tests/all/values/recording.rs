@@ -219,13 +219,13 @@ async fn the_rollback_of_a_key_without_a_document_leaves_the_key_of_another_docu
 #[tokio::test]
 async fn a_merge_request_and_its_commit_name_the_data_of_a_config_map_but_not_of_a_secret() {
     let journey = shop().await;
-    for (kind, old, new) in [("ConfigMap", "hunter2", "hunter3"), ("Secret", "(not shown)", "(not shown)")] {
+    for (kind, change) in [("ConfigMap", "`hunter2 → hunter3`"), ("Secret", "`→ (not shown)`")] {
         push(&journey, &[(SHOP, &format!("kind: {kind}\ndata:\n  {kind}: hunter2\n"))]).await;
         let before = journey.forge.git(&["rev-parse", "main"]).expect("git");
         landed(&journey, edit(kind, json!({ "at": ["data", kind], "set": "hunter3" }))).await;
         assert!(journey.file_on_main(SHOP).is_some_and(|text| text.contains("hunter3")));
         let opened = journey.forge.merge_requests().pop().expect("a merge request");
-        assert!(opened.description.contains(&format!("`{old}` → `{new}`")), "{}", opened.description);
+        assert!(opened.description.contains(change), "{}", opened.description);
         let messages = journey.forge.git(&["log", "--format=%B", &format!("{}..main", before.trim())]).expect("git");
         for text in [opened.title, opened.description, messages] {
             assert_eq!(text.contains("hunter"), kind == "ConfigMap", "{text}");

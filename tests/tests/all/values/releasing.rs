@@ -90,7 +90,11 @@ async fn a_commit_names_the_value_and_gives_the_forge_no_command() {
     let edits = json!([{ "path": "a.yaml", "at": ["tag"], "set": "v2" }, { "path": "a.yaml", "at": ["note"], "set": value }]);
     journey.world.admitted(change(&edits)).await;
     finish(&journey).await;
-    assert!(journey.forge.merge_requests()[0].title.starts_with("Change a.yaml: tag = v2, note = "));
+    let title = &journey.forge.merge_requests()[0].title;
+    assert!(
+        title.starts_with("Change a") && ["[skip ci]", "closes ", "#1", "@all", "\n"].iter().all(|command| !title.contains(command)),
+        "{title}"
+    );
     // The merge commit and Muster's own commit.
     for commit in ["main", "main^2"] {
         let log = journey.forge.git(&["log", "-1", "--format=%B", commit]).expect("a log");

@@ -72,7 +72,24 @@ async fn null_removes_the_template() {
     set_template(&journey, json!("chore: {changes}")).await;
     set_template(&journey, Value::Null).await;
     land(&journey, tag("v2")).await;
-    assert_eq!(journey.forge.merge_requests()[0].title, format!("Change {SHOP}: image.tag = v2"));
+    assert_eq!(journey.forge.merge_requests()[0].title, "Change shop · production · v1 → v2");
+    assert_eq!(logs(&journey, "%s")[1].trim_end(), format!("Change {SHOP}: image.tag = v2"));
+}
+
+#[tokio::test]
+async fn a_merge_request_names_the_service_and_its_environments() {
+    let paths = ["staging", "dev"].map(|environment| format!("apps/cart/overlays/{environment}/kustomization.yaml"));
+    let text = "images: [{name: example.com/cart, newTag: 1.4.0}]\n";
+    let journey = with_places(teams(), &[(paths[0].as_str(), text), (paths[1].as_str(), text)]).await;
+    let edit = |path: &String| json!({ "path": path, "at": ["images", { "name": "example.com/cart" }, "newTag"], "set": "1.5.0" });
+
+    land(&journey, request(&change(&json!([edit(&paths[0]), edit(&paths[1])])))).await;
+
+    let opened = journey.forge.merge_requests().pop().expect("a merge request");
+    assert_eq!(opened.title, "Change cart · dev, staging · 1.4.0 → 1.5.0");
+    for part in ["| 1 | `cart · dev, staging` · `1.4.0 → 1.5.0` |", paths[0].as_str(), paths[1].as_str()] {
+        assert!(opened.description.contains(part), "{part}\n{}", opened.description);
+    }
 }
 
 #[tokio::test]
@@ -104,14 +121,14 @@ async fn a_reviewer_reads_who_asked_why_the_old_and_new_value_and_how_to_withdra
 
     let description = journey.forge.merge_requests().pop().expect("a merge request").description;
     let values = [
-        format!("`{SHOP}: image.tag` `v1` → `v2`"),
-        format!("`{SHOP}: replicas` `1.10` → `3`"),
-        format!("`{SHOP}: debug` `true` → none"),
-        format!("`{SHOP}: note` none → `'@\u{2060}all' ¦ <b>`"),
+        "`shop · production` · `v1 → v2`",
+        "`shop · production · replicas` · `1.10 → 3`",
+        "`shop · production · debug` · `true → (none)`",
+        "`shop · production · note` · `(none) → '@\u{2060}all' ¦ <b>`",
     ];
     let reason = "`fixes\u{a0}#\u{2060}7 for @\u{2060}ann 'x' ¦ [ok](y)`";
     for part in [
-        format!("| 1 | set | `shop` | `default` | {} |  | `{REQUESTER}` |  | `OPS-1234` | {reason} |\n", values.join("<br>")),
+        format!("| 1 | {} | `{REQUESTER}` |  | `OPS-1234` | {reason} |\n", values.join("<br>")),
         "| 2 | change | `ann` | `core` | `reader` → `admin` |".to_owned(),
         format!("1. `muster withdraw {deploy}`\n2. `muster withdraw {promotion}`\n"),
     ] {

@@ -1,8 +1,12 @@
-//! What a request changes, as `old → new` in one cell of the table.
+//! What a request changes, as `old → new` in one cell of a table.
 
 use edits::{Action, in_words};
+use model::decide::order::ChangedPlace;
 use model::decide::render::BaseFiles;
+use model::decide::values::NO_VALUE;
+use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
+use model::decide::values::summary::summary;
 use model::ids::{SubjectId, TargetKey};
 use model::layout::Layout;
 use model::layout::attributes::attributes;
@@ -15,9 +19,24 @@ use shared::read::settle::requesters::Requested;
 use super::code;
 
 /// Most places of one request that are listed. The rest is counted.
-const NAMED_MAX: usize = 5;
+const NAMED_MAX: usize = 12;
 /// Each old value costs one reading of its file. After this many bytes, a description shows only the new values.
 const READ_BYTES_MAX: usize = 16 * 1024 * 1024;
+
+/// What one change does.
+#[derive(Default)]
+pub(super) struct Described {
+    pub values: Vec<ChangedValue>,
+    /// A line for each whole file and each item of a list, and one that counts what is not listed.
+    pub other_lines: Vec<String>,
+}
+
+impl Described {
+    pub fn cell(&self) -> String {
+        let lines = summary(&self.values).into_iter().map(|line| format!("{} · {}", code(&line.name), code(&line.change)));
+        lines.chain(self.other_lines.iter().cloned()).collect::<Vec<_>>().join("<br>")
+    }
+}
 
 pub(super) struct Values<'b> {
     layout: &'b Layout,
@@ -32,51 +51,49 @@ impl<'b> Values<'b> {
         Self { layout, base, secrets, read_bytes: 0 }
     }
 
-    pub fn cell(&mut self, one: &Requested, change: &Change) -> String {
-        match change {
-            Change::Value(_) => self.places(change),
-            Change::Grant(grant) => self.roles(one, grant),
-            Change::Revoke(_) => String::new(),
-        }
-    }
-
-    fn places(&mut self, change: &Change) -> String {
-        let base = self.base;
-        let files = change.files().iter().map(|file| {
-            let done = match (&file.content, base.contains_key(&file.path)) {
+    pub fn describe(&mut self, change: &Change) -> Described {
+        let mut described = Described::default();
+        for file in change.files().iter().take(NAMED_MAX) {
+            let done = match (&file.content, self.base.contains_key(&file.path)) {
                 (None, _) => "deleted",
                 (Some(_), true) => "replaced",
                 (Some(_), false) => "created",
             };
-            format!("{} {done}", code(&file.path))
-        });
-        let mut lines: Vec<String> = files.chain(change.edits().iter().map(|file| self.edited(file))).take(NAMED_MAX).collect();
-        let more = change.files().len() + change.edits().len() - lines.len();
-        if more > 0 {
-            lines.push(format!("and {more} more"));
+            described.other_lines.push(format!("{} {done}", code(&file.path)));
         }
-        lines.join("<br>")
+
+        for file in change.edits().iter().take(NAMED_MAX - described.other_lines.len()) {
+            self.add_edit(file, &mut described);
+        }
+
+        let more = (change.files().len() + change.edits().len()).saturating_sub(NAMED_MAX);
+        if more > 0 {
+            described.other_lines.push(format!("and {more} more"));
+        }
+        described
     }
 
-    fn edited(&mut self, file: &FileEdit) -> String {
+    fn add_edit(&mut self, file: &FileEdit, described: &mut Described) {
         let path = &file.path;
         let edit = &shown_edit(&file.edit, self.secrets.in_file(path, &file.edit));
         let new = match &edit.action {
-            Action::Set(value) => code(&in_words(value)),
-            Action::Unset => "none".to_owned(),
-            Action::Add { .. } | Action::Remove { .. } => return code(&format!("{path}: {}", edits::describe(std::slice::from_ref(edit)))),
+            Action::Set(value) => in_words(value),
+            Action::Unset => NO_VALUE.to_owned(),
+            Action::Add { .. } | Action::Remove { .. } => {
+                described.other_lines.push(code(&format!("{path}: {}", edits::describe(std::slice::from_ref(edit)))));
+                return;
+            }
         };
-        let document = edit.named.as_ref().map(|name| format!("{name} ")).unwrap_or_default();
-        let place = code(format!("{path}: {document}{}", edits::place(&edit.at)).trim_end());
-        match self.old(file) {
-            Some(old) => format!("{place} {old} → {new}"),
-            None => format!("{place} → {new}"),
-        }
+
+        // Two secrets read the same, so equal words do not show that the value stays.
+        let old = self.old(file).filter(|old| *old != new);
+        let key = ChangedPlace(Some(edit)).key();
+        described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), old_since: None });
     }
 
     /// `None`: it was not read.
     fn old(&mut self, file: &FileEdit) -> Option<String> {
-        let Some(found) = self.base.get(&file.path) else { return Some("none".to_owned()) };
+        let Some(found) = self.base.get(&file.path) else { return Some(NO_VALUE.to_owned()) };
         let text = found.text.as_ref()?.as_ref().ok()?;
         if self.read_bytes + text.len() > READ_BYTES_MAX {
             return None;
@@ -84,10 +101,10 @@ impl<'b> Values<'b> {
         self.read_bytes += text.len();
         let value = edits::value_at(&file.path, text, &file.edit).ok()?;
         let value = value.map(|value| shown(&file.edit.at, &value, self.secrets.in_file(&file.path, &file.edit)));
-        Some(value.map_or_else(|| "none".to_owned(), |value| code(&in_words(&value))))
+        Some(value.map_or_else(|| NO_VALUE.to_owned(), |value| in_words(&value)))
     }
 
-    fn roles(&self, one: &Requested, grant: &GrantChange) -> String {
+    pub fn roles(&self, one: &Requested, grant: &GrantChange) -> String {
         let new = self.role(one, grant);
         let shown = |role: Option<String>| role.map_or_else(|| "none".to_owned(), |role| code(&role));
         match grant.earlier_at(Moment::EPOCH).map(|earlier| self.role(one, &earlier.granted)) {
