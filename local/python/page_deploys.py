@@ -5,7 +5,7 @@ from typing import Any
 
 from playwright.sync_api import Page, expect
 
-from chromium import answer, api, look, read_until
+from chromium import answer, api, look, read_again, read_until
 
 ENVIRONMENTS = ["development", "qa", "staging", "production"]
 
@@ -13,8 +13,8 @@ ENVIRONMENTS = ["development", "qa", "staging", "production"]
 def rolls_back_releases_and_holds(page: Page) -> None:
     """The operator rolls production back, and the requester can only read that."""
     page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
-    cart = page.get_by_role("table", name="Values: staging, production").get_by_role("row").filter(has_text="cart")
-    expect(cart.get_by_role("cell")).to_have_text(["cart image.tag", re.compile("^v13"), re.compile("^v12.*differs from staging")])
+    cart = page.get_by_role("table", name="Values: dev, staging, production").get_by_role("row").filter(has_text="cart")
+    expect(cart.get_by_role("cell")).to_have_text(["cart", "", re.compile("^v13"), re.compile("^v12.*differs from staging")])
     cart.get_by_role("link", name="v12").press("Enter")
     now = page.get_by_role("region", name="Now")
     history = page.get_by_role("region", name="History")
@@ -30,7 +30,7 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     expect(dialog).to_have_count(0)
     now.get_by_role("button", name="Roll back").click()
     expect(dialog).to_contain_text("v12 → v11")
-    expect(dialog).to_contain_text("If this change needs an approval, nothing is held before it is approved.")
+    expect(dialog).to_contain_text("No approval is needed.")
     dialog.get_by_label("Reason").fill("the cart is empty")
     look(page, "rollback")
     page.route("**/ops", lambda route: route.fulfill(json={"outcome": "done", "rejection": "it is v14 now"}), times=1)
@@ -42,13 +42,13 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     expect(history.get_by_role("button").first).to_have_text("Undo the rollback…")
     look(page, "history of a value")
     history.get_by_role("link", name="v12 → v11").click()
-    expect(page.locator("main").get_by_role("button")).to_have_text(["Release hold…", "Undo the rollback…"])
+    expect(page.locator("main").get_by_role("button")).to_have_text(["End the hold…", "Undo the rollback…"])
     page.get_by_role("button", name="Undo the rollback").click()
     expect(dialog).to_contain_text(re.compile("v11 → v12.*brings back the value that a rollback has taken away"))
     page.keyboard.press("Escape")
-    page.get_by_role("button", name="Release hold").click()
-    dialog.get_by_role("button", name="Release").click()
-    expect(page.get_by_role("button", name="Release hold")).to_have_count(0)
+    page.get_by_role("button", name="End the hold").click()
+    dialog.get_by_role("button", name="End the hold").click()
+    expect(page.get_by_role("button", name="End the hold")).to_have_count(0)
     page.go_back()
     now.get_by_role("button", name="Hold").click()
     expect(dialog).to_contain_text("stays v11")
@@ -61,6 +61,52 @@ def rolls_back_releases_and_holds(page: Page) -> None:
     expect(page.locator("main").get_by_role("button")).to_have_count(0)
 
 
+def promotes_one_service_and_then_several(page: Page) -> None:
+    """Production has rolled back the version of pay, and the step before has held cart."""
+    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    dialog = page.get_by_role("dialog")
+    production = {name: page.get_by_role("row").filter(has_text=name).get_by_role("cell").last for name in ("media", "orders", "mail")}
+    read_until(page, page.get_by_role("row").filter(has_text="media").get_by_role("link", name=re.compile("^1.4.0")))
+    production["media"].get_by_role("button", name="Promote").click()
+    expect(dialog).to_contain_text(re.compile("from staging to production.*apps/media/overlays/production/kustomization.yaml.*1.4.0 → 1.5.0"))
+    dialog.get_by_label("Reason").fill("tested in staging")
+    dialog.get_by_role("button", name="Promote").click()
+    expect(page.get_by_role("status")).to_have_text("Waiting for the merge: media.")
+    read_until(page, production["media"].get_by_role("link", name=re.compile("^1.5.0: history")))
+    expect(production["media"]).not_to_contain_text("differs")
+
+    page.get_by_role("button", name="Promote 4 services from staging to production").click()
+    expect(dialog.get_by_role("group", name="pay")).to_contain_text("Not promoted")
+    look(page, "promotion")
+    dialog.get_by_role("button", name="Include what was rolled back").click()
+    dialog.get_by_role("checkbox", name="pay").uncheck()
+    dialog.get_by_role("checkbox", name="mail").uncheck()
+    dialog.get_by_role("button", name="Promote").click()
+    expect(dialog.get_by_role("alert")).to_contain_text(re.compile(r"Waiting for the merge: orders\.\s+Not sent: cart\..*the audit"))
+    page.keyboard.press("Escape")
+    read_until(page, production["orders"].get_by_role("link", name=re.compile("^7.3.0: history")))
+    expect(production["mail"]).to_contain_text(re.compile("^v3.*differs from staging"))
+
+
+def sees_a_rejected_change_until_it_is_sent_again(page: Page) -> None:
+    def send(key: str) -> None:
+        edit = {"path": "apps/shop.yaml", "at": [key], "set": 3}
+        body = {"action": "change", "subject_id": "size-of-shop", "change": {"edits": [edit]}}
+        assert page.request.post(page.url.split("#")[0] + "requests", data=body, headers={"idempotency-key": key}).ok
+
+    send("replica")
+    rejected = page.get_by_role("region", name="Needs attention").get_by_role("listitem").filter(has_text="rejected")
+    for tab in ("Queue", "Deploys"):
+        page.get_by_role("navigation").get_by_role("link", name=tab).click()
+        expect(page.get_by_role("heading", level=1)).to_have_text(tab)
+        read_until(page, rejected)
+        expect(rejected).to_contain_text(re.compile("shop · replica · → 3.*apps/shop.yaml"))
+    look(page, "rejected change")
+    send("replicas")
+    read_again(page)
+    expect(rejected).to_have_count(0)
+
+
 def finds_the_trouble_among_300_services(page: Page) -> None:
     """The test makes three pages from a real value. Only the last service has failed to apply."""
     real = api(page, "values?search=mail")["rows"][0]["values"][0]
@@ -70,6 +116,7 @@ def finds_the_trouble_among_300_services(page: Page) -> None:
         rows.append({"service": name, "path": f"envs/*/{name}.yaml", "key": "image.tag", "folders": ENVIRONMENTS, "values": values})
     rows[299]["values"][3]["apply"] = {"status": "FAILED", "check": "deploy", "commit": "a" * 40}
     rows[150]["values"][3]["value"] = f"sha256:{'0f' * 32}"
+    rows[150]["differs"] = [{"environment": "production", "from": "staging"}]
     rows[150]["values"][0]["waiting"] = [{"id": "1", "value": "v5", "by": "a job"}]
     # A deleted environment has no column.
     rows[0].update(folders=["pr-12", *ENVIRONMENTS], values=[{**real, "value": "(none)", "operation_id": ""}, *rows[0]["values"]])

@@ -20,19 +20,21 @@ def sees_a_batch_and_sends_a_burst(page: Page) -> None:
     read_again(page)
     expect(week.get_by_role("row")).to_have_count(8)
     look(page, "queue of the samples")
-    with page.expect_response(lambda one: "apps/production/" in (one.request.post_data or "")):
+    with page.expect_response(lambda one: "overlays/production/" in (one.request.post_data or "")):
         page.get_by_role("button", name="Send a burst").press("Enter")
     # The page reads the second part of the burst by itself, or has just read it.
-    expect(page.get_by_role("article", name="apps")).to_contain_text("apps/production/accounts.yaml")
+    expect(page.get_by_role("article", name="apps")).to_contain_text("accounts · production")
 
 
 def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
-    problems = page.get_by_role("list", name="Failed requests and holds")
-    expect(problems).to_contain_text(re.compile(r"failedapps/staging/checkout.yaml v31 → v32-broken"))
+    attention = page.get_by_role("region", name="Needs attention")
+    failed = attention.get_by_role("link", name="checkout · dev, staging · 3.1.0 → 3.2.0-broken")
+    expect(failed).to_have_attribute("title", re.compile("apps/checkout/overlays/dev/kustomization.yaml"))
+    expect(page.locator(".queue > *").first).to_have_attribute("aria-label", "Needs attention")
     page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
-    expect(page.get_by_role("region", name="Needs attention")).to_contain_text("checkout in staging")
-    expect(page.locator("tbody tr").first).to_have_text(re.compile("^checkout.*v31.*→ v32-broken failed.*v31"))
-    expect(page.get_by_role("row").filter(has_text="catalog").get_by_role("link")).to_have_text(["v58", "v58"])
+    expect(attention).to_contain_text("checkout · staging")
+    expect(page.locator("tbody tr").first).to_have_text(re.compile(r"^checkout3\.1\.0.*→ 3\.2\.0-broken failed.*3\.1\.0"))
+    expect(page.get_by_role("row").filter(has_text="catalog").get_by_role("link")).to_have_text(["5.8.0"] * 3)
     look(page, "deploys")
 
 
@@ -49,7 +51,7 @@ def reads_who_must_act(page: Page) -> None:
         ({"frozen": {"until_local": "Mon 08:00"}}, {}, "The freeze ends by itself on Mon 08:00. Only an operator"),
         ({"active_batch": {**batch, "step": "waits_for_approval"}}, review, "A reviewer must act.*when rita approves(?!.*ends in)"),
         ({"active_batch": {**batch, "status": "BLOCKED"}}, {}, "An operator must check batch 9"),
-        ({}, {"search": search}, "Batch 8 has failed.*Suspects 3.*cart.yaml.*Cleared 5"),
+        ({}, {"search": search}, "Batch 8 has failed.*Suspects 3.*cart · .*Cleared 5"),
     ]
     lane = page.get_by_role("article")
     for of_partition, of_lane, words in cases:
@@ -59,6 +61,10 @@ def reads_who_must_act(page: Page) -> None:
         read_again(page)
         expect(lane).to_contain_text([re.compile(words)])
     look(page, "search for a bad change")
+    behind = {"partition": "apps", "since": "2027-01-01T09:50:00Z", "file_count": 31, "files": ["apps/shop.yaml"], "has_unlisted": False}
+    answer(page, r"/status\?", {**status, "behind": [behind]})
+    read_again(page)
+    expect(page.locator("main > section > .notice")).to_have_text(re.compile("partition apps since .*09:50.*31 files: apps/shop.yaml, and more"))
     # Release 0.3.0 has no lanes.
     answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": None})
     read_again(page)

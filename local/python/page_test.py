@@ -154,7 +154,7 @@ def asks_without_rules_and_withdraws(page: Page) -> None:
 def switches_between_persons(page: Page) -> None:
     """The operator sees the hold. The requester reads the error of the CI, and cannot decide her proposal. The approver can."""
     expect(page.get_by_role("button", name="operator", pressed=True)).to_be_visible()
-    expect(page.get_by_role("button", name="Release hold: apps/search.yaml image.tag")).to_be_visible()
+    expect(page.get_by_role("button", name="End the hold: apps/search.yaml image.tag")).to_be_visible()
     page.get_by_role("button", name="requester").click()
     expect(page.locator("#account")).to_have_text("ann@example.com")
     expect(page.get_by_role("heading", level=1)).to_have_text("Deploys")
@@ -162,8 +162,8 @@ def switches_between_persons(page: Page) -> None:
     lane = page.get_by_role("article", name="default")
     expect(lane).to_contain_text(re.compile("7 requests.*ann@example.com gets access to dashboards.*and 4 more"))
     expect(lane).not_to_contain_text("greta")
-    expect(page.get_by_role("button", name=re.compile("Release|Pause"))).to_have_count(0)
-    failed = page.get_by_role("list", name="Failed requests").get_by_role("link", name="apps/reports.yaml")
+    expect(page.get_by_role("button", name=re.compile("End the hold|Pause"))).to_have_count(0)
+    failed = page.get_by_role("region", name="Needs attention").get_by_role("link", name="reports · database.role · reader → superuser")
     read_until(page, failed)
     failed.click()
     expect(page.locator("main")).to_contain_text("apps/reports.yaml: the role superuser is forbidden")
@@ -218,7 +218,11 @@ def finds_a_person(page: Page) -> None:
     page.keyboard.press("Enter")
     expect(main.get_by_role("listitem")).to_have_text([re.compile("^Access to wiki for greta@example.com")])
     navigation.get_by_role("link", name="My requests").click()
-    expect(main).to_contain_text("Change of image.tag in apps/search.yaml")
+    expect(main).to_contain_text("Rollback of search · v17 → v16")
+    navigation.get_by_role("link", name="Activity").click()
+    rollback = main.get_by_role("listitem").filter(has_text="Rollback of pay · production · v6 → v5")
+    expect(rollback).to_contain_text("INCIDENT-6: v6 does not start")
+    look(page, "activity")
 
 
 def finds_an_id_a_value_and_a_file(page: Page) -> None:
@@ -251,6 +255,15 @@ def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:
     page.evaluate("location.hash = '#/targets/wiki'")
     expect(page.locator("tbody tr")).to_have_text([re.compile("by hand.*commit 1234abcd by finn")])
     look(page, "entry by hand")
+
+
+def sees_the_remove_button_on_a_small_screen(page: Page) -> None:
+    """Between a telephone and a wide screen, the table has the least room."""
+    page.evaluate("location.hash = '#/targets/billing-db'")
+    expect(page.get_by_role("button", name="Remove").first).to_be_visible()
+    for width in (900, 1024):
+        page.set_viewport_size({"width": width, "height": 800})
+        assert page.evaluate(chromium.CUT_OFF) == [], width
 
 
 def reads_problems_in_the_words_of_the_page(page: Page) -> None:
@@ -296,11 +309,14 @@ STEPS = (
 SAMPLE_STEPS = (
     finds_a_person,
     page_deploys.rolls_back_releases_and_holds,
+    page_deploys.promotes_one_service_and_then_several,
+    page_deploys.sees_a_rejected_change_until_it_is_sent_again,
     page_queue.sees_a_batch_and_sends_a_burst,
     page_queue.reads_who_must_act,
     page_deploys.finds_the_trouble_among_300_services,
     finds_an_id_a_value_and_a_file,
     chooses_a_role_and_sees_an_entry_by_hand,
+    sees_the_remove_button_on_a_small_screen,
     reads_problems_in_the_words_of_the_page,
     switches_between_persons,
 )

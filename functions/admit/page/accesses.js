@@ -2,6 +2,7 @@
 
 import { nextPage } from "muster/address.js";
 import { postRequest, read, readSeldom } from "muster/api.js";
+import { behindNotices } from "muster/behind.js";
 import { ago, element, link, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { button, confirmThen, field, textInput } from "muster/forms.js";
 import { isMe, me } from "muster/header.js";
@@ -64,12 +65,13 @@ async function accessRow(access) {
 
 /** @param {URLSearchParams} query */
 export async function myAccessesView(query) {
-  const [{ accesses, next_cursor }, { proposals }] = await Promise.all([
+  const [{ accesses, next_cursor, behind }, { proposals }] = await Promise.all([
     read("accesses", { subject: me.person ?? me.name, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
     read("proposals", { view: "mine", status: "OPEN" }),
   ]);
   const open = proposals.filter((one) => one.action === "grant");
-  return screenOf("My accesses", askButton(), rows(await Promise.all(accesses.map(accessRow)), "Muster knows no access of yours."),
+  return screenOf("My accesses", askButton(), behindNotices(behind),
+    rows(await Promise.all(accesses.map(accessRow)), "Muster knows no access of yours."),
     nextPage("More accesses", next_cursor && { cursor: next_cursor }),
     open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))));
 }

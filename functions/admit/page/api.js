@@ -131,19 +131,32 @@ export async function post(path, body, headers = {}) {
   return (await call(path, options)).json();
 }
 
+/** A new idempotency key. */
+export function newKey() {
+  return `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`;
+}
+
+/**
+ * @param {object} request
+ * @param {string} change its member `change` as a JSON text, because a browser reads the number 1.10 as 1.1
+ * @returns {string} the whole request as JSON
+ */
+export function withChange(request, change) {
+  return `${JSON.stringify(request).slice(0, -1)},"change":${change}}`;
+}
+
 /** The last request that got no clear answer. It keeps its key, so that a second try cannot make a second request. */
 let unanswered = { body: "", key: "" };
 
 /**
  * Sends a request.
  * @param {object} request
- * @param {string} [change] its member `change` as a JSON text, because a browser reads the number 1.10 as 1.1
+ * @param {string} [change] as for `withChange`
  * @returns {Promise<Partial<Pick<Admitted, "operation_id" | "notice"> & Pick<Proposed, "proposal_id">>>}
  */
 export async function postRequest(request, change) {
-  const members = JSON.stringify(request);
-  const body = change ? `${members.slice(0, -1)},"change":${change}}` : members;
-  if (body !== unanswered.body) unanswered = { body, key: `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}` };
+  const body = change ? withChange(request, change) : JSON.stringify(request);
+  if (body !== unanswered.body) unanswered = { body, key: newKey() };
   try {
     const answer = await post("requests", body, { "idempotency-key": unanswered.key });
     unanswered.body = "";

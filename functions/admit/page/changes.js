@@ -2,7 +2,7 @@
 
 import { ago, element, escaped, factList, HIDDEN } from "muster/elements.js";
 
-/** @import { Change, ChangedValue, EntryEdit as Edit, Request } from "muster/answers.js" */
+/** @import { Change, ChangedValue, EntryEdit as Edit } from "muster/answers.js" */
 
 /** A line of the server that describes one new value. A value with a comma is in quotes. */
 const ONE_VALUE = /^(\S+): (\S+) = ([^,"]*|"(?:[^"\\]|\\.)*")$/;
@@ -38,18 +38,6 @@ export function valueList(values) {
   return element("ul", { class: "value-list" }, values.map((value) => element("li", {},
     element("div", { class: "quiet" }, escaped(`${value.path} ${value.key}`, HIDDEN)), element("strong", {}, arrow(value)),
     value.old_since && element("div", { class: "quiet" }, code(String(value.old)), " was merged ", ago(value.old_since), "."))));
-}
-
-/** The file of a change. With several files, no single one stands for it. @param {Request} request */
-export function filesOf({ values = [], subject_id }) {
-  const paths = [...new Set(values.map(({ path }) => path))];
-  return paths.length > 2 ? `${paths[0]} and ${paths.length - 1} more files` : paths.join(" and ") || subject_id;
-}
-
-/** The first new value of a request or a proposal, for a list. @param {ChangedValue[] | undefined} values */
-export function firstArrow(values = []) {
-  const first = values.find((value) => value.new !== null);
-  return first && element("span", {}, arrow(first), values.length > 1 && ", …");
 }
 
 /**

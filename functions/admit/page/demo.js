@@ -1,7 +1,7 @@
 // What only a demo with samples has: a switch between persons, and a burst of deploys.
 
 import { go, shownView } from "muster/address.js";
-import { post, read, ROOT, signedInToken, TOKEN } from "muster/api.js";
+import { newKey, post, read, ROOT, signedInToken, TOKEN } from "muster/api.js";
 import { element } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
 import { fill } from "muster/header.js";
@@ -30,15 +30,16 @@ export function showPersons() {
   document.querySelector("header")?.before(element("aside", { class: "persons buttons", "aria-label": "Demo" }, "View as", buttons));
 }
 
-/** Sends the next version of each service. @param {string} environment @param {string[]} services */
-async function deploy(environment, services) {
-  const values = (await read("values", { search: `apps/${environment}/` })).rows.flatMap((row) => row.values);
+/** Sends the next version of each service. @param {string[]} environments @param {string[]} services */
+async function deploy(environments, services) {
+  const values = (await read("values", { search: "/overlays/" })).rows.flatMap((row) => row.values);
   const requests = services.map((service) => {
-    const path = `apps/${environment}/${service}.yaml`;
-    const present = values.find((value) => value?.path === path && value.key === "image.tag");
-    const version = Number((present?.waiting.at(-1) ?? present)?.value?.match(/\d+/)?.[0] ?? 99) + 1;
-    const edit = { path, at: ["image", "tag"], set: `v${version}${service === BROKEN ? "-broken" : ""}` };
-    return { idempotency_key: `${path}-${Date.now()}`, action: "change", subject_id: `${path}:image.tag`, change: { edits: [edit] } };
+    const paths = environments.map((environment) => `apps/${service}/overlays/${environment}/kustomization.yaml`);
+    const present = values.find((value) => value?.path === paths[0]);
+    const [, major = "1", minor = "0"] = (present?.waiting.at(-1) ?? present)?.value?.match(/^(\d+)\.(\d+)/) ?? [];
+    const version = `${major}.${Number(minor) + 1}.0${service === BROKEN ? "-broken" : ""}`;
+    const edits = paths.map((path) => ({ path, at: ["images", { name: `registry.example.com/${service}` }, "newTag"], set: version }));
+    return { idempotency_key: newKey(), action: "change", subject_id: `${service}-${environments.at(-1)}`, change: { edits } };
   });
   await post("requests/batch", { requests });
 }
@@ -47,10 +48,10 @@ async function sendBurst() {
   if (isSending) return;
   isSending = true;
   try {
-    await deploy("staging", SERVICES);
+    await deploy(["dev", "staging"], SERVICES);
     go(location.hash, `The burst has a broken image of ${BROKEN}. Muster finds it, and merges the other deploys.`);
     await new Promise((done) => setTimeout(done, LATER_MS));
-    await deploy("production", SERVICES.filter((service) => service !== BROKEN));
+    await deploy(["production"], SERVICES.filter((service) => service !== BROKEN));
   } catch (error) {
     fill("#done", problem(error));
   } finally {

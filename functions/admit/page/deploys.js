@@ -1,17 +1,22 @@
 // The view Deploys: services as rows, environments as columns, and what needs attention.
 
 import { nextPage, withQuery } from "muster/address.js";
-import { read } from "muster/api.js";
+import { read, readSeldom } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { code, filesOf, firstArrow } from "muster/changes.js";
+import { ATTENTION_MAX, readUnlanded, unlandedLines } from "muster/attention.js";
+import { behindNotices } from "muster/behind.js";
+import { code } from "muster/changes.js";
 import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
+import { promoteAllButtons, promoteButton } from "muster/promote.js";
+import { quoted } from "muster/proposals.js";
 import { releaseButton, rollbackButton } from "muster/rollback.js";
 import { repositoryOf, withRepository } from "muster/titles.js";
-import { historyAddress, historyView, holdLine, shownValue, valueStates } from "muster/values.js";
+import { historyAddress, historyView, shownValue, valueStates } from "muster/values.js";
 import { state } from "muster/words.js";
 
 /** @import { Environment, PresentValue, Request, ValueRow } from "muster/answers.js" */
+/** @import { Wanted } from "muster/promote.js" */
 
 /** One key of a service. A value without an environment has the name "". @typedef {ValueRow & {cells: Map<string, PresentValue>}} Row */
 /** @typedef {{found: Row[], environments: Environment[]}} Values */
@@ -21,7 +26,6 @@ const READS_MAX = 10;
 const AGAIN_FOR_100_ROWS_MS = 5_000;
 /** More environments do not fit side by side. */
 const COLUMNS_MAX = 6;
-const ATTENTION_MAX = 5;
 
 /** A person has removed the key or its file, and nothing is open for it. @param {PresentValue} value */
 function isDeleted(value) {
@@ -47,7 +51,8 @@ export async function readValues(queries, readsMax) {
         const id = JSON.stringify([row.path, row.key, repositoryOf(row.values.find(Boolean))]);
         const cells = found.get(id)?.cells ?? new Map();
         row.values.forEach((value, at) => value && !isDeleted(value) && cells.set(row.folders[at] ?? "", value));
-        if (cells.size > 0) found.set(id, { ...row, cells });
+        const differs = [...(found.get(id)?.differs ?? []), ...(row.differs ?? [])];
+        if (cells.size > 0) found.set(id, { ...row, cells, differs });
       }
       // Release 0.3.0 names only the folders of each row.
       const folders = page.rows.flatMap((row) => row.folders.map((name, rank) => ({ name, rank, stage: name })));
@@ -80,29 +85,39 @@ function worstOf(row) {
   return Math.max(...[...row.cells.values()].map(troubleOf));
 }
 
-/** The environments of production whose value no staging has. @param {Row} row @param {Environment[]} environments */
-function differing({ cells }, environments) {
-  const known = (/** @type {string} */ stage) => environments.filter((one) => one.stage === stage && cells.get(one.name)?.value);
-  const staged = known("staging").map(({ name }) => cells.get(name)?.value);
-  return known("production").map(({ name }) => name).filter((name) => staged.length > 0 && !staged.includes(cells.get(name)?.value));
+/** Nothing if a change of the cell waits already. @param {Row} row @param {string} to @returns {Wanted | null} */
+function promotionTo({ service, is_version, differs, cells }, to) {
+  const from = differs?.find(({ environment }) => environment === to)?.from;
+  const value = cells.get(to);
+  if (!service || !is_version || !from || !value || value.waiting.length > 0) return null;
+  return { target_key: value.target_key, from, to, services: [service] };
 }
 
-/** @param {PresentValue | undefined} value @param {boolean} differs */
-function cell(value, differs) {
+/** @param {Row} row @param {string} environment */
+function cell(row, environment) {
+  const value = row.cells.get(environment);
   if (!value) return null;
   const name = `${value.value ?? "not shown"}: history of ${withRepository(value.path, value)} ${value.key}`;
+  const from = row.differs?.find((one) => one.environment === environment)?.from;
+  const promotion = promotionTo(row, environment);
   return element("div", { class: `cell ${["", "is-wait", "is-bad"][troubleOf(value)]}` },
     element("a", { href: historyAddress(value), class: "present", "aria-label": name }, shownValue(value)),
-    value.by && element("span", { class: "quiet" }, ago(value.since)), differs && state("differs from staging", "run"),
-    valueStates(value), value.holds.length > 0 && element("div", { class: "buttons" }, state("held", "wait"), releaseButton(value)));
+    value.by && element("span", { class: "quiet" }, ago(value.since)), valueStates(value),
+    from && element("div", { class: "buttons" }, state(`differs from ${from}`, "run"), promotion && promoteButton(promotion)),
+    value.holds.length > 0 && element("div", { class: "buttons" }, state("held", "wait"), releaseButton(value)));
 }
 
-/** @param {Row[]} found @param {string[]} columns @param {Environment[]} environments */
-function valueTable(found, columns, environments) {
+/** The name of the service says enough for such a row. @param {Row} row @param {Row[]} all */
+function isOnlyVersion(row, all) {
+  return row.is_version && !all.some((other) => other !== row && other.is_version && other.service === row.service);
+}
+
+/** @param {Row[]} found @param {string[]} columns */
+function valueTable(found, columns) {
   const lines = found.map((row) => {
-    const differs = differing(row, environments);
-    const title = [element("span", { title: row.path }, nameOf(row)), " ", element("span", { class: "quiet" }, code(row.key))];
-    return [title, ...columns.map((name) => cell(row.cells.get(name), differs.includes(name)))];
+    const key = !isOnlyVersion(row, found) && element("span", { class: "quiet" }, code(row.key));
+    const title = [element("span", { title: `${row.path} ${row.key}` }, nameOf(row)), key && " ", key];
+    return [title, ...columns.map((name) => cell(row, name))];
   });
   const heads = columns.map((name) => name || "Value");
   const made = table(["Service", ...heads], lines, `Values: ${heads.join(", ")}`);
@@ -118,22 +133,25 @@ export function valueTables({ found, environments }) {
   const parts = [];
   for (let from = 0; from < names.length; from += COLUMNS_MAX) {
     const columns = names.slice(from, from + COLUMNS_MAX);
-    parts.push(valueTable(sorted.filter((row) => columns.some((name) => row.cells.has(name))), columns, environments));
+    parts.push(valueTable(sorted.filter((row) => columns.some((name) => row.cells.has(name))), columns));
   }
   const plain = sorted.filter((row) => row.cells.has(""));
-  if (plain.length > 0) parts.push(parts[0] && element("h2", {}, "Without an environment"), valueTable(plain, [""], []));
+  if (plain.length > 0) parts.push(parts[0] && element("h2", {}, "Without an environment"), valueTable(plain, [""]));
   return parts;
 }
 
 /** @param {{row: Row, environment: string, value: PresentValue}} trouble */
 function attentionLine({ row, environment, value }) {
+  const name = [nameOf(row), environment, !row.is_version && row.key].filter(Boolean).join(" · ");
   const failed = value.failed?.at(-1);
+  const hold = value.holds.at(-1);
   const applied = value.apply && failsToApply(value) && applyInWords(value.apply);
-  return element("li", {}, element("strong", {}, link(historyAddress(value), `${nameOf(row)}${environment && ` in ${environment}`}`)),
-    applied && [applied.label, shownValue(value), applied.sentence],
-    failed && element("div", { class: "quiet" }, state("failed", "bad"), " ", link(`#/request/${failed.id}`, failed.value ?? "A change"),
+  return element("li", {}, applied && applied.label, failed && state("failed", "bad"), hold && state("held", "wait"),
+    element("strong", {}, link(historyAddress(value), name)), applied && [shownValue(value), applied.sentence],
+    failed && element("div", { class: "quiet" }, link(`#/request/${failed.id}`, failed.value ?? "A change"),
       ` by ${failed.by} was not merged`, value.value && `, so ${value.value} stays`),
-    holdLine(value), applied && value.may_hold && rollbackButton(value), releaseButton(value));
+    hold && element("span", { class: "quiet" }, `by ${hold.holder}`, hold.reason && [" · ", quoted(hold.reason)]),
+    applied && value.may_hold && rollbackButton(value), releaseButton(value));
 }
 
 /** @param {Row[]} found @param {Request[]} failed a key has no cell before its first value, so these may name more keys */
@@ -143,31 +161,29 @@ function troublesOf(found, failed) {
   const hasCell = (/** @type {Request} */ { operation_id, values = [], partition }) => cells.some(({ value }) => value.failed
     && (value.failed.some(({ id }) => id === operation_id)
       || (value.partition === partition && values.some(({ path, key }) => path === value.path && key === value.key))));
-  return { troubles, others: failed.filter((one) => one.action === "change" && !one.withdraw_requested && !hasCell(one)) };
+  return { troubles, others: failed.filter((one) => one.action === "change" && !hasCell(one)) };
 }
 
-/** @param {ReturnType<typeof troublesOf>} found */
-function attention({ troubles, others }) {
-  const lines = [...troubles.slice(0, ATTENTION_MAX).map(attentionLine), ...others.slice(0, ATTENTION_MAX).map((one) => element("li", {},
-    element("strong", {}, link(`#/request/${one.operation_id}`, filesOf(one))), state("failed", "bad"),
-    element("span", { class: "quiet" }, one.values?.[0]?.key, " ", firstArrow(one.values), " was not merged")))];
-  const all = troubles.length > ATTENTION_MAX && link("#/deploys?only=trouble", `All ${troubles.length + others.length}`);
+/** @param {ReturnType<typeof troublesOf>} found @param {Request[]} rejected */
+function attention({ troubles, others }, rejected) {
+  const lines = [...troubles.slice(0, ATTENTION_MAX).map(attentionLine), ...unlandedLines(others, rejected)];
+  const all = troubles.length > ATTENTION_MAX && link("#/deploys?only=trouble", `All ${troubles.length + others.length + rejected.length}`);
   return lines.length > 0 && panel("Needs attention", all, element("ul", { class: "box problems" }, lines));
 }
 
 /** @param {URLSearchParams} query */
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
-  const [{ found, environments, more }, failed] = await Promise.all([
-    readValues([{ search, cursor }], READS_MAX), search ? null : read("requests", { status: "FAILED", limit: "20" }),
+  const [{ found, environments, more }, { failed, rejected }, { behind }] = await Promise.all([
+    readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(), readSeldom("status", {}),
   ]);
-  const trouble = troublesOf(found, failed?.requests ?? []);
-  const troubleCount = trouble.troubles.length + trouble.others.length;
+  const trouble = troublesOf(found, failed);
+  const troubleCount = trouble.troubles.length + trouble.others.length + rejected.length;
   const choices = [
     { name: null, text: "All", rows: found },
-    { name: "trouble", text: "Failed or held", rows: found.filter((row) => worstOf(row) > 0), count: troubleCount },
+    { name: "trouble", text: "Needs attention", rows: found.filter((row) => worstOf(row) > 0), count: troubleCount },
     { name: "waiting", text: "A change waits", rows: found.filter((row) => [...row.cells.values()].some((one) => one.waiting.length > 0)) },
-    { name: "different", text: "Production differs", rows: found.filter((row) => differing(row, environments).length > 0) },
+    { name: "different", text: "Production differs", rows: found.filter((row) => row.differs?.length) },
   ];
   const chosen = choices.find(({ name }) => name === only) ?? choices[0];
   const filters = choices.filter((one) => one === chosen || (one.count ?? one.rows.length) > 0).map((one) =>
@@ -177,8 +193,10 @@ async function servicesView(query) {
     ? empty("No service fits.")
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
-  const view = screenOf("Deploys", null, element("p", { class: "lead" }, "The version of each service, as Git has it."),
-    (!only || only === "trouble") && attention(trouble),
+  const promotions = chosen.rows.flatMap((row) => [...row.cells.keys()].flatMap((name) => promotionTo(row, name) ?? []));
+  const view = screenOf("Deploys", promoteAllButtons(promotions),
+    element("p", { class: "lead" }, "The version of each service, as Git has it."), behindNotices(behind),
+    (!only || only === "trouble") && attention(trouble, rejected),
     (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),
       searchForm("#/deploys", "Filter", field("Service, file or key", text))),
     more && element("p", { class: "notice" }, `This page and its numbers cover only ${found.length} keys. The filter reads all.`),

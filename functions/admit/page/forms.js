@@ -100,6 +100,20 @@ export function problem(error) {
   return element("p", { class: "notice bad" }, linked(error instanceof Error ? error.message : String(error)));
 }
 
+/** Counts what the user does. */
+let actions = 0;
+for (const name of ["hashchange", "input"]) addEventListener(name, () => actions++);
+addEventListener("keydown", (event) => event.key === "Escape" && actions++);
+
+/**
+ * For a dialog that waits for the server. A late one would take the focus, and a text with Enter would confirm it.
+ * @returns {() => boolean} whether the user has done something else since this call
+ */
+export function watchUser() {
+  const mine = ++actions;
+  return () => mine !== actions || document.querySelector("dialog[open], input:focus") !== null;
+}
+
 /**
  * Asks before an action, and shows the present view again after it.
  * @param {string} title

@@ -1,22 +1,18 @@
 // The lane of one partition: what waits, what runs, what has merged, and who must act.
 
 import { backlogLine } from "muster/apply.js";
-import { filesOf, firstArrow } from "muster/changes.js";
 import { ago, between, duration, element, link, linked, time } from "muster/elements.js";
 import { pauseOrResume } from "muster/orders.js";
-import { quoted } from "muster/proposals.js";
 import { reasonOf } from "muster/reasons.js";
-import { releaseHoldButton } from "muster/rollback.js";
-import { holdLink } from "muster/values.js";
+import { firstLine, pathsOf } from "muster/titles.js";
 import { capitalized, counted, forgeWords, mergeRequestLink, sentence, state, stepInWords } from "muster/words.js";
 
-/** @import { ActiveBatch, Hold, Lane, MergeRequest, Partition, Request, RequestGroup } from "muster/answers.js" */
+/** @import { ActiveBatch, Lane, MergeRequest, Partition, Request, RequestGroup } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
 
 /** Who paused, for a caller who may read neither the name nor the reason. */
 const HIDDEN_OPERATOR = "an operator";
 const LINES_MAX = 7;
-const PROBLEMS_MAX = 3;
 /** For this time, a merged batch shows its members. */
 const FRESH_MS = 86_400_000;
 
@@ -40,7 +36,10 @@ function stateOf(partition, lane) {
 /** @param {Request} request */
 function requestLine(request) {
   const address = `#/request/${request.operation_id}`;
-  if (request.action === "change") return [link(address, filesOf(request)), " ", firstArrow(request.values)];
+  if (request.action === "change") {
+    const { name, change } = firstLine(request);
+    return [link(address, name, pathsOf(request)), " ", element("span", {}, request.is_rollback && "rollback ", change)];
+  }
   const effect = `${request.action === "grant" ? "gets" : "loses"} access to ${request.target_key}`;
   return [link(address, request.subject_id), " ", element("span", {}, effect)];
 }
@@ -142,30 +141,16 @@ function stops({ paused, frozen, active_batch: batch, revokes, target_branch }, 
   ];
 }
 
-/** @param {Hold[]} holds @param {Request[]} failed */
-function problems(holds, failed) {
-  const line = (/** @type {(Part | Part[])[]} */ ...parts) => element("li", {}, ...parts);
-  const quiet = (/** @type {(Part | Part[])[]} */ ...parts) => element("span", { class: "quiet" }, ...parts);
-  return holds.length + failed.length > 0 && element("ul", { class: "problems", "aria-label": "Failed requests and holds" },
-    failed.slice(0, PROBLEMS_MAX).map((one) =>
-      line(state("failed", "bad"), requestLine(one), quiet(`not merged · sent by ${one.requester ?? one.requested_by}`))),
-    failed.length > PROBLEMS_MAX && line(link("#/find?status=FAILED", "All failed requests")),
-    holds.map((hold) => line(state("held", "wait"), holdLink(hold), quiet(`by ${hold.holder}`, hold.reason && [" · ", quoted(hold.reason)]),
-      releaseHoldButton(hold, holds))));
-}
-
 /**
  * @param {Partition} partition
  * @param {Lane | undefined} given a closed partition has none, nor has a server of release 0.3.0
- * @param {Hold[]} holds
- * @param {Request[]} failed
  */
-export function laneOf(partition, given, holds, failed) {
+export function laneOf(partition, given) {
   const key = partition.partition;
   const lane = given ?? { partition: key, waiting: { count: partition.waiting, requests: [] }, running: null, search: null, merged: [] };
   return element("article", { class: "card lane", "aria-label": key },
     element("div", { class: "buttons" }, element("h2", {}, link(`#/partition/${key}`, key)), stateOf(partition, lane),
       element("span", { class: "quiet" }, `${partition.project}, branch ${partition.target_branch}`), pauseOrResume(partition)),
     stops(partition, lane.running?.note), lane.search && searchOf(lane.search), stages(partition, lane),
-    partition.not_applied && backlogLine(partition.not_applied), problems(holds, failed));
+    partition.not_applied && backlogLine(partition.not_applied));
 }

@@ -8,6 +8,7 @@ import { showPersons } from "muster/demo.js";
 import { deploysView } from "muster/deploys.js";
 import { element, link, screenOf } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
+import { handEditsView } from "muster/hand_edits.js";
 import { fill, me, seesAll, setInboxCount, setMe, showHeader, SIGNED_OUT } from "muster/header.js";
 import { inboxView } from "muster/inbox.js";
 import { myRequestsView } from "muster/my_requests.js";
@@ -69,6 +70,7 @@ async function view() {
   if (kind === "partition") return partitionView(id);
   if (kind === "batch") return batchView(id);
   if (kind === "request") return requestView(id);
+  if (kind === "edits") return handEditsView();
   if (kind === "find") return findView(query);
   return queueView();
 }

@@ -2,7 +2,6 @@
 
 import { nextPage } from "muster/address.js";
 import { read, readOrOlder } from "muster/api.js";
-import { firstArrow } from "muster/changes.js";
 import { ago, link, row, rows, screenOf } from "muster/elements.js";
 import { me, seesAll } from "muster/header.js";
 import { askButton } from "muster/offers.js";
@@ -28,7 +27,7 @@ function proposalRow(proposal) {
 function requestRow(request) {
   const approvers = request.approvers?.join(", ");
   return row(link(`#/request/${request.operation_id}`, ownTitle(request)), [
-    firstArrow(request.values), ago(request.created_at), request.requested_by === "muster:expiry" && "its time was over",
+    ago(request.created_at), request.requested_by === "muster:expiry" && "its time was over",
     approvers && `approved by ${approvers}`, mergeRequestLink(request.merge_request), request.status !== "MERGED" && reasonOf(request),
   ], requestState(request), withdrawRequest(request));
 }

@@ -3,6 +3,7 @@
 import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
 import { read, readSeldom } from "muster/api.js";
+import { behindNotices } from "muster/behind.js";
 import { element, link, panel, row, rows, screenOf } from "muster/elements.js";
 import { isMe, me, seesAll } from "muster/header.js";
 import { inboxRow } from "muster/proposals.js";
@@ -35,14 +36,14 @@ export async function personView(person, query) {
   const seesWhole = seesAll() || isMe(person);
   // Only a search finds the requests for all targets of an owner.
   const filter = { subject: person, search: !seesWhole && me.is_owner ? person : null };
-  const [{ accesses, next_cursor }, { proposals }, found] = await Promise.all([
+  const [{ accesses, next_cursor, behind }, { proposals }, found] = await Promise.all([
     read("accesses", { subject: person, limit: String(ACCESSES_A_PAGE), cursor: query.get("cursor") }),
     read("proposals", { status: "OPEN", limit: "100" }),
     findRequests({ ...filter, adopted: "false" }),
   ]);
   const open = proposals.filter((one) => one.subject_id.toLowerCase() === person.toLowerCase());
   const hasMore = found.next_cursor !== null || found.requests.length > REQUESTS_SHOWN;
-  return screenOf(person, null,
+  return screenOf(person, null, behindNotices(behind),
     !seesWhole && element("p", { class: "quiet" }, "You see only what you have requested, and what concerns the targets that you own."),
     open.length > 0 && panel("Waiting for approval", null, rows(open.map(inboxRow))),
     element("div", { class: "columns" },

@@ -2,7 +2,7 @@
 
 import { go, nextPage } from "muster/address.js";
 import { post, read, Refusal } from "muster/api.js";
-import { changeList, firstArrow, ownChanges, valueList, wholeChange } from "muster/changes.js";
+import { changeList, ownChanges, valueList, wholeChange } from "muster/changes.js";
 import { ago, element, factList, link, linked, panel, row, rows, screenOf, time } from "muster/elements.js";
 import { commentInput, confirmThen, field, writingForm } from "muster/forms.js";
 import { includesMe, isMe, seesAll } from "muster/header.js";
@@ -24,7 +24,7 @@ function askedEnd(proposal) {
 
 /** Such as "as reader for 8 hours". @param {Proposal} proposal */
 export function askedTerms(proposal) {
-  if (proposal.values) return firstArrow(proposal.values);
+  if (proposal.summary) return "";
   if (proposal.action !== "grant") return proposal.changes.length === 1 ? proposal.changes[0].replace(/^\S+: \S+ = /, "to ") : "";
   const role = attributesInWords(proposal.attributes);
   return `${role && `as ${role} `}${askedEnd(proposal)}${proposal.shortens ? ", which shortens the access" : ""}`;

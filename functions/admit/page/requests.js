@@ -2,9 +2,10 @@
 
 import { read } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { arrow, changeFacts, changeList, code, firstArrow, ownChanges, valueList } from "muster/changes.js";
+import { arrow, changeFacts, changeList, code, ownChanges, valueList } from "muster/changes.js";
 import { ago, between, duration, element, factList, link, linked, outside, panel, row, rows, screenOf, table,
   time } from "muster/elements.js";
+import { quoted } from "muster/proposals.js";
 import { nextStep, reasonOf, waitingNotice } from "muster/reasons.js";
 import { releaseHoldButton, undoButton } from "muster/rollback.js";
 import { personLink, repositoryOf, requestLink, targetLink, titleOf } from "muster/titles.js";
@@ -15,6 +16,9 @@ import { ACCESS_NOW, attributesInWords, BATCH_STATES, breakGlass, capitalized, c
 
 /** @import { Batch, Member, Request } from "muster/answers.js" */
 /** @import { Part } from "muster/elements.js" */
+
+/** The server lists this many values of a change. */
+const VALUES_MAX = 20;
 
 /** @param {Batch[]} batches */
 export function batchTable(batches) {
@@ -40,8 +44,8 @@ export function requestState(request) {
 export function requestRow(request) {
   const requester = request.requester ?? request.requested_by;
   return row(requestLink(request), [
-    firstArrow(request.values), ago(request.created_at), requester === "muster:expiry" ? "its time was over" : `by ${requester}`,
-    mergeRequestLink(request.merge_request) ?? successorLink(request),
+    ago(request.created_at), requester === "muster:expiry" ? "its time was over" : `by ${requester}`,
+    mergeRequestLink(request.merge_request) ?? successorLink(request), request.reason && quoted(request.reason),
     request.status !== "MERGED" && !request.superseded_by && reasonOf(request),
   ], requestState(request));
 }
@@ -106,7 +110,8 @@ function factsAndMoments(facts, moments) {
 /** @param {Request} request @returns {[string, Part | Part[]][]} */
 function valueFacts({ values = [], changes = [], status, target_key }) {
   if (values.length === 0) return changeFacts(changes);
-  if (values.length > 1) return [["Values", valueList(values)], ["Changes", changeList(changes)]];
+  const isListed = values.length < VALUES_MAX && values.every((value) => value.new !== null);
+  if (values.length > 1) return [["Values", valueList(values)], ["Changes", isListed ? null : changeList(changes)]];
   const [value] = values;
   return [
     ["File", status === "MERGED" ? link(historyAddress({ ...value, target_key }), value.path) : value.path],

@@ -1,10 +1,11 @@
-// Rolling a value back, holding it, and releasing it.
+// Rolling a value back, holding it, and ending its hold.
 
 import { Refusal, call, post, postRequest, read, readSeldom } from "muster/api.js";
 import { valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
-import { button, confirmThen, field, problem, showDialog, textInput } from "muster/forms.js";
+import { button, confirmThen, field, problem, showDialog, textInput, watchUser } from "muster/forms.js";
 import { fill } from "muster/header.js";
+import { approversInWords } from "muster/words.js";
 
 /** @import { HistoryEntry, Hold, PresentValue, Request } from "muster/answers.js" */
 /** @import { Reading } from "muster/problems.js" */
@@ -17,11 +18,6 @@ const UNDO_HELD = "Undo the held change";
 const READINGS = {
   undo_commit: "It was a mistake: undo it", go_further: "It was a rollback: go further", keep: "It was a rollback: hold it",
 };
-
-/** Counts what the user does. A late dialog would take the focus, and a text with Enter would confirm it. */
-let actions = 0;
-for (const name of ["hashchange", "input"]) addEventListener(name, () => actions++);
-addEventListener("keydown", (event) => event.key === "Escape" && actions++);
 
 /** @param {PresentValue} value */
 function nameOf({ path, key }) {
@@ -76,8 +72,7 @@ function chooseReading(readings, query) {
  * @param {Record<string, string>} query of `GET /values/rollback`
  */
 async function confirmPlan(wanted, query) {
-  const mine = ++actions;
-  const isLate = () => mine !== actions || document.querySelector("dialog[open], input:focus") !== null;
+  const isLate = watchUser();
   let plan;
   let isChecked = false;
   try {
@@ -90,15 +85,16 @@ async function confirmPlan(wanted, query) {
     return fill("#done", problem(error));
   }
   if (isLate()) return;
-  const { values, subject_id, target_key, change, passed_over = [] } = plan;
+  const { values, subject_id, target_key, change, approval, passed_over = [] } = plan;
   const notes = passed_over.map((one) => `This passes over ${one.key} ${one.new ?? "(not shown)"}, which failed to apply.`);
   const verb = plan.undoes_rollback ? UNDO : wanted;
   if (verb === UNDO) notes.push("This brings back the value that a rollback has taken away.");
   if (!isChecked) notes.push("Muster could not check whether the target branch still has these values.");
   const shown = [valueList(values), ...notes.map((note) => element("p", { class: "notice" }, note))];
   const reason = textInput("reason", "", { required: "", maxlength: "1000" });
-  const effect = element("p", {}, "If this change needs an approval, nothing is held before it is approved. ",
-    "Its hold puts it first in the queue, and stops other changes of these keys until it is released.");
+  const effect = element("p", {}, approval && `${approversInWords(approval.needed, approval.approvers)} `,
+    Boolean(approval?.needed) && "Nothing is held until then. ",
+    "The change goes first in the queue. Other changes of these keys stop until somebody ends the hold.");
   confirmThen(`${verb}?`, [...shown, effect, field("Reason", reason, "(jobs that the hold stops show it)")], verb, async () => {
     const request = { action: "change", subject_id, target_key, hold: true, sequence_of_place: true, reason: reason.value.trim() };
     // A deploy may have merged while the dialog was open.
@@ -164,18 +160,18 @@ export function releaseHoldButton(hold, all) {
  * @param {string[]} others what they also hold
  */
 function releasing(name, { path, partition }, ids, others) {
-  return button("Release hold…", { "aria-label": `Release hold: ${name}` }, () => {
+  return button("End the hold…", { "aria-label": `End the hold: ${name}` }, () => {
     const reason = textInput("reason", "", { maxlength: "1000" });
-    confirmThen("Release?", [
+    confirmThen("End the hold?", [
       element("p", {}, `Jobs can then change ${name} again. Those that the hold has stopped do not run again by themselves.`),
-      others.length > 0 && element("p", { class: "notice" }, `This also releases ${others.join(", ")}.`),
+      others.length > 0 && element("p", { class: "notice" }, `This also ends the hold of ${others.join(", ")}.`),
       field("Reason", reason, "(optional; for the audit)"),
-    ], "Release", async () => {
+    ], "End the hold", async () => {
       const query = new URLSearchParams({ reason: reason.value.trim() });
       for (const id of ids) await call(`holds/${id}?${query}`, { method: "DELETE" });
       const left = (await read("holds")).holds.filter((one) => one.path === path && one.partition === partition);
       const stay = left.map((one) => ` Another hold stays: ${one.holder} holds ${one.keys.join(", ") || "the file"}.`);
-      return `This hold of ${name} is released.${stay.join("")}`;
+      return `This hold of ${name} has ended.${stay.join("")}`;
     });
   });
 }

@@ -3,6 +3,7 @@
 import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
 import { call, KEPT_MS, read, readOrOlder } from "muster/api.js";
+import { behindNotices } from "muster/behind.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
 import { fill, isMe, seesAll } from "muster/header.js";
@@ -105,7 +106,7 @@ export function reasons(access) {
  * @param {URLSearchParams} query
  */
 export async function holdersView(target, query) {
-  const [{ accesses, next_cursor }, { offers: [offer] }] = await Promise.all([
+  const [{ accesses, next_cursor, behind }, { offers: [offer] }] = await Promise.all([
     read("accesses", { target, limit: "100", cursor: query.get("cursor") }),
     readOrOlder("offers", { target, view: "review" }, { target }),
   ]);
@@ -117,6 +118,7 @@ export async function holdersView(target, query) {
     mayRemove(access) && revokeButton(access),
   ]);
   return screenOf(withRepository(`Who has ${target}`, offer), lines.length > 0 && csvButton(target),
+    behindNotices(behind?.filter(({ partition }) => !offer || partition === offer.partition)),
     offer?.access_count !== undefined
       && element("p", { class: "quiet" }, counted(offer.access_count, "person"), " · ", ownersInWords(offer)),
     !seesAll() && !offer?.is_owner && element("p", { class: "notice" },

@@ -1,11 +1,17 @@
 // What a request or a proposal asks for, in one line.
 
 import { readSeldom } from "muster/api.js";
-import { link } from "muster/elements.js";
+import { escaped, HIDDEN, link } from "muster/elements.js";
 
-/** @import { RepositoryPart, Request } from "muster/answers.js" */
+/** @import { RepositoryPart, Request, SummaryLine } from "muster/answers.js" */
 
-/** Who gets or loses access to what. @typedef {Pick<Request, "action" | "subject_id" | "target_key"> & {partition?: string}} Intent */
+/**
+ * What a request, a proposal or a member of a batch asks for.
+ * @typedef {Pick<Request, "action" | "subject_id" | "target_key" | "summary" | "values" | "is_rollback"> & {partition?: string}} Intent
+ */
+
+/** A commit's id or a digest. The request's own view has all digits. */
+const HASH = /([0-9a-f]{12})[0-9a-f]{20,}/g;
 
 /** @type {RepositoryPart[]} */
 let parts = [];
@@ -36,13 +42,35 @@ export function isNoTarget(target) {
 }
 
 /**
- * `muster set` names a change `FILE:KEY`.
- * @param {Intent} change
+ * For a change whose values Muster does not know.
+ * @param {string} subject `muster set` writes `FILE:KEY`, and ends a long one with a hash
  */
-function changeTitle({ subject_id, target_key }) {
-  const [, file, keys] = subject_id.match(/^([^:]+):([^:]+)$/) ?? [];
-  const changed = file && keys ? `${keys.replaceAll(",", ", ")} in ${file}` : subject_id;
-  return `Change of ${changed}${isNoTarget(target_key) ? "" : ` (${target_key})`}`;
+function subjectInWords(subject) {
+  const [, file, keys] = subject.match(/^([^:]+):([^:~]+)$/) ?? [];
+  return file && keys ? `${keys.replaceAll(",", ", ")} in ${file}` : subject.replace(/~[0-9a-f]{12}$/, "…");
+}
+
+/**
+ * The first line of the server's summary. A change without one has only a name.
+ * @param {Intent} one
+ * @returns {SummaryLine}
+ */
+export function firstLine({ summary: [first, ...others] = [], subject_id, target_key }) {
+  const target = isNoTarget(target_key) ? "" : ` (${target_key})`;
+  if (!first) return { name: `Change of ${subjectInWords(subject_id)}${target}`, change: "" };
+  const more = others.length > 0 ? `, and ${others.length} more` : "";
+  return { name: escaped(first.name, HIDDEN) + target, change: escaped(first.change.replace(HASH, "$1…"), HIDDEN) + more };
+}
+
+/** @param {Intent} one */
+function changeTitle(one) {
+  const { name, change } = firstLine(one);
+  return `${one.is_rollback ? "Rollback of " : ""}${name}${change && ` · ${change}`}`;
+}
+
+/** The attribute that shows the files and keys of a change under the mouse. @param {Intent} one @returns {Record<string, string>} */
+export function pathsOf({ values }) {
+  return values ? { title: values.map(({ path, key }) => `${path} ${key}`).join("\n") } : {};
 }
 
 /**
@@ -58,7 +86,7 @@ export function titleOf(one, isPersonKnown = false) {
 
 /** @param {Intent & {operation_id: string}} request */
 export function requestLink(request) {
-  return link(`#/request/${request.operation_id}`, titleOf(request));
+  return link(`#/request/${request.operation_id}`, titleOf(request), pathsOf(request));
 }
 
 /** @param {string} person */

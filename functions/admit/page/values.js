@@ -17,8 +17,9 @@ export function historyAddress({ path, key, target_key }) {
 }
 
 /** A hold that has not merged may have no history yet, so the link leads to its request. @param {Hold} hold */
-export function holdLink({ keys, path, operation_id }) {
-  return link(`#/request/${operation_id}`, keys.length > 0 ? `${keys.join(", ")} in ${path}` : path);
+export function holdLink(hold) {
+  const place = hold.keys.length > 0 ? `${hold.keys.join(", ")} in ${hold.path}` : hold.path;
+  return link(`#/request/${hold.operation_id}`, withRepository(hold.name ?? place, hold), { title: place });
 }
 
 /** @param {string} id */
@@ -34,7 +35,7 @@ function changeLine(one, label) {
 }
 
 /** @param {PresentValue} value */
-export function holdLine(value) {
+function holdLine(value) {
   const hold = value.holds.at(-1);
   return hold
     && element("div", { class: "quiet" }, state("held", "wait"), ` by ${hold.holder}`, hold.reason && [": ", linked(hold.reason)]);
@@ -96,7 +97,7 @@ function historyRow(entry, present, changes) {
   return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
     ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
     entry.merge_sha && shortCommit(entry.merge_sha), linked(entry.reason),
-  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state("with a hold", "none"), back);
+  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state(isRollback(entry, changes) ? "rollback" : "with a hold", "none"), back);
 }
 
 /** @param {URLSearchParams} query */

@@ -27,8 +27,9 @@ macro_rules! modules {
 
 /// Name and text of each module. Other modules import it as `muster/NAME.js`.
 const MODULES: &[(&str, &str)] = &modules!(
-    accesses address api apply ask changes charts demo deploys elements forms header inbox lanes main my_requests offers orders persons
-    problems proposals queue reasons requests reviews rollback search session sign_in tabs targets titles values withdraw words
+    accesses address api apply ask attention behind changes charts demo deploys elements forms hand_edits header inbox lanes main
+    my_requests offers orders persons problems promote proposals queue reasons requests reviews rollback search session sign_in tabs
+    targets titles values withdraw words
 );
 
 static PAGE: LazyLock<String> = LazyLock::new(|| {

@@ -144,6 +144,19 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_c
     let rows: Vec<Value> = pay["changes"].as_array().expect("a list").iter().map(row).collect();
     assert_eq!(json!(rows), json!([["v6", "v5", "olga@example.com", "APPLIED"], ["v5", "v6", "ann@example.com", "REPLACED"]]), "{pay:#}");
 
+    let mut rollbacks: Vec<&Value> = requests.iter().filter(|one| one["is_rollback"] == true).map(|one| &one["summary"][0]).collect();
+    rollbacks.sort_by_key(|line| line["name"].as_str());
+    assert_eq!(json!(rollbacks), json!([{ "name": "pay · production", "change": "v6 → v5" }, { "name": "search", "change": "v17 → v16" }]));
+
+    let media = requests.iter().find(|one| one["subject_id"] == "media-staging").expect("a deploy of media");
+    let batch = demo.get("ann", &format!("batches/{}", media["batch_id"].as_str().expect("a batch"))).await;
+    let member = batch["members"].as_array().into_iter().flatten().find(|one| one["subject_id"] == "media-staging");
+    let summary = json!([{ "name": "media · dev, staging", "change": "1.4.0 → 1.5.0" }]);
+    assert_eq!([&media["summary"], &member.expect("a member")["summary"]], [&summary, &summary]);
+    let plan = demo.get("olga", "values/rollback?path=apps/production/cart.yaml").await;
+    assert_eq!(plan["approval"], json!({ "needed": 0, "approvers": [] }), "{plan:#}");
+    assert_eq!(demo.get("ann", "values/rollback?path=apps/production/cart.yaml").await["approval"], Value::Null, "no rule lets her hold");
+
     let cart = &demo.get("ann", "values?search=cart").await["rows"][0];
     let values = [&cart["folders"], &cart["values"][0]["value"], &cart["values"][1]["value"]];
     assert_eq!(json!(values), json!([["staging", "production"], "v13", "v12"]), "{cart:#}");

@@ -145,7 +145,8 @@ pub fn check(path: &str, content: &[u8]) -> Result<()> {
         _ => Vec::new(),
     };
     anyhow::ensure!(!documents.iter().any(has_forbidden_role), "the role {FORBIDDEN_ROLE} is forbidden");
-    for tag in documents.iter().filter_map(|document| document["image"]["tag"].as_str()) {
+    for tag in documents.iter().flat_map(|document| [&document["image"]["tag"], &document["images"][0]["newTag"]]).filter_map(Value::as_str)
+    {
         anyhow::ensure!(!tag.ends_with("-broken"), "the image {tag} does not start");
     }
     Ok(())

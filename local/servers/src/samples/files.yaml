@@ -119,22 +119,6 @@ apps/production/pay.yaml: |
     repository: registry.example.com/pay
     tag: v5
 
-apps/staging/media.yaml: |
-  image:
-    tag: v20
-
-apps/production/media.yaml: |
-  image:
-    tag: v19
-
-apps/staging/orders.yaml: |
-  image:
-    tag: v72
-
-apps/production/orders.yaml: |
-  image:
-    tag: v72
-
 apps/reports.yaml: |
   image:
     repository: registry.example.com/reports
@@ -153,53 +137,124 @@ apps/shop.yaml: |
     tag: v40  # set by the deploy job
   replicas: 2
 
+# These services use Kustomize.
+apps/media/overlays/dev/kustomization.yaml: |
+  images:
+    - name: registry.example.com/media
+      newTag: 1.4.0
+
+apps/media/overlays/staging/kustomization.yaml: |
+  images:
+    - name: registry.example.com/media
+      newTag: 1.4.0
+
+apps/media/overlays/production/kustomization.yaml: |
+  images:
+    - name: registry.example.com/media
+      newTag: 1.3.2
+
+apps/orders/overlays/dev/kustomization.yaml: |
+  images:
+    - name: registry.example.com/orders
+      newTag: 7.2.0
+
+apps/orders/overlays/staging/kustomization.yaml: |
+  images:
+    - name: registry.example.com/orders
+      newTag: 7.2.0
+
+apps/orders/overlays/production/kustomization.yaml: |
+  images:
+    - name: registry.example.com/orders
+      newTag: 7.2.0
+
 # The burst of the page (`functions/admit/page/demo.js`) changes these services.
-apps/staging/accounts.yaml: |
+apps/accounts/overlays/dev/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v23
+  images:
+    - name: registry.example.com/accounts
+      newTag: 2.3.0
 
-apps/production/accounts.yaml: |
+apps/accounts/overlays/staging/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v23
+  images:
+    - name: registry.example.com/accounts
+      newTag: 2.3.0
 
-apps/staging/catalog.yaml: |
+apps/accounts/overlays/production/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v57
+  images:
+    - name: registry.example.com/accounts
+      newTag: 2.3.0
 
-apps/production/catalog.yaml: |
+apps/catalog/overlays/dev/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v57
+  images:
+    - name: registry.example.com/catalog
+      newTag: 5.7.0
 
-apps/staging/checkout.yaml: |
+apps/catalog/overlays/staging/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v31
+  images:
+    - name: registry.example.com/catalog
+      newTag: 5.7.0
 
-apps/production/checkout.yaml: |
+apps/catalog/overlays/production/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v31
+  images:
+    - name: registry.example.com/catalog
+      newTag: 5.7.0
 
-apps/staging/gateway.yaml: |
+apps/checkout/overlays/dev/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v8
+  images:
+    - name: registry.example.com/checkout
+      newTag: 3.1.0
 
-apps/production/gateway.yaml: |
+apps/checkout/overlays/staging/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v8
+  images:
+    - name: registry.example.com/checkout
+      newTag: 3.1.0
 
-apps/staging/shipping.yaml: |
+apps/checkout/overlays/production/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v14
+  images:
+    - name: registry.example.com/checkout
+      newTag: 3.1.0
 
-apps/production/shipping.yaml: |
+apps/gateway/overlays/dev/kustomization.yaml: |
   # Its tests take five seconds.
-  image:
-    tag: v14
+  images:
+    - name: registry.example.com/gateway
+      newTag: 0.8.0
+
+apps/gateway/overlays/staging/kustomization.yaml: |
+  # Its tests take five seconds.
+  images:
+    - name: registry.example.com/gateway
+      newTag: 0.8.0
+
+apps/gateway/overlays/production/kustomization.yaml: |
+  # Its tests take five seconds.
+  images:
+    - name: registry.example.com/gateway
+      newTag: 0.8.0
+
+apps/shipping/overlays/dev/kustomization.yaml: |
+  # Its tests take five seconds.
+  images:
+    - name: registry.example.com/shipping
+      newTag: 1.14.0
+
+apps/shipping/overlays/staging/kustomization.yaml: |
+  # Its tests take five seconds.
+  images:
+    - name: registry.example.com/shipping
+      newTag: 1.14.0
+
+apps/shipping/overlays/production/kustomization.yaml: |
+  # Its tests take five seconds.
+  images:
+    - name: registry.example.com/shipping
+      newTag: 1.14.0

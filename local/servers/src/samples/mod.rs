@@ -31,6 +31,8 @@ struct Step {
     by: String,
     path: String,
     bodies: Vec<Value>,
+    /// Each body gets the subject and the change that Muster plans for a rollback of this file.
+    rolls_back: Option<String>,
     approved_by: Option<String>,
     /// Each call waits until the requests of the caller have ended.
     #[serde(default)]
@@ -51,7 +53,13 @@ impl Story {
         let http = reqwest::Client::builder().no_proxy().build()?;
         for step in &self.steps {
             for body in &step.bodies {
-                let post = http.post(format!("{api}/{}", step.path)).header("idempotency-key", secret()).json(body);
+                let mut body = body.clone();
+                if let Some(path) = &step.rolls_back {
+                    let plan = send(http.get(format!("{api}/values/rollback?path={path}")), &step.by).await?;
+                    body["subject_id"] = plan["subject_id"].clone();
+                    body["change"] = serde_json::from_str(plan["change"].as_str().context("the plan has no change")?)?;
+                }
+                let post = http.post(format!("{api}/{}", step.path)).header("idempotency-key", secret()).json(&body);
                 let answer = send(post, &step.by).await.with_context(|| format!("cannot send {body}"))?;
                 if step.waits_for_merges {
                     let ended = tokio::time::timeout(MERGES_TAKE_MAX, until_ended(&http, api, &step.by)).await;

@@ -70,17 +70,13 @@ steps:
           - {idempotency_key: staging-mail-4, action: change, subject_id: "apps/staging/mail.yaml:image.tag", sequence: 4, sequence_of_place: true,
              reason: Send reminders, change: {edits: [{path: apps/staging/mail.yaml, at: [image, tag], set: v4}]}}
 
-  # The request that `muster rollback` sends.
   - by: olga@example.com
     path: requests
     waits_for_merges: true
     released_because: v5 runs again
+    rolls_back: apps/production/pay.yaml
     bodies:
-      - action: change
-        subject_id: apps/production/pay.yaml:image.tag
-        change: {edits: [{path: apps/production/pay.yaml, at: [image, tag], set: v5, was: v6}]}
-        hold: true
-        reason: "INCIDENT-6: v6 does not start"
+      - {action: change, hold: true, reason: "INCIDENT-6: v6 does not start"}
 
   - by: olga@example.com
     path: ops
@@ -119,25 +115,40 @@ steps:
 
   - by: olga@example.com
     path: requests
+    rolls_back: apps/search.yaml
     bodies:
-      - action: change
-        subject_id: apps/search.yaml:image.tag
-        change: {edits: [{path: apps/search.yaml, at: [image, tag], set: v16}]}
-        hold: true
-        reason: "INCIDENT-7: v17 finds nothing"
+      - {action: change, hold: true, reason: "INCIDENT-7: v17 finds nothing"}
 
   - by: ann@example.com
     path: requests
     bodies:
       # The page opens with the batch of these deploys.
-      - {action: change, subject_id: "apps/staging/media.yaml:image.tag",
-         change: {edits: [{path: apps/staging/media.yaml, at: [image, tag], set: v21}]}}
-      - {action: change, subject_id: "apps/production/media.yaml:image.tag",
-         change: {edits: [{path: apps/production/media.yaml, at: [image, tag], set: v20}]}}
-      - {action: change, subject_id: "apps/staging/orders.yaml:image.tag",
-         change: {edits: [{path: apps/staging/orders.yaml, at: [image, tag], set: v73}]}}
-      - {action: change, subject_id: "apps/production/orders.yaml:image.tag",
-         change: {edits: [{path: apps/production/orders.yaml, at: [image, tag], set: v73}]}}
+      - action: change
+        subject_id: media-staging
+        reason: Accept larger videos
+        change:
+          edits:
+            - {path: apps/media/overlays/dev/kustomization.yaml, at: [images, {name: registry.example.com/media}, newTag], set: 1.5.0}
+            - {path: apps/media/overlays/staging/kustomization.yaml, at: [images, {name: registry.example.com/media}, newTag], set: 1.5.0}
+      - action: change
+        subject_id: media-production
+        reason: Crop pictures
+        change:
+          edits:
+            - {path: apps/media/overlays/production/kustomization.yaml, at: [images, {name: registry.example.com/media}, newTag], set: 1.4.0}
+      - action: change
+        subject_id: orders-staging
+        reason: Cancel single items
+        change:
+          edits:
+            - {path: apps/orders/overlays/dev/kustomization.yaml, at: [images, {name: registry.example.com/orders}, newTag], set: 7.3.0}
+            - {path: apps/orders/overlays/staging/kustomization.yaml, at: [images, {name: registry.example.com/orders}, newTag], set: 7.3.0}
+      - action: change
+        subject_id: orders-production
+        reason: Round the tax correctly
+        change:
+          edits:
+            - {path: apps/orders/overlays/production/kustomization.yaml, at: [images, {name: registry.example.com/orders}, newTag], set: 7.2.1}
       # The CI refuses this one.
       - action: change
         subject_id: apps/reports.yaml:database.role

@@ -1,0 +1,50 @@
+// Requests that have not landed, for "Needs attention" in Queue and Deploys.
+
+import { read } from "muster/api.js";
+import { ago, element, link } from "muster/elements.js";
+import { reasonOf } from "muster/reasons.js";
+import { requestLink } from "muster/titles.js";
+import { label, REQUEST_STATES } from "muster/words.js";
+
+/** @import { Request } from "muster/answers.js" */
+
+/** Lines of each kind. */
+export const ATTENTION_MAX = 5;
+/** Nobody can close a rejected change, so it is shown for this time. */
+const REJECTED_FOR_MS = 86_400_000;
+
+/** The recent rejected changes that nobody has sent again. */
+async function readRejected() {
+  const { requests } = await read("requests", { status: "REJECTED", limit: "20" });
+  const since = Date.now() - REJECTED_FOR_MS;
+  const isRecent = (/** @type {Request} */ request) => Date.parse(request.settled_at ?? request.created_at) > since;
+  const recent = requests.filter((request) => request.action === "change" && isRecent(request));
+
+  const isSame = (/** @type {Request} */ a, /** @type {Request} */ b) => a.subject_id === b.subject_id && a.target_key === b.target_key;
+  const newest = recent.filter((request) => recent.find((other) => isSame(request, other)) === request).slice(0, ATTENTION_MAX);
+
+  const last = await Promise.all(newest.map((request) =>
+    read("requests", { subject: request.subject_id, target: request.target_key, limit: "1" })));
+  return newest.filter((request, at) => last[at].requests[0]?.operation_id === request.operation_id);
+}
+
+export async function readUnlanded() {
+  const [{ requests }, rejected] = await Promise.all([read("requests", { status: "FAILED", limit: "20" }), readRejected()]);
+  return { failed: requests.filter((request) => !request.withdraw_requested), rejected };
+}
+
+/** @param {Request} request */
+function unlandedLine(request) {
+  return element("li", {}, label(REQUEST_STATES, request.status), element("strong", {}, requestLink(request)),
+    element("span", { class: "quiet" }, `sent by ${request.requester ?? request.requested_by} `, ago(request.created_at),
+      request.status === "REJECTED" && [" · ", reasonOf(request)]));
+}
+
+/** @param {Request[]} failed @param {Request[]} rejected */
+export function unlandedLines(failed, rejected) {
+  return [
+    ...failed.slice(0, ATTENTION_MAX).map(unlandedLine),
+    ...(failed.length > ATTENTION_MAX ? [element("li", {}, link("#/find?status=FAILED", "All failed requests"))] : []),
+    ...rejected.map(unlandedLine),
+  ];
+}

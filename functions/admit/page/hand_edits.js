@@ -1,0 +1,52 @@
+// The view "Edits in Git": the entries that people have edited by hand, the moved files and the renamed targets, from the audit log.
+
+import { post, Refusal } from "muster/api.js";
+import { ago, command, element, row, rows, screenOf } from "muster/elements.js";
+import { personLink, targetLink } from "muster/titles.js";
+import { sentence, state } from "muster/words.js";
+
+/** @typedef {{action: string, at: string, reason: string | null, subject_id: string | null, target_key: string | null}} AuditRecord */
+
+const DAYS = 7;
+const READS_MAX = 5;
+const SHOWN_MAX = 200;
+const AGAIN_MS = 60_000;
+/** What Muster has found on a branch. The other records of `muster:branch` are its own reactions. @type {Record<string, string>} */
+const KINDS = { recover: "edited by hand", rename_target: "renamed", file_moved: "moved" };
+
+/** The log begins with its oldest record. @param {Record<string, string>} filter */
+async function readLog(filter) {
+  const since = new Date(Date.now() - DAYS * 86_400_000).toISOString();
+  /** @type {AuditRecord[]} */
+  const records = [];
+  /** @type {string | undefined} */
+  let after;
+  for (let reads = 0; reads === 0 || (after && reads < READS_MAX); reads++) {
+    /** @type {{outcome: string, reason?: string, records?: AuditRecord[], next_after?: string | null}} */
+    const page = await post("ops", { action: "log", ...filter, since, after, limit: 1_000 });
+    if (page.outcome !== "done") throw new Refusal(409, sentence(page.reason ?? "Muster cannot read the log"));
+    records.push(...(page.records ?? []));
+    after = page.next_after ?? undefined;
+  }
+  return { records, isComplete: !after };
+}
+
+/** @param {AuditRecord} record */
+function editRow({ action, at, reason, subject_id, target_key }) {
+  const label = state(KINDS[action], "none");
+  if (!subject_id || !target_key) return row(reason, [ago(at)], label);
+  return row([personLink(subject_id), " in ", targetLink(target_key)], [reason, ago(at)], label);
+}
+
+export async function handEditsView() {
+  const logs = await Promise.all([readLog({ by_actor: "muster:branch" }), readLog({ of_action: "file_moved" })]);
+  const records = logs.flatMap((log) => log.records).filter(({ action }) => action in KINDS).sort((a, b) => b.at.localeCompare(a.at));
+  const isComplete = records.length <= SHOWN_MAX && logs.every((log) => log.isComplete);
+
+  const view = screenOf("Edits in Git", null,
+    element("p", { class: "lead" }, `The accesses that people have edited without Muster, and the files that have moved, in ${DAYS} days.`),
+    !isComplete && element("p", { class: "notice" }, "There are too many to show. ", command("muster log"), " lists all."),
+    rows(records.slice(0, SHOWN_MAX).map(editRow), "Muster has found none."));
+  view.dataset.againMs = String(AGAIN_MS);
+  return view;
+}

@@ -1,0 +1,131 @@
+// Promoting services: the server plans the changes, and the page sends exactly those that it has shown.
+
+import { newKey, post, Refusal, withChange } from "muster/api.js";
+import { valueList } from "muster/changes.js";
+import { element } from "muster/elements.js";
+import { button, confirmThen, field, problem, showDialog, textInput, watchUser } from "muster/forms.js";
+import { fill } from "muster/header.js";
+import { problemInWords } from "muster/problems.js";
+import { sentence } from "muster/words.js";
+
+/** @import { PromotedService } from "muster/answers.js" */
+
+/**
+ * The members of the action `plan_promotion`.
+ * @typedef {{target_key: string, from: string, to: string, services: string[], unapplied?: boolean, rolled_back?: boolean}} Wanted
+ */
+
+/** The states that a person can overrule. Each is also the name of the member that does so. @type {Record<string, string>} */
+const OVERRULE = { unapplied: "Include what is not applied…", rolled_back: "Include what was rolled back…" };
+
+/** @param {Wanted} wanted @returns {Promise<PromotedService[]>} */
+async function readPlan(wanted) {
+  const answer = await post("ops", { action: "plan_promotion", ...wanted });
+  if (answer.outcome !== "done") throw new Refusal(409, sentence(answer.reason ?? "Muster has no plan"));
+  return answer.services ?? [];
+}
+
+/** @param {PromotedService} planned @param {string} from @param {HTMLElement | undefined} box only if it can be sent */
+function servicePart({ service, reason, values = [], notes = [] }, from, box) {
+  const title = box ? element("label", { class: "check" }, box, element("strong", {}, service)) : element("strong", {}, service);
+  return element("div", { class: `side fields ${box ? "after" : ""}`, role: "group", "aria-label": service }, title,
+    values.length > 0 && valueList(values),
+    !box && element("p", {}, `Not promoted: ${reason ?? `it has the versions of ${from} already`}.`),
+    notes.map((note) => element("p", { class: "notice" }, sentence(note))));
+}
+
+/** A service that can be sent. It keeps its key, so a second try sends nothing twice. @param {PromotedService} planned */
+function offersOf({ service, request }) {
+  if (!request) return [];
+  const box = /** @type {HTMLInputElement} */ (element("input", { type: "checkbox", checked: "" }));
+  return [{ service, request, box, key: newKey() }];
+}
+
+/**
+ * One call admits all changes, so they share a round.
+ * @param {ReturnType<typeof offersOf>} offers
+ * @param {string} reason
+ * @returns {Promise<string>} what has happened
+ */
+async function send(offers, reason) {
+  const chosen = offers.filter(({ box }) => box.checked);
+  if (chosen.length === 0) throw new Error("Choose a service.");
+
+  const items = chosen.map(({ key, request: { subject_id, target_key, change } }) => withChange(
+    { idempotency_key: key, action: "change", subject_id, target_key, sequence_of_place: true, reason: reason || undefined }, change));
+  const { results } = await post("requests/batch", `{"requests":[${items.join(",")}]}`);
+
+  const waiting = [];
+  const proposed = [];
+  const refusals = [];
+  for (const [at, { service, box }] of chosen.entries()) {
+    const { request, http_status, problem } = results[at];
+    if (!request) {
+      refusals.push(`Not sent: ${service}. ${problemInWords(http_status, problem ?? null)}`);
+      continue;
+    }
+    box.checked = false;
+    box.disabled = true;
+    if ("operation_id" in request && request.operation_id) waiting.push(service);
+    else proposed.push(service);
+  }
+
+  const sent = [
+    ...(waiting.length > 0 ? [`Waiting for the merge: ${waiting.join(", ")}.`] : []),
+    ...(proposed.length > 0 ? [`Waiting for approval: ${proposed.join(", ")}.`] : []),
+  ];
+  if (refusals.length > 0) throw new Error([...sent, ...refusals].join("\n"));
+  return sent.join(" ");
+}
+
+/** @param {Wanted} wanted */
+async function confirmPlan(wanted) {
+  const isLate = watchUser();
+  let services;
+  try {
+    services = await readPlan(wanted);
+  } catch (error) {
+    if (isLate()) return;
+    scrollTo(0, 0);
+    return fill("#done", problem(error));
+  }
+  if (isLate()) return;
+
+  const offers = services.flatMap(offersOf);
+  const parts = services.map((planned) => servicePart(planned, wanted.from, offers.find(({ service }) => service === planned.service)?.box));
+  const overruling = Object.entries(OVERRULE).filter(([name]) => services.some(({ state }) => state === name)).map(([name, text]) =>
+    element("div", {}, button(text, { class: "danger" }, () => {
+      document.querySelector("dialog")?.close();
+      confirmPlan({ ...wanted, [name]: true });
+    })));
+
+  if (offers.length === 0) {
+    const close = element("div", {}, button("Close", {}, () => dialog.close()));
+    const dialog = showDialog("Nothing to promote", element("div", { class: "fields" }, parts, overruling, close));
+    return;
+  }
+  const reason = textInput("reason", "", { maxlength: "1000" });
+  const effect = element("p", {}, "Each service is an ordinary change, so rules, holds and freezes apply.");
+  confirmThen(`Promote from ${wanted.from} to ${wanted.to}?`, [...parts, ...overruling, effect, field("Reason", reason, "(optional)")],
+    "Promote", () => send(offers, reason.value.trim()));
+}
+
+/** @param {Wanted} wanted with one service */
+export function promoteButton(wanted) {
+  return button("Promote…", { "aria-label": `Promote: ${wanted.services[0]} to ${wanted.to}` }, () => confirmPlan(wanted));
+}
+
+/** A button for each pair of environments in which several services differ. @param {Wanted[]} each with one service */
+export function promoteAllButtons(each) {
+  /** @type {Map<string, Wanted>} */
+  const pairs = new Map();
+  for (const wanted of each) {
+    const pair = JSON.stringify([wanted.target_key, wanted.from, wanted.to]);
+    pairs.set(pair, { ...wanted, services: [...new Set([...(pairs.get(pair)?.services ?? []), ...wanted.services])] });
+  }
+
+  return [...pairs].filter(([, { services }]) => services.length > 1).map(([pair, wanted]) => {
+    const text = `Promote ${wanted.services.length} services from ${wanted.from} to ${wanted.to}…`;
+    return button(text, { id: `promote-${pair}` }, () => confirmPlan(wanted));
+  });
+}
