@@ -74,7 +74,7 @@ impl File {
 
     pub fn folder(self) -> &'static str {
         match self.name {
-            "shop" => "apps/eu",
+            "shop" => "apps/prod",
             "cart" => "apps/us",
             "core" => "teams",
             _ => "groups",

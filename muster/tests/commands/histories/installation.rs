@@ -215,7 +215,7 @@ impl Installation {
     pub async fn read_branch(&self) -> Verdict {
         let mut patience = Patience::new();
         loop {
-            let answer = self.get("apps/eu/shop.yaml", "image.tag").await;
+            let answer = self.get("apps/prod/shop.yaml", "image.tag").await;
             if !is_unavailable(&answer) && !self.has_unread_work().await {
                 return Ok(());
             }

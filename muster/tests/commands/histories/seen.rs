@@ -93,9 +93,14 @@ impl Run {
         self.values.keys().copied()
     }
 
-    /// Whether its command names this path. A job that runs again names the path of its first run.
-    pub fn names(&self, path: &str) -> bool {
-        self.line.split(' ').any(|word| word == path)
+    /// A job that runs again names the paths of its first run.
+    pub fn is_job_without(&self, path: &str) -> bool {
+        self.number().is_some() && !self.line.split(' ').any(|word| word == path)
+    }
+
+    /// Whether it lands only on the value that its command has shown.
+    pub fn has_condition(&self) -> bool {
+        self.wish == Wish::Rollback || self.line.starts_with("promote")
     }
 
     pub fn meets(&self, other: &Self) -> bool {

@@ -14,6 +14,8 @@ pub enum Kind {
     Set,
     /// A job that needs an approval.
     Propose,
+    /// A person commits a tag of the shop to staging, and promotes it.
+    Promote,
     Hold,
     Rollback,
     Release,
@@ -116,6 +118,7 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Retry, &[], [12, 0]),
     (Kind::Set, &[APPS, EDITS], [14, 0]),
     (Kind::Propose, &[APPS, EDITS], [10, 0]),
+    (Kind::Promote, &[], [6, 0]),
     (Kind::Hold, &[APPS, KEYS], [4, 1]),
     (Kind::Rollback, &[APPS, KEYS], [8, 0]),
     (Kind::Release, &[], [2, 0]),

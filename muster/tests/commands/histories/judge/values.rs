@@ -108,7 +108,7 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
 /// Whether the run names a path that its file has left, before or after it was sent.
 fn has_met_move(seen: &Seen, run: &Run) -> bool {
     let rest = seen.rest_before(age(seen, run));
-    run.places().any(|place| !run.names(&seen.branch.path(place.file)) || seen.branch.has_moved(place.file, rest))
+    run.places().any(|place| run.is_job_without(&seen.branch.path(place.file)) || seen.branch.has_moved(place.file, rest))
 }
 
 /// Whether something has happened that lets this run exit 1.
@@ -123,8 +123,8 @@ fn may_fail(seen: &Seen, run: &Run) -> bool {
         .any(|other| (other.is_same_job(run) || is_equal(other)) && other.had_setback && other.exit.is_none_or(|(_, at)| at >= run.sent));
     let has_met_person = run.places().any(|place| may_have_met_commit(seen, run, place) || seen.branch.has_lacked(place.file, run.sent));
     let has_changed = seen.branch.after(rest).any(|state| run.places().any(|place| state.changed.contains(&place)));
-    // A rollback expects the value that it has shown. After a force-push, Muster cannot tell who has changed a value.
-    let is_outdated = has_changed && (run.wish == Wish::Rollback || seen.branch.was_rewritten(rest));
+    // After a force-push, Muster cannot tell who has changed a value.
+    let is_outdated = has_changed && (run.has_condition() || seen.branch.was_rewritten(rest));
     let replaces = |other: &Run| other.sent != run.sent && other.meets(run) && (other.is_same_job(run) || is_later(seen, other, run));
     had_setback || has_met_move(seen, run) || has_met_person || is_outdated || (run.lacks_approval() && seen.accepted().any(replaces))
 }

@@ -99,6 +99,7 @@ impl Team {
         match kind {
             Kind::Deploy | Kind::Late | Kind::Set | Kind::Propose | Kind::Hold => self.change(*kind, words).await?,
             Kind::Retry => self.retry().await?,
+            Kind::Promote => self.promote().await?,
             Kind::Rollback => self.roll_back(self.place(words)).await?,
             Kind::Release => self.release().await?,
             Kind::Get => self.get(self.place(words)).await?,

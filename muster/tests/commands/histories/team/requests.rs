@@ -66,6 +66,22 @@ impl Team {
         self.send(Run::new(job.caller, job.line, job.wish, job.values)).await
     }
 
+    pub(super) async fn promote(&mut self) -> Verdict {
+        let values = self.new_values(&["shop", "tag"]);
+        let Some((place, Some(tag))) = values.first_key_value() else { panic!("a new tag") };
+        let mut files = self.seen.branch.files().clone();
+        if !files.has(place.file) {
+            return Ok(());
+        }
+        let service = files.stem(place.file);
+        files.0.insert(format!("apps/staging/{service}.yaml"), format!("image:\n  name: registry/shop\n  tag: {tag}\n"));
+        self.commit(files).await;
+        self.muster.read_branch().await?;
+
+        let line = format!("promote {service} --from staging --to prod --yes");
+        self.send(Run::new(Caller::Operator, line, Wish::Change { number: None }, values)).await
+    }
+
     pub(super) async fn roll_back(&mut self, place: Place) -> Verdict {
         let line = format!("rollback {} {} --yes --reason incident", self.seen.branch.path(place.file), place.full_key());
         let sent = self.seen.runs.len();
