@@ -1,6 +1,6 @@
 //! Gives a target the name of its renamed file. No access ends, and none begins: the rows of its accesses get the new name.
 //!
-//! Guards: the rename is not recorded, the new name is free, and the accesses, proposals and targets are as read.
+//! Guards: the rename is not recorded, the new name is free, no person is being forgotten, and the accesses, proposals and targets are as read.
 //! Refusals: `NothingToRename`, `NameTaken`, `Preempted`.
 //! Locks, in house order: gates, proposals, reviews, waiting rows, operations, accesses, histories and members, targets.
 
@@ -83,8 +83,8 @@ impl Guarded for RenameTarget {
             return refuse(if is_recorded { RenameOutcome::Renamed } else { RenameOutcome::NothingToRename });
         }
 
-        let dependents = read::dependents(tx, &plan).await?;
-        let mut writes = rows::writes(self, &stored, &plan, &dependents)?;
+        let dependents = read::dependents(tx, &self.rename.to.target, &plan).await?;
+        let mut writes = rows::writes(self, &plan, &dependents)?;
         if plan.renames {
             writes.push(self.record(&plan));
             writes.extend(targets::writes(self, &stored, &plan));

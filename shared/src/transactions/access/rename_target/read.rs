@@ -12,8 +12,9 @@ use super::plan::Plan;
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::partitions::Partition;
-use crate::read::spellings;
+use crate::read::spellings::{READ_STORED, SUBJECT, SpellingRow, TARGET};
 use crate::sql::sql;
+use crate::transactions::admit::spelled;
 use crate::tx::Tx;
 
 const READ_TARGET: &str = "/* rename_target.read_target */ \
@@ -107,7 +108,6 @@ pub(super) struct Target {
 pub(super) struct Stored {
     pub old: Target,
     pub new: Target,
-    pub is_new_spelled: bool,
     pub is_new_on_other_branch: bool,
 }
 
@@ -133,6 +133,8 @@ pub(super) struct Dependents {
     /// Each with its step.
     pub history: Vec<(u64, usize)>,
     pub reviews: Vec<(String, usize)>,
+    /// Of the persons and of the new target.
+    pub spellings: spelled::Stored,
 }
 
 /// `None`: the branch has no such old target, or the partition of the new path is closed.
@@ -147,10 +149,8 @@ pub(super) async fn both_targets(tx: &mut Tx<'_>, order: &RenameTarget, branch: 
     }
 
     let new = if from.target == to.target { old.clone() } else { target(tx, &to.target, &from.path).await? };
-    let spelling = tx.first::<(TargetKey, bool)>(spellings::READ_TARGET, (&to.target, &to.target, to.target.folded())).await?;
-    let is_new_spelled = spelling.is_some_and(|(_, is_spelled)| is_spelled);
     let is_new_on_other_branch = new.settings.as_ref().is_some_and(|settings| !settings.is_left && !is_on_branch(settings));
-    Ok(Some(Stored { old, new, is_new_spelled, is_new_on_other_branch }))
+    Ok(Some(Stored { old, new, is_new_on_other_branch }))
 }
 
 async fn target(tx: &mut Tx<'_>, key: &TargetKey, old_path: &str) -> Result<Target, StoreError> {
@@ -161,13 +161,17 @@ async fn target(tx: &mut Tx<'_>, key: &TargetKey, old_path: &str) -> Result<Targ
     Ok(Target { settings, accesses, proposals })
 }
 
-pub(super) async fn dependents(tx: &mut Tx<'_>, plan: &Plan<'_>) -> Result<Dependents, StoreError> {
+pub(super) async fn dependents(tx: &mut Tx<'_>, new_target: &TargetKey, plan: &Plan<'_>) -> Result<Dependents, StoreError> {
     let mut asked: Vec<Value> = Vec::new();
     for (number, step) in plan.steps.iter().enumerate() {
         asked.push(json!({ "step": number, "subject": step.access.subject_id, "target": step.rename.from.target }));
     }
 
-    let mut found = Dependents::default();
+    let mut names = vec![json!({ "kind": TARGET, "folded": new_target.folded() })];
+    names.extend(plan.steps.iter().map(|step| json!({ "kind": SUBJECT, "folded": step.access.subject_id.folded() })));
+    let spellings: Vec<SpellingRow> = tx.rows(READ_STORED, (json!(names).to_string(),)).await?;
+
+    let mut found = Dependents { spellings: spelled::first_of(&spellings), ..Dependents::default() };
     for chunk in asked.chunks(CHUNK) {
         let list = json!(chunk).to_string();
         found.requests.extend(tx.rows::<Request>(READ_REQUESTS, (&list,)).await?);

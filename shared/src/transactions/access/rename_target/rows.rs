@@ -7,11 +7,13 @@ use serde_json::{Value, json};
 
 use super::RenameTarget;
 use super::plan::{Direction, Plan, Step};
-use super::read::{Dependents, Request, Stored};
+use super::read::{Dependents, Request};
 use crate::error::StoreError;
 use crate::packet::{EXPECT_CHANGED, Statement, in_chunks, insert};
+use crate::read::spellings::{SUBJECT, TARGET};
 use crate::sql::sql;
 use crate::transactions::admit::proposals::access_key;
+use crate::transactions::admit::spelled::spell_first;
 
 /// The content stays, because the approvers confirm its hash. A decision takes the target from this row.
 const MOVE_READ_PROPOSALS: &str = sql!(
@@ -98,7 +100,7 @@ fn listed(sql: &'static str, items: impl IntoIterator<Item = Value>) -> Vec<Stat
     in_chunks(sql, items, |list| (list,), None)
 }
 
-pub(super) fn writes(order: &RenameTarget, stored: &Stored, plan: &Plan<'_>, found: &Dependents) -> Result<Vec<Statement>, StoreError> {
+pub(super) fn writes(order: &RenameTarget, plan: &Plan<'_>, found: &Dependents) -> Result<Vec<Statement>, StoreError> {
     let new_target = &order.rename.to.target;
     let target_of = |step: usize| &plan.steps[step].rename.to.target;
     let requests: Vec<(&Request, &Step<'_>)> = found.requests.iter().map(|request| (request, &plan.steps[request.step])).collect();
@@ -110,9 +112,7 @@ pub(super) fn writes(order: &RenameTarget, stored: &Stored, plan: &Plan<'_>, fou
     rows.extend(contents(&requests)?);
     rows.extend(listed(MOVE_REQUESTS, request_rows.clone()));
 
-    if plan.renames && !stored.is_new_spelled {
-        rows.push((INSERT_FIRST_SPELLING, (new_target.folded(), new_target).into()));
-    }
+    rows.extend(spellings(order, plan, found));
     rows.extend(accesses(order, plan));
     rows.extend(listed(MOVE_HISTORY, found.history.iter().map(|(id, step)| json!({ "id": id, "target": target_of(*step) }))));
     rows.extend(members(&requests)?);
@@ -191,6 +191,22 @@ fn contents(requests: &[(&Request, &Step<'_>)]) -> Result<Vec<Statement>, StoreE
     }
     rows.extend(listed(MOVE_PATHS, paths));
     Ok(rows)
+}
+
+/// `forget` goes through the accesses of a person in the order of their targets. So none of them may get another target meanwhile.
+fn spellings(order: &RenameTarget, plan: &Plan<'_>, found: &Dependents) -> Vec<Statement> {
+    let to = &order.rename.to;
+    let mut known = found.spellings.clone();
+    let mut rows: Vec<Statement> = Vec::new();
+    let is_unspelled = known.insert((TARGET, to.target.folded()), to.target.to_string()).is_none();
+    if is_unspelled && plan.renames {
+        rows.push((INSERT_FIRST_SPELLING, (to.target.folded(), &to.target).into()));
+    }
+
+    // A pseudonym has no spelling.
+    let persons = plan.steps.iter().map(|step| &step.access.subject_id).filter(|person| known.contains_key(&(SUBJECT, person.folded())));
+    rows.extend(spell_first(persons.map(|person| (person, &to.target)), &known));
+    rows
 }
 
 /// The primary key allows no direct exchange of two rows. So a row that gives way has a third name in between.
