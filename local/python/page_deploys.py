@@ -66,7 +66,6 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
     dialog = page.get_by_role("dialog")
     production = {name: page.get_by_role("row").filter(has_text=name).get_by_role("cell").last for name in ("media", "orders", "mail")}
-    read_until(page, page.get_by_role("row").filter(has_text="media").get_by_role("link", name=re.compile("^1.4.0")))
     production["media"].get_by_role("button", name="Promote").click()
     expect(dialog).to_contain_text(re.compile("from staging to production.*apps/media/overlays/production/kustomization.yaml.*1.4.0 → 1.5.0"))
     dialog.get_by_label("Reason").fill("tested in staging")
@@ -100,7 +99,7 @@ def sees_a_rejected_change_until_it_is_sent_again(page: Page) -> None:
         page.get_by_role("navigation").get_by_role("link", name=tab).click()
         expect(page.get_by_role("heading", level=1)).to_have_text(tab)
         read_until(page, rejected)
-        expect(rejected).to_contain_text(re.compile("shop · replica · → 3.*apps/shop.yaml"))
+        expect(rejected).to_contain_text(re.compile("shop · replica · .*→ 3.*apps/shop.yaml"))
     look(page, "rejected change")
     send("replicas")
     read_again(page)

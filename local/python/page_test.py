@@ -10,7 +10,7 @@ EMPTY      It has no partition.
 import re
 import sys
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 import chromium
 import page_deploys
@@ -257,6 +257,24 @@ def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:
     look(page, "entry by hand")
 
 
+def reads_the_edits_in_git(page: Page) -> None:
+    """Nobody edits the files of the samples, so the test answers the second read."""
+    page.get_by_role("navigation").get_by_role("link", name="Activity").click()
+    page.get_by_role("navigation").get_by_role("link", name="Edits in Git").click()
+    expect(page.locator("main")).to_contain_text("Muster has found none.")
+    removed = {"action": "recover", "subject_id": "carl", "target_key": "core", "reason": "removed by hand in commit 1234abcd by finn"}
+    moved = {"action": "file_moved", "reason": "envs/prod/pay/values.yaml has moved to envs/prod/payments/values.yaml"}
+
+    def log(route: Route) -> None:
+        record, day = (removed, 2) if "by_actor" in (route.request.post_data or "") else (moved, 1)
+        route.fulfill(json={"outcome": "done", "records": [{**record, "at": f"2027-01-0{day}T00:00:00Z"}], "next_after": None})
+
+    page.route("**/ops", log)
+    read_again(page)
+    expect(page.locator("main li")).to_have_text([re.compile("^carl in coreremoved by hand"), re.compile("has moved to.*moved$")])
+    look(page, "edits in Git")
+
+
 def sees_the_remove_button_on_a_small_screen(page: Page) -> None:
     """Between a telephone and a wide screen, the table has the least room."""
     page.evaluate("location.hash = '#/targets/billing-db'")
@@ -316,6 +334,7 @@ SAMPLE_STEPS = (
     page_deploys.finds_the_trouble_among_300_services,
     finds_an_id_a_value_and_a_file,
     chooses_a_role_and_sees_an_entry_by_hand,
+    reads_the_edits_in_git,
     sees_the_remove_button_on_a_small_screen,
     reads_problems_in_the_words_of_the_page,
     switches_between_persons,
