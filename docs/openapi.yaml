@@ -588,6 +588,7 @@ paths:
     get:
       operationId: getValueHistory
       summary: The newest 1,000 merged changes of a file
+      description: For the old path of a moved file, the problem `not-found` has the new path in `moved_to`.
       parameters:
         - { name: path, in: query, required: true, schema: { type: string, minLength: 1 } }
         - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
@@ -2136,6 +2137,19 @@ components:
               applied_value: { description: "Only if the change is applied: its whole value, as the action `get` gives it." }
               apply: { $ref: "#/components/schemas/Apply" }
         next_cursor: { $ref: "#/components/schemas/TextOrNull" }
+        moves:
+          description: How the file has come to this path, and where an earlier file of this path has gone. The newest first.
+          type: array
+          items:
+            type: object
+            title: MovedFile
+            required: [from, to, commit, by, at]
+            properties:
+              from: { type: string }
+              to: { type: string }
+              commit: { type: string }
+              by: { $ref: "#/components/schemas/TextOrNull" }
+              at: { type: string, format: date-time, description: When Muster found the move. }
     Rollback:
       type: object
       required: [values, subject_id, target_key, change]

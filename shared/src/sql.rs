@@ -5,8 +5,8 @@
 use model::decide::settlement::Overdue;
 use model::settings::limits::Limits;
 use model::state::{
-    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, OperationStatus, OwnerVerdict, ProposalStatus,
-    ReviewVerdict,
+    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, MoveState, OperationStatus, OwnerVerdict,
+    ProposalStatus, ReviewVerdict,
 };
 
 /// A constant text of these parts, with each name of [`NAMES`] replaced. An unknown name does not compile.
@@ -85,6 +85,7 @@ pub const NAMES: &[(&str, &str)] = names! {
     MemberOutcome: Merged | Requeued | Rejected | Failed | Withdrawn | Expelled,
     FailCause: Content | Infrastructure | Rejected,
     Overdue: NotStarted | NoProgress | Total,
+    MoveState: Half | Doubtful | Sure | Carried,
     ForgeState: Closed | Limited | Down,
     ProposalStatus: Open | Approved | Denied | Withdrawn | Expired | Refused,
     OwnerVerdict: Approve | Deny,

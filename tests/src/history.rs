@@ -22,7 +22,7 @@ const OPERATION: &str = "CONCAT('01880000-0000-7000-8000-', LPAD(LOWER(HEX(n)), 
 const AT: &str = "TIMESTAMP'2025-01-01 00:00:00' + INTERVAL n SECOND";
 
 /// Half of the accesses were revoked since; the last state of their bindings is CLOSED.
-const PARTS: [Part; 25] = [
+const PARTS: [Part; 26] = [
     Part {
         table: "merge_batch",
         columns: "id, partition_key, status, claim_token, trigger_kind, requested_by, mr_iid, mr_url, start_sha, head_sha, merge_sha, code, \
@@ -74,6 +74,13 @@ const PARTS: [Part; 25] = [
         values: "@batch + n DIV 20, @operation, 0, CONCAT('apps/old-', n DIV 10, '.yaml'), 'default', 'default', 'tag', 'null', \
                  '[1]', '[2]', 0, n % 10 < 8",
         per_batch: false,
+    },
+    Part {
+        table: "file_move",
+        columns: "project, target_branch, comparison, before_sha, commit_sha, old_path, new_path, blob_id, evidence, state, found_at",
+        values: "'acme/access', 'main', SHA2(n, 256), REPEAT('a', 40), REPEAT('b', 40), CONCAT('older/', n, '.yaml'), \
+                 CONCAT('apps/old-', n, '.yaml'), REPEAT('c', 40), 1, 4, @at",
+        per_batch: true,
     },
     Part {
         table: "binding",

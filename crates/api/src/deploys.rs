@@ -130,6 +130,27 @@ pub struct HistoryPage<T = HistoryEntry> {
     /// The newest first.
     pub changes: Vec<T>,
     pub next_cursor: Option<String>,
+    /// How the file has come to this path, and where an earlier file of this path has gone. The newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moves: Vec<MovedFile>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MovedFile {
+    pub from: String,
+    pub to: String,
+    pub commit: String,
+    pub by: Option<String>,
+    /// When Muster found the move.
+    pub at: String,
+}
+
+impl MovedFile {
+    pub fn in_words(&self) -> String {
+        let by = self.by.as_ref().map(|author| format!(" by {author}")).unwrap_or_default();
+        format!("{} has moved to {} in commit {:.8}{by}", self.from, self.to, self.commit)
+    }
 }
 
 /// A merged change of one key. Without `operation_id`: a commit of others, which `merge_sha` and `by` name if Muster knows them.

@@ -9,8 +9,8 @@ use time::{Date, Month, Time};
 use crate::ids::{BatchId, ClaimToken, LeaseToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::state::{
-    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, HandChange, MemberOutcome, OperationStatus, OwnerVerdict,
-    ProposalStatus, ReviewVerdict, Trigger,
+    AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, HandChange, MemberOutcome, MoveEvidence, MoveState,
+    OperationStatus, OwnerVerdict, ProposalStatus, ReviewVerdict, Trigger,
 };
 
 /// A stored value has another form than the code expects.
@@ -82,6 +82,8 @@ columns! {
     OwnerVerdict: |value| Self::from_code(read(value)?).ok(),
     ReviewVerdict: |value| Self::from_code(read(value)?).ok(),
     HandChange: |value| Self::from_code(read(value)?).ok(),
+    MoveState: |value| Self::from_code(read(value)?).ok(),
+    MoveEvidence: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
     ApplyStatus: |value| Self::from_code(read(value)?).ok(),

@@ -148,6 +148,41 @@ states!(
 );
 
 states!(
+    /// A stored move. `half`: a file was only added or only deleted. `sure`: its holds, its history and its target have not followed yet.
+    MoveState {
+        Half = 1 "half",
+        Doubtful = 2 "doubtful",
+        Sure = 3 "sure",
+        Carried = 4 "carried",
+    }
+);
+
+states!(
+    /// Why a move is sure or doubtful. `same_texts`: no text has changed, except tags and versions. `several_files`: another file fits as
+    /// well. `path_reused`: the old path still has a file. `name_taken`: the target of the new path exists already.
+    MoveEvidence {
+        SameContent = 1 "same_content",
+        TwoCommits = 2 "two_commits",
+        SameImages = 3 "same_images",
+        SamePersons = 4 "same_persons",
+        SameTags = 5 "same_tags",
+        SameTexts = 6 "same_texts",
+        SimilarLines = 7 "similar_lines",
+        OtherImage = 8 "other_image",
+        SeveralFiles = 9 "several_files",
+        PathReused = 10 "path_reused",
+        NameTaken = 11 "name_taken",
+        NoPartner = 12 "no_partner",
+    }
+);
+
+impl MoveEvidence {
+    pub const fn is_sure(self) -> bool {
+        matches!(self, Self::SameContent | Self::TwoCommits | Self::SameImages | Self::SamePersons | Self::SameTags | Self::SameTexts)
+    }
+}
+
+states!(
     /// A batch's state. RUNNING and BLOCKED hold the slot.
     BatchStatus {
         Running = 1 "RUNNING",

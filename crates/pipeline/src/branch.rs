@@ -9,13 +9,12 @@ mod file;
 mod line;
 pub mod lost_batches;
 mod moved;
-mod moves;
+pub mod moves;
 mod notes;
 mod read;
 pub mod rewrites;
 mod secrets;
 mod spans;
-mod unclear_moves;
 pub mod values;
 
 use model::ids::PartitionKey;

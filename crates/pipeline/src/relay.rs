@@ -15,6 +15,7 @@ mod draft;
 mod mentions;
 mod merge;
 mod message;
+mod old_paths;
 mod open;
 mod order;
 mod own_merge;

@@ -9,6 +9,7 @@ mod head;
 pub mod implied;
 mod job_output;
 mod look;
+pub mod moved_files;
 pub mod newer_values;
 mod red_target;
 pub mod resting;
@@ -159,9 +160,13 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         Next::Ended => return Ok(Step::Ended(Progress::Ended)),
         Next::LateMerge => {
             reconcile(store, batch, decided.merge_sha.unwrap_or_default()).await?;
+            moved_files::carry(relay, batch, decided.moves).await?;
             return Ok(Step::Flipped(Some(Progress::Ended)));
         }
         Next::Succeed => {
+            if !moved_files::carry(relay, batch, decided.moves).await? {
+                return Ok(Step::Wait(None));
+            }
             check_landed(&*relay.forge, batch, observed.facts.as_ref()).await;
             let members = decided.missing;
             if !members.is_empty() {

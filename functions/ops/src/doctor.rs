@@ -3,6 +3,7 @@
 mod accesses;
 mod holds;
 mod lost;
+mod moves;
 mod persons;
 mod rules;
 

@@ -18,7 +18,7 @@ use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::read::partitions::{Partition, partition, unknown_partition};
 use shared::read::rules::rule_sets;
-use shared::read::{siblings, spellings, targets};
+use shared::read::{moves, siblings, spellings, targets};
 use shared::store::Store;
 
 use crate::answer::{Answered, OpsAnswer};
@@ -66,7 +66,10 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
         // A refusal names the commit, too.
         Ok((head, Some(Ok(text)))) => shown(&file, &text, &head, &found.settings.secrets).with("commit", head.into()),
         Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
-        Ok((_, None)) => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
+        Ok((_, None)) => match moves::away_from(&relay.store, &project.path, &project.target_branch, path).await? {
+            Some(moved) => refused(NoValue::NotFound, moved.in_words(path)),
+            None => refused(NoValue::NotFound, format!("the branch {} has no file {path}", project.target_branch)),
+        },
         Err(error) => refused(NoValue::Unavailable, error),
     })
 }

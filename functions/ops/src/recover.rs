@@ -7,9 +7,9 @@ use model::decide::render::expected_blobs;
 use model::ids::OperationId;
 use model::request::Change;
 use model::state::OperationStatus;
-use pipeline::contents::missing;
 use pipeline::forge::{Carried, Containment, ForgeError};
 use pipeline::relay::{EffectError, Relay, project_of};
+use pipeline::settlement::moved_files;
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
@@ -100,7 +100,7 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
         let Some(start_sha) = batch.start_sha.clone() else { continue };
         let head_sha = batch.head_sha.clone();
         let landed_as = Vec::new();
-        let carried = Carried { token_hex: batch.token.hex(), start_sha: start_sha.clone(), head_sha, landed_as, blobs: blobs.clone() };
+        let carried = Carried { token_hex: batch.token.hex(), start_sha, head_sha, landed_as, blobs: blobs.clone() };
         let project = project_of(&batch);
         let (Containment::Yes { commit } | Containment::OtherContent { commit, .. }) =
             relay.forge.target_contains(&project, &carried).await?
@@ -108,7 +108,7 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
             continue;
         };
         Box::pin(pipeline::rollback::prepare_comparison(relay, &batch.partition, &project, &mut member)).await??;
-        if missing(project.at(&*relay.forge, &commit), &start_sha, &batch.layout.places(), &member, Judged::AsRendered).await?.is_empty() {
+        if moved_files::check(relay, &batch, &commit, &member, Judged::AsRendered).await?.missing.is_empty() {
             return Ok(Containment::Yes { commit });
         }
         found = Containment::OtherContent { commit, paths: paths_of(&member[0].1) };

@@ -15,6 +15,7 @@ pub mod values;
 pub mod forge;
 pub mod installation;
 pub mod marks;
+pub mod moves;
 pub mod origin;
 pub mod partitions;
 pub mod persons;

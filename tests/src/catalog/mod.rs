@@ -136,7 +136,9 @@ macro_rules! commands {
             NoteForge: "note_forge",
             RecordCommits: "record_commits",
             RecordFound: "record_found",
+            RecordMoves: "record_moves",
             MoveFiles: "move_files",
+            RedirectChange: "redirect_change",
             ResetSequence: "reset_sequence",
             Pause: "pause",
             /// Closes the partition.

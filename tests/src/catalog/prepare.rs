@@ -82,7 +82,11 @@ impl Command {
         let admitted =
             async |name: &str, of: fn(&str, &str) -> Request| admitted(&world, of(&named(name, &fresh), "db"), name, &fresh).await;
         let change: fn(&str, &str) -> Request = |subject, _| Request { target: target("db"), ..set(subject, &[("tag", "v1")]) };
-        let member = admitted("alice", if matches!(self, Self::RecoverValue | Self::ReplaceWaiting) { change } else { grant }).await;
+        let member = admitted(
+            "alice",
+            if matches!(self, Self::RecoverValue | Self::ReplaceWaiting | Self::RedirectChange) { change } else { grant },
+        )
+        .await;
         if !self.is_about_one() {
             admitted("bob", grant).await;
         }
@@ -151,7 +155,11 @@ impl Command {
                 assert!(matches!(proposed, AdmitOutcome::Proposed(_)), "{proposed:?}");
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
-            Self::RecordCommits | Self::RecordFound | Self::MoveFiles => {
+            Self::RecordCommits | Self::RecordFound | Self::RecordMoves | Self::MoveFiles => {
+                let moves = "INSERT INTO file_move (id, project, target_branch, comparison, before_sha, commit_sha, old_path, new_path, blob_id, \
+                             evidence, state) VALUES (1, 'acme/access', 'main', 'first', 'c', 'd', 'a.yaml', 'b.yaml', 'e', 1, 3), \
+                             (2, 'acme/access', 'main', 'first', 'c', 'd', 'c.yaml', '', 'f', 12, 1)";
+                world.sql(moves, ()).await;
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
                 // Only a rendered batch has values.
                 world.sql("UPDATE merge_batch SET start_sha = ?, step = 'rendered' WHERE id = ?", ("5".repeat(40), cast.batch)).await;

@@ -4,17 +4,19 @@ use std::future::Future;
 use std::pin::Pin;
 
 use model::decide::forgotten::Forgotten;
+use model::decide::moves::Pair;
 use model::decide::values::Kept;
 use model::decide::values::recording::ValueChange;
 use model::ids::Principal;
-use model::moment::Span;
+use model::moment::{Moment, Span};
 use model::proposal::Ending;
 use model::request::{self, FileChange, Rename, Request, TargetFile};
 use model::settings::PartitionWish;
-use model::state::{FailCause, ForgeState, OwnerVerdict, ReviewVerdict};
+use model::state::{FailCause, ForgeState, MoveEvidence, MoveState, OwnerVerdict, ReviewVerdict};
 use serde_json::{Value, json};
 use shared::read::access::reviews::Reviewed;
 use shared::read::access::reviews::persons::Reviewer;
+use shared::read::moves::FileMove;
 use shared::read::standing::Account;
 use shared::transactions::access::adopt::{Adopt, Present};
 use shared::transactions::access::bind::Bind;
@@ -59,10 +61,12 @@ use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::transactions::sweep::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::sweep::note_targets::NoteTargets;
 use shared::transactions::sweep::purge::{Purge, PurgeContents, PurgeDated};
-use shared::transactions::values::move_files::MoveFiles;
+use shared::transactions::values::move_files::{Carrying, MoveFiles};
 use shared::transactions::values::note_head::NoteHead;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit, RecordCommits};
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
+use shared::transactions::values::record_moves::{NewMove, RecordMoves};
+use shared::transactions::values::redirect_change::RedirectChange;
 use shared::transactions::values::release_hold::ReleaseHold;
 use shared::transactions::values::reset_sequence::ResetSequence;
 use shared::{Guarded, Store, StoreError};
@@ -238,18 +242,49 @@ impl Command {
                 };
                 spawned(store, transaction)
             }
+            Self::RecordMoves => {
+                let pair = Pair { from: "c.yaml".into(), to: "d.yaml".into(), evidence: MoveEvidence::TwoCommits };
+                let transaction = RecordMoves {
+                    project: "acme/access".into(),
+                    branch: "main".into(),
+                    comparison: "second".into(),
+                    commit_sha: "e".repeat(40),
+                    author: None,
+                    moves: vec![NewMove { pair, before_sha: "c".repeat(40), blob_id: "f".into() }],
+                    ended_halves: vec![2],
+                };
+                spawned(store, transaction)
+            }
             Self::MoveFiles => {
+                let moved = FileMove {
+                    id: 1,
+                    comparison: "first".into(),
+                    from: "a.yaml".into(),
+                    to: "b.yaml".into(),
+                    before_sha: "c".into(),
+                    commit_sha: "d".into(),
+                    author: None,
+                    blob_id: "e".into(),
+                    evidence: MoveEvidence::SameContent,
+                    state: MoveState::Sure,
+                    found_at: Moment::default(),
+                };
                 let transaction = MoveFiles {
                     project: "acme/access".into(),
                     branch: "main".into(),
-                    read_head: None,
                     partition: partition_key("default"),
                     target: target("default"),
-                    files: [("a.yaml".into(), "b.yaml".into())].into(),
-                    merged: [].into(),
-                    unless_recorded: None,
+                    moves: vec![moved],
+                    carrying: Carrying::All { merged: [].into(), name_taken: Vec::new() },
                 };
                 spawned(store, transaction)
+            }
+            Self::RedirectChange => {
+                let alice = cast.subject("alice");
+                let paths = [(format!("access/apps/{alice}.yaml"), format!("access/moved/{alice}.yaml"))].into();
+                let mut change = set(&alice, &[("tag", "v1")]).change.expect("a change");
+                change.move_files(&paths);
+                spawned(store, RedirectChange { batch, operation: cast.member.clone(), paths, change, head_sha: "d".repeat(40) })
             }
             Self::ResetSequence => {
                 let path = format!("access/apps/{}.yaml", cast.subject("carol"));

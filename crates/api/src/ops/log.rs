@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The actions that audit records have.
-pub const ACTIONS: [&str; 50] = [
+pub const ACTIONS: [&str; 51] = [
     "abort",
     "accept",
     "admit",
@@ -22,6 +22,8 @@ pub const ACTIONS: [&str; 50] = [
     "drop_access",
     "end_proposal",
     "expire",
+    "file_moved",
+    // 0.4.0 writes this.
     "file_replaced",
     "forget",
     "hold",

@@ -1,18 +1,33 @@
 //! Decides which deleted file has become which added one. In doubt, a file has not moved.
 
+mod outline;
+
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::hash::{DefaultHasher, Hash, Hasher};
 
 use crate::request::blob_id;
+use crate::state::MoveEvidence;
+pub use outline::Outline;
 
-/// The share of equal lines, in thousandths, from which a file counts as edited. Git uses the first number for all files.
-const SHARE_WITH_SAME_NAME: usize = 500;
-const SHARE_WITH_OTHER_NAME: usize = 600;
-/// So many lines of a text are compared.
-const LINES_MAX: usize = 300;
+/// A deleted file has at most so many possible new paths.
+const CANDIDATES_MAX: usize = 300;
 
 /// An old and a new path.
 pub type Move = (String, String);
+
+/// The outlines of files, by the ids of their contents.
+pub type Outlines = BTreeMap<String, Outline>;
+
+/// A file that has moved, or may have moved.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pair {
+    pub from: String,
+    pub to: String,
+    pub evidence: MoveEvidence,
+}
+
+/// How well two files fit: the number of equal names at the ends of their paths, and then the share of equal lines.
+type Likeness = (usize, usize);
 
 /// Files that are not known to have moved: the ids of their contents, by path.
 #[derive(Debug, Clone, Default)]
@@ -50,33 +65,59 @@ impl Unpaired {
         moves
     }
 
-    /// Takes out the pairs whose texts are more like each other than like any other. A file without `lines` stays.
-    pub fn take_similar(&mut self, lines: &BTreeMap<String, Lines>) -> Vec<Move> {
-        // For each file: its best likeness, and the only file that has it.
-        let mut best = BTreeMap::<&String, (_, Option<&String>)>::new();
-        for (old, old_lines) in self.deleted.keys().filter_map(|path| lines.get_key_value(path)) {
-            for (new, new_lines) in self.added.keys().filter_map(|path| lines.get_key_value(path)) {
-                let same_names = old.rsplit('/').zip(new.rsplit('/')).take_while(|(one, other)| one == other).count();
-                let share = old_lines.share(new_lines);
-                if share < if same_names > 0 { SHARE_WITH_SAME_NAME } else { SHARE_WITH_OTHER_NAME } {
-                    continue;
-                }
-                let likeness = (same_names, share);
-                for (own, other) in [(old, new), (new, old)] {
-                    let known = best.entry(own).or_insert(((0, 0), None));
-                    if likeness >= known.0 {
-                        *known = (likeness, (likeness > known.0).then_some(other));
-                    }
+    /// Takes out the edited files that have surely moved, and that fit each other better than any other file.
+    pub fn take_edited(&mut self, outlines: &Outlines) -> Vec<Pair> {
+        let mut sure: Vec<(Pair, Likeness)> = self.deleted.keys().flat_map(|old| self.similar_to(old, outlines)).collect();
+        sure.retain(|(pair, _)| pair.evidence.is_sure());
+
+        // For each file: its best likeness, and the number of pairs that have it.
+        let mut best = BTreeMap::<&String, (Likeness, usize)>::new();
+        for (pair, likeness) in &sure {
+            for path in [&pair.from, &pair.to] {
+                let known = best.entry(path).or_insert((*likeness, 0));
+                if *likeness > known.0 {
+                    *known = (*likeness, 1);
+                } else if *likeness == known.0 {
+                    known.1 += 1;
                 }
             }
         }
-        let pair = |old: &String| {
-            let new = best.get(old)?.1?;
-            (best[new].1 == Some(old)).then(|| (old.clone(), new.clone()))
-        };
-        let moves: Vec<Move> = self.deleted.keys().filter_map(pair).collect();
-        self.remove(&moves);
+
+        let is_best = |(pair, likeness): &&(Pair, Likeness)| best[&pair.from] == (*likeness, 1) && best[&pair.to] == (*likeness, 1);
+        let moves: Vec<Pair> = sure.iter().filter(is_best).map(|(pair, _)| pair.clone()).collect();
+        for pair in &moves {
+            self.deleted.remove(&pair.from);
+            self.added.remove(&pair.to);
+        }
         moves
+    }
+
+    /// The added files that this deleted file may have become, the most likely first.
+    pub fn doubtful(&self, old: &str, outlines: &Outlines) -> Vec<Pair> {
+        let mut similar = self.similar_to(old, outlines);
+        similar.sort_by_key(|(pair, likeness)| (!pair.evidence.is_sure(), Reverse(*likeness)));
+
+        let in_doubt = |(pair, _): (Pair, Likeness)| {
+            if pair.evidence.is_sure() { Pair { evidence: MoveEvidence::SeveralFiles, ..pair } } else { pair }
+        };
+        similar.into_iter().map(in_doubt).take(CANDIDATES_MAX).collect()
+    }
+
+    fn similar_to(&self, old: &str, outlines: &Outlines) -> Vec<(Pair, Likeness)> {
+        let Some(old_id) = self.deleted.get(old).filter(|id| **id != blob_id("")) else { return Vec::new() };
+        let old_outline = outlines.get(old_id);
+
+        let compare = |(new, new_id): (&String, &String)| {
+            let same_names = || old.rsplit('/').zip(new.rsplit('/')).take_while(|(one, other)| one == other).count();
+            let (evidence, share) = if old_id == new_id {
+                (MoveEvidence::SeveralFiles, usize::MAX)
+            } else {
+                let (before, after) = (old_outline?, outlines.get(new_id)?);
+                (before.evidence(after, same_names() > 0)?, before.share(after))
+            };
+            Some((Pair { from: old.to_owned(), to: new.clone(), evidence }, (same_names(), share)))
+        };
+        self.added.iter().filter_map(compare).collect()
     }
 
     /// Adds the files of a later commit, and takes out the moves that it completes: a copy and a deletion, in any order.
@@ -106,56 +147,32 @@ impl Unpaired {
     }
 }
 
-/// The hashes of the lines of a text.
-#[derive(Debug)]
-pub struct Lines(BTreeSet<u64>);
-
-impl Lines {
-    pub fn of(text: &str) -> Self {
-        let hash = |line: &str| {
-            let mut hasher = DefaultHasher::new();
-            line.hash(&mut hasher);
-            hasher.finish()
-        };
-        Self(text.lines().map(str::trim).filter(|line| line.contains(char::is_alphanumeric)).take(LINES_MAX).map(hash).collect())
-    }
-
-    pub fn is_like(&self, other: &Self) -> bool {
-        self.share(other) >= SHARE_WITH_SAME_NAME
-    }
-
-    /// Whether the `added` file continues this text at least as well as the `present` file at its path.
-    pub fn may_have_become(&self, added: &Self, present: Option<&Self>) -> bool {
-        self.is_like(added) && present.is_none_or(|present| self.share(added) >= self.share(present))
-    }
-
-    fn share(&self, other: &Self) -> usize {
-        2_000 * self.0.intersection(&other.0).count() / (self.0.len() + other.0.len()).max(1)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// `-a=xy +b=xz` deletes `a` and adds `b`. Each letter is a line, and `|` divides commits.
+    /// `-a=xy +b=xz` deletes `a` and adds `b`. Each letter is a line, and `|` divides commits. `a?b` is a doubtful move.
     fn moves_in(commits: &str) -> String {
         let mut earlier = Unpaired::default();
         let mut moves = Vec::new();
         for commit in commits.split('|') {
             let mut files = Unpaired::default();
-            let mut lines = BTreeMap::new();
+            let mut outlines = Outlines::new();
             for (path, letters) in commit.split(' ').filter_map(|file| file.split_once('=')) {
-                let text: String = letters.chars().flat_map(|letter| [letter, '\n']).collect();
+                // A capital letter is the name of an image.
+                let line = |letter: char| if letter.is_uppercase() { format!("image: {letter}\n") } else { format!("{letter}: 1\n") };
+                let text: String = letters.chars().map(line).collect();
                 let side = if path.starts_with('-') { &mut files.deleted } else { &mut files.added };
                 side.insert(path[1..].to_owned(), blob_id(&text));
-                lines.insert(path[1..].to_owned(), Lines::of(&text));
+                outlines.insert(blob_id(&text), Outline::of("values.yaml", &text, BTreeSet::new()));
             }
-            moves.extend(files.take_equal());
-            moves.extend(files.take_similar(&lines));
-            moves.extend(earlier.continue_with(files));
+            moves.extend(files.take_equal().iter().map(|(old, new)| format!("{old}>{new}")));
+            moves.extend(files.take_edited(&outlines).iter().map(|pair| format!("{}>{}", pair.from, pair.to)));
+            let doubtful = files.deleted.keys().flat_map(|old| files.doubtful(old, &outlines));
+            moves.extend(doubtful.map(|pair| format!("{}?{}", pair.from, pair.to)));
+            moves.extend(earlier.continue_with(files).iter().map(|(old, new)| format!("{old}>{new}")));
         }
-        moves.iter().map(|(old, new)| format!("{old}>{new}")).collect::<Vec<_>>().join(" ")
+        moves.join(" ")
     }
 
     #[test]
@@ -164,13 +181,15 @@ mod tests {
             ("-a=x +b=x +c=y", "a>b"),
             ("-p/a/v=x -p/b/v=x +q/a/v=x +q/b/v=x", "p/a/v>q/a/v p/b/v>q/b/v"),
             ("-p/a/v=x -q/a/v=x +p/b/v=x +q/b/v=x", "p/a/v>p/b/v q/a/v>q/b/v"),
-            ("-a=x +b=x +c=x", ""),
-            ("-a=x -b=x +c=x", ""),
+            ("-a=x +b=x +c=x", "a?b a?c"),
+            ("-a=x -b=x +c=x", "a?c b?c"),
             ("-a= +b=", ""),
             ("-a=xyz +b=xyw", "a>b"),
             ("-a=xy +b=xw", ""),
             ("-p/a=xy +q/a=xw", "p/a>q/a"),
-            ("-a=xyz +b=xyv +c=xyw", ""),
+            ("-a=xyz +b=xyv +c=xyw", "a?b a?c"),
+            ("-a=Axyz +b=Bxyz", "a?b"),
+            ("-a=Axyz +b=Bxyz +c=Axvw", "a>c"),
             ("-a=x | +b=x", "a>b"),
             ("+b=x | -a=x", "a>b"),
             ("+a=x | +b=x | -a=x", "a>b"),

@@ -152,6 +152,18 @@ impl Change {
         by_path(self.all_edits())
     }
 
+    /// Gives the files of a change of values their new paths. `paths`: by the old ones.
+    pub fn move_files(&mut self, paths: &BTreeMap<String, String>) {
+        let Self::Value(ValueChange { writes, undo, written_in, .. }) = self else { return };
+        let of_files = writes.files.iter_mut().map(|file| &mut file.path);
+        let of_edits = writes.edits.iter_mut().chain(undo).map(|file| &mut file.path);
+        for path in of_files.chain(of_edits).chain(written_in.iter_mut().map(|earlier| &mut earlier.path)) {
+            if let Some(new) = paths.get(path.as_str()) {
+                path.clone_from(new);
+            }
+        }
+    }
+
     /// Bytes that the change adds to a round.
     pub fn bytes(&self) -> usize {
         let files = self.all_files().map(|file| file.path.len() + file.content.as_ref().map_or(0, String::len));

@@ -76,6 +76,12 @@ impl Rules {
         Err(format!("no rule allows this {} of {} by {}{reasons}", request.action, request.target, identity.name()))
     }
 
+    /// Whether each rule says the same about both files. The subject of a change usually begins with its path.
+    pub fn treat_alike(&self, path: &str, other: &str) -> bool {
+        let names = |rule: &Rule, path: &str| (rule.has_path(path), Pattern::any_name(&rule.subjects, &format!("{path}:")));
+        self.rules.iter().all(|rule| names(rule, path) == names(rule, other))
+    }
+
     /// The end of the refusal of a change whose files are all allowed, but not by one rule.
     fn of_several_rules(&self, identity: &Identity, asked: &JudgedRequest<'_>) -> Option<String> {
         let request = asked.request;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use shared::read::sweep::branches::{DonePart, HalfMove};
+use shared::read::sweep::branches::DonePart;
 use shared::read::values::current;
 use shared::transactions::sweep::note_branch::BranchNote;
 
 use super::line::Line;
-use super::moves::Moves;
+use super::moves::{self, Comparison};
 use super::spans::{Scope, Span, Spans};
-use super::{ChangedFile, accesses, note, secrets, values};
+use super::{ChangedFile, accesses, note, partitions_of, values};
 use crate::contents::file_ids;
 use crate::forge::{ForgeError, PathQuery};
 use crate::relay::EffectError;
@@ -19,15 +19,32 @@ pub(super) const PART_FILES: usize = 100;
 /// The columns for a path have this size.
 const PATH_BYTES_MAX: usize = 1_024;
 
-/// Returns the half moves for the next position.
-pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMove>, EffectError> {
+/// By the last path of a file: its earlier paths, the oldest first, and the span that has completed the move.
+type EarlierPaths<'s> = BTreeMap<String, (Vec<String>, &'s Span)>;
+
+async fn find_moves<'s>(scope: Scope<'_>, spans: &'s Spans) -> Result<EarlierPaths<'s>, EffectError> {
+    let mut earlier = EarlierPaths::new();
+    for span in spans.of_line.iter().chain(&spans.of_others) {
+        let number = scope.position.last_number;
+        let comparison =
+            Comparison { number, before: &span.before, after: &span.after, author: span.author.as_deref(), files: &span.files };
+        for moved in moves::find(scope.relay, scope.moved.project, &comparison).await? {
+            let mut paths = earlier.remove(&moved.from).map(|(paths, _)| paths).unwrap_or_default();
+            paths.retain(|path| *path != moved.from);
+            paths.push(moved.from);
+            earlier.insert(moved.to, (paths, span));
+        }
+    }
+    Ok(earlier)
+}
+
+pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<(), EffectError> {
     let Scope { relay, moved, position, .. } = scope;
     Box::pin(values::first::drop_renamed(scope)).await?;
-    let moves = Moves::find(scope, spans).await?;
+    let moves = find_moves(scope, spans).await?;
     let mut files = list(scope, spans, &moves).await?;
-    let partitions = Box::pin(secrets::follow(scope, spans, &moves, &files)).await?;
+    let partitions = partitions_of(&relay.store, moved.project).await?;
     let scope = Scope { partitions: &partitions, ..scope };
-    Box::pin(values::replaced::follow(scope, spans, &moves, &files)).await?;
     if let Some(done) = &position.done_part {
         drop_done(scope, done, &mut files);
     }
@@ -36,7 +53,7 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
     let mut progress = BranchNote::Begun { read_number, head: head.clone() };
     for (number, part) in files.chunks(PART_FILES).enumerate() {
         if !note(&relay.store, moved.project, progress).await? {
-            return Ok(moves.halves);
+            return Ok(());
         }
         match Box::pin(follow_part(scope, spans, part)).await {
             // A read that has made progress does not count as failed.
@@ -52,7 +69,7 @@ pub(super) async fn follow(scope: Scope<'_>, spans: &Spans) -> Result<Vec<HalfMo
     if spans.has_gap {
         accesses::record_all(relay, moved, scope.partitions).await?;
     }
-    Ok(moves.halves)
+    Ok(())
 }
 
 async fn follow_part(scope: Scope<'_>, spans: &Spans, files: &[ChangedFile]) -> Result<(), EffectError> {
@@ -72,17 +89,17 @@ fn drop_done(scope: Scope<'_>, done: &DonePart, files: &mut Vec<ChangedFile>) {
     files.retain(|file| rank(file) > (done.is_deleted, done.path.as_str()) || !covered.contains(file.commit.as_str()));
 }
 
-async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<ChangedFile>, EffectError> {
+async fn list(scope: Scope<'_>, spans: &Spans, moves: &EarlierPaths<'_>) -> Result<Vec<ChangedFile>, EffectError> {
     let is_owned = |path: &str| scope.owner(path).is_some();
     let doubtful = doubtful_files(scope, spans).await?;
     let mut last_spans: BTreeMap<&str, Option<&Span>> = doubtful.iter().map(|path| (path.as_str(), None)).collect();
-    last_spans.extend(moves.earlier_paths.iter().map(|(path, (_, span))| (path.as_str(), Some(*span))));
+    last_spans.extend(moves.iter().map(|(path, (_, span))| (path.as_str(), Some(*span))));
     let mut earlier_ids = BTreeMap::new();
     for span in spans.of_others.iter().chain(&spans.of_line) {
         earlier_ids.extend(span.files.iter().map(|file| (file.path.as_str(), file.before.as_ref())));
         last_spans.extend(span.files.iter().map(|file| (file.path.as_str(), Some(span))));
     }
-    let earlier = |path: &str| moves.earlier_paths.get(path).map(|(paths, _)| paths.as_slice()).unwrap_or_default();
+    let earlier = |path: &str| moves.get(path).map(|(paths, _)| paths.as_slice()).unwrap_or_default();
     last_spans.retain(|path, _| path.len() <= PATH_BYTES_MAX && (is_owned(path) || earlier(path).iter().any(|old| is_owned(old))));
     let wanted = last_spans.keys().flat_map(|path| earlier(path).iter().map(String::as_str).chain([*path])).collect();
     let at_head = ids_at_head(scope, spans, wanted).await?;
@@ -90,7 +107,6 @@ async fn list(scope: Scope<'_>, spans: &Spans, moves: &Moves<'_>) -> Result<Vec<
         path: path.to_owned(),
         blob_id: at_head.get(path).cloned(),
         earlier_blob_id: earlier_ids.get(path).copied().flatten().cloned(),
-        // `values::replaced` follows a path that has a file again. Here, a repeated read would move the state of that file, too.
         moved_from: earlier(path).iter().filter(|old| at_head.contains_key(path) && !at_head.contains_key(*old)).cloned().collect(),
         commit: span.map_or(scope.moved.head, |span| &span.after).to_owned(),
         author: span.and_then(|span| span.author.clone()),

@@ -1,112 +1,191 @@
-//! Finds the files that have moved. The same rules hold on each forge, so no forge is asked for its renames.
+//! Finds the files that have moved, and stores each move. The same rules hold on each forge, so no forge is asked for its renames.
 
-use std::collections::BTreeMap;
+mod carry;
+mod halves;
+mod reused;
+mod texts;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Format;
-use model::decide::moves::{Lines, Move, Unpaired};
-use shared::read::sweep::branches::HalfMove;
+use model::decide::moves::{Move, Pair, Unpaired};
+use model::paths::is_allowed;
+use model::request::blob_id;
+use model::state::MoveEvidence;
+use shared::read::moves::{self as stored, FileMove};
+use shared::read::partitions::Partition;
+use shared::transactions::values::record_moves::{NewMove, RecordMoves, RecordMovesOutcome};
 
-use super::spans::{Scope, Span, Spans};
-use crate::contents::each_text;
-use crate::forge::ForgeResult;
+use self::texts::{File, Texts};
+use super::{partitions_of, secrets};
+use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
+use crate::relay::{EffectError, Relay};
+pub(super) use carry::carry;
+pub(crate) use carry::carry_batch;
+pub use texts::has_returned;
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
-pub(super) const COMPARED_TEXTS_MAX: usize = 300;
-/// The position keeps so many half moves, for so long.
-const HALF_MOVES_MAX: usize = 3;
-const HALF_MOVE_S: i64 = 24 * 60 * 60;
+const COMPARED_TEXTS_MAX: usize = 300;
+/// So many possible new paths of a file are stored.
+const DOUBTFUL_ROWS_MAX: usize = 3;
+/// The columns for a path have this size.
+const PATH_BYTES_MAX: usize = 1_024;
 
-#[derive(Default)]
-pub(super) struct Moves<'s> {
-    /// By the last path of a file: its earlier paths, the oldest first, and the span that has completed the move.
-    pub earlier_paths: BTreeMap<String, (Vec<String>, &'s Span)>,
-    /// For the next position.
-    pub halves: Vec<HalfMove>,
+/// The files that differ between two commits.
+pub(super) struct Comparison<'c> {
+    /// The same if the step is repeated. Another one if force-pushes lead from `before` to `after` a second time.
+    pub number: u64,
+    pub before: &'c str,
+    pub after: &'c str,
+    pub author: Option<&'c str>,
+    pub files: &'c [FileDifference],
 }
 
-impl<'s> Moves<'s> {
-    pub async fn find(scope: Scope<'_>, spans: &'s Spans) -> ForgeResult<Self> {
-        let now = scope.position.now.unix_s();
-        let mut found = Self { halves: scope.position.half_moves.clone(), ..Self::default() };
-        found.halves.retain(|half| half.seen_unix_s + HALF_MOVE_S > now);
-        let mut paired = Vec::new();
-        let mut halves = Vec::new();
-        for span in &spans.of_line {
-            let (moves, left) = within(scope, span).await?;
-            let has_added = !left.added.is_empty();
-            let has_deleted = !left.deleted.is_empty();
-            if has_added || has_deleted {
-                halves.push(HalfMove { before: span.before.clone(), after: span.after.clone(), has_added, has_deleted, seen_unix_s: now });
+impl Comparison<'_> {
+    fn key(&self, project: &ProjectRef) -> String {
+        let name = format!("{} {} {} {} {}", project.path, project.target_branch, self.number, self.before, self.after);
+        blob_id(&name)
+    }
+
+    fn unpaired(&self) -> Unpaired {
+        let mut unpaired = Unpaired::default();
+        for file in self.files.iter().filter(|file| file.path.len() <= PATH_BYTES_MAX) {
+            match (&file.before, &file.after) {
+                (Some(id), None) => unpaired.deleted.insert(file.path.clone(), id.clone()),
+                (None, Some(id)) => unpaired.added.insert(file.path.clone(), id.clone()),
+                _ => continue,
+            };
+        }
+        unpaired
+    }
+}
+
+/// One search for moves, and what it has found.
+struct Search<'s> {
+    relay: &'s Relay,
+    project: &'s ProjectRef,
+    partitions: &'s [Partition],
+    comparison: &'s Comparison<'s>,
+    texts: Texts<'s>,
+    /// The added and deleted files without a sure partner.
+    left: Unpaired,
+    /// The ids of all added files.
+    added: BTreeMap<String, String>,
+    rows: Vec<NewMove>,
+    /// Each pair of paths that may be one file. A secret must not depend on a doubt.
+    possible: Vec<Move>,
+}
+
+/// Extends the secret patterns, and then stores the moves. Returns the sure ones, also if an earlier call has stored them.
+pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>) -> Result<Vec<FileMove>, EffectError> {
+    let unpaired = comparison.unpaired();
+    if unpaired.added.is_empty() && unpaired.deleted.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let key = comparison.key(project);
+    let read = || stored::of_comparison(&relay.store, &project.path, &project.target_branch, &key);
+    let mut moves = read().await?;
+    if moves.is_empty() {
+        Box::pin(search_and_store(relay, project, comparison, unpaired)).await?;
+        moves = read().await?;
+    }
+
+    moves.retain(FileMove::is_sure);
+    Ok(moves)
+}
+
+async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>, left: Unpaired) -> Result<(), EffectError> {
+    let partitions = &partitions_of(&relay.store, project).await?;
+    let texts = Texts::new(relay, project, partitions);
+    let added = left.added.clone();
+    let mut search = Search { relay, project, partitions, comparison, texts, left, added, rows: Vec::new(), possible: Vec::new() };
+
+    search.pair_equal_files();
+    search.pair_edited_files().await?;
+    search.find_reused_paths().await?;
+    let ended_halves = search.complete_halves().await?;
+
+    secrets::follow(relay, partitions, search.possible, comparison.after).await?;
+    if search.rows.is_empty() && ended_halves.is_empty() {
+        return Ok(());
+    }
+
+    let transaction = RecordMoves {
+        project: project.path.clone(),
+        branch: project.target_branch.clone(),
+        comparison: comparison.key(project),
+        commit_sha: comparison.after.to_owned(),
+        author: comparison.author.map(str::to_owned),
+        moves: search.rows,
+        ended_halves,
+    };
+    match relay.store.run(&transaction).await? {
+        RecordMovesOutcome::Recorded | RecordMovesOutcome::AlreadyRecorded => Ok(()),
+        RecordMovesOutcome::Preempted => Err(outrun(project)),
+    }
+}
+
+/// Whether an added file has the earlier content of a changed one. Only single commits show if that is a move or a copy.
+pub fn may_hide_a_move(files: &[FileDifference]) -> bool {
+    let added: BTreeSet<&String> = files.iter().filter(|file| file.before.is_none()).filter_map(|file| file.after.as_ref()).collect();
+    files.iter().any(|file| file.after.is_some() && file.before.as_ref().is_some_and(|id| added.contains(id)))
+}
+
+fn outrun(project: &ProjectRef) -> EffectError {
+    ForgeError::Busy { detail: format!("another process has changed the moved files of the branch {}", project.target_branch) }.into()
+}
+
+impl Search<'_> {
+    fn is_owned(&self, path: &str) -> bool {
+        self.partitions.iter().any(|partition| is_allowed(path, &partition.settings.allowed_prefixes))
+    }
+
+    /// Those that a partition has, or that Muster could edit in another folder.
+    fn comparable(&self, files: &BTreeMap<String, String>) -> Vec<File> {
+        files.clone().into_iter().filter(|(path, _)| self.is_owned(path) || Format::of(path).is_some()).collect()
+    }
+
+    /// Notes a move that this comparison shows by itself.
+    fn add(&mut self, pair: Pair) {
+        let blob_id = self.added[&pair.to].clone();
+        self.add_row(NewMove { pair, before_sha: self.comparison.before.to_owned(), blob_id });
+    }
+
+    fn add_row(&mut self, row: NewMove) {
+        self.possible.push((row.pair.from.clone(), row.pair.to.clone()));
+        if self.is_owned(&row.pair.from) || self.is_owned(&row.pair.to) {
+            self.rows.push(row);
+        }
+    }
+
+    fn pair_equal_files(&mut self) {
+        for (from, to) in self.left.take_equal() {
+            self.add(Pair { from, to, evidence: MoveEvidence::SameContent });
+        }
+    }
+
+    async fn pair_edited_files(&mut self) -> ForgeResult<()> {
+        let deleted = self.comparable(&self.left.deleted);
+        let added = self.comparable(&self.left.added);
+        let concerns_partition = deleted.iter().chain(&added).any(|(path, _)| self.is_owned(path));
+        if deleted.is_empty() || added.is_empty() || !concerns_partition {
+            return Ok(());
+        }
+
+        if deleted.len() <= COMPARED_TEXTS_MAX && added.len() <= COMPARED_TEXTS_MAX {
+            self.texts.read(self.comparison.before, deleted.clone()).await?;
+            self.texts.read(self.comparison.after, added).await?;
+            for pair in self.left.take_edited(&self.texts.outlines) {
+                self.add(pair);
             }
-            paired.push((span, moves, left));
         }
-        let may_complete = |old: &HalfMove| halves.iter().any(|new| old.has_added && new.has_deleted || old.has_deleted && new.has_added);
-        let mut open = if found.halves.iter().any(may_complete) { left_by(scope, &found.halves).await? } else { Unpaired::default() };
-        for (span, moves, left) in paired {
-            found.add(moves, span);
-            found.add(open.continue_with(left), span);
-        }
-        for span in &spans.of_others {
-            found.add(within(scope, span).await?.0, span);
-        }
-        found.halves.extend(halves);
-        found.halves.drain(..found.halves.len().saturating_sub(HALF_MOVES_MAX));
-        Ok(found)
-    }
 
-    /// Each earlier path of a file with its last one.
-    pub fn pairs(&self) -> Vec<Move> {
-        let all = self.earlier_paths.iter().flat_map(|(new, (paths, _))| paths.iter().map(move |old| (old.clone(), new.clone())));
-        all.filter(|(old, new)| old != new).collect()
-    }
-
-    fn add(&mut self, moves: Vec<Move>, span: &'s Span) {
-        for (old, new) in moves {
-            let older = self.earlier_paths.remove(&old).map(|(paths, _)| paths).unwrap_or_default();
-            let (paths, _) = self.earlier_paths.entry(new).or_insert((Vec::new(), span));
-            for path in older.into_iter().chain([old]) {
-                if !paths.contains(&path) {
-                    paths.push(path);
-                }
-            }
+        for (path, _) in &deleted {
+            let candidates = self.left.doubtful(path, &self.texts.outlines);
+            self.possible.extend(candidates.iter().skip(DOUBTFUL_ROWS_MAX).map(|pair| (pair.from.clone(), pair.to.clone())));
+            candidates.into_iter().take(DOUBTFUL_ROWS_MAX).for_each(|pair| self.add(pair));
         }
+        Ok(())
     }
-}
-
-/// The files that earlier reads have left without a partner.
-async fn left_by(scope: Scope<'_>, halves: &[HalfMove]) -> ForgeResult<Unpaired> {
-    let mut open = Unpaired::default();
-    for half in halves {
-        if let Some(span) = scope.compare(&half.before, &half.after).await? {
-            open.continue_with(within(scope, &span).await?.1);
-        }
-    }
-    Ok(open)
-}
-
-/// The moves of one span, and the other files that it has added or deleted in the folders of a partition.
-async fn within(scope: Scope<'_>, span: &Span) -> ForgeResult<(Vec<Move>, Unpaired)> {
-    let mut left = Unpaired::default();
-    for file in &span.files {
-        match (&file.before, &file.after) {
-            (Some(id), None) => left.deleted.insert(file.path.clone(), id.clone()),
-            (None, Some(id)) => left.added.insert(file.path.clone(), id.clone()),
-            _ => continue,
-        };
-    }
-    let mut moves = left.take_equal();
-    let is_owned = |path: &String| scope.owner(path).is_some();
-    let sides: [Vec<(String, String)>; 2] = [&left.deleted, &left.added]
-        .map(|files| files.clone().into_iter().filter(|(path, _)| is_owned(path) || Format::of(path).is_some()).collect());
-    if sides.iter().all(|files| (1..=COMPARED_TEXTS_MAX).contains(&files.len())) && sides.iter().flatten().any(|(path, _)| is_owned(path)) {
-        let mut lines = BTreeMap::new();
-        for (commit, files) in [(&span.before, &sides[0]), (&span.after, &sides[1])] {
-            let at = scope.moved.project.at(&*scope.relay.forge, commit);
-            each_text(at, files, |number, text| lines.extend(text.map(|text| (files[number].0.clone(), Lines::of(&text))))).await?;
-        }
-        moves.extend(left.take_similar(&lines));
-    }
-    left.deleted.retain(|path, _| is_owned(path));
-    left.added.retain(|path, _| is_owned(path));
-    Ok((moves, left))
 }

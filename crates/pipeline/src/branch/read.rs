@@ -6,7 +6,7 @@ use std::time::Instant;
 use model::ids::Principal;
 use serde_json::json;
 use shared::StoreError;
-use shared::read::sweep::branches::{self, HalfMove, Position, RecentBatch, Unnoted};
+use shared::read::sweep::branches::{self, Position, RecentBatch, Unnoted};
 use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
@@ -121,7 +121,7 @@ impl<'r> Reading<'r> {
         if has_search_failed {
             tracing::error!(event = "alarm", alarm = "merges_not_checked", project = project.path, branch = project.target_branch, head);
         }
-        let half_moves = Box::pin(self.follow_files(&moved, &mut skipped)).await?;
+        Box::pin(self.follow_files(&moved, &mut skipped)).await?;
         skipped.if_failed("the postponed entries", super::accesses::record_due(relay, &moved, position.now).await)?;
         self.tell_of(&skipped.steps, head).await?;
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
@@ -141,22 +141,20 @@ impl<'r> Reading<'r> {
             has_skipped: !skipped.steps.is_empty(),
             is_sweep: occasion == Occasion::Sweep,
             lost_after: if has_lost { start } else { None },
-            half_moves,
         };
         Ok(relay.store.run(&transaction).await?)
     }
 
-    /// Returns the half moves for the next position.
-    async fn follow_files(&self, moved: &Moved<'_>, skipped: &mut Skipped) -> Result<Vec<HalfMove>, EffectError> {
+    async fn follow_files(&self, moved: &Moved<'_>, skipped: &mut Skipped) -> Result<(), EffectError> {
         let partitions = partitions_of(&self.relay.store, self.project).await?;
         let scope = Scope { relay: self.relay, moved, position: &self.position, recent: &self.recent, partitions: &partitions };
         let spans = skipped.if_failed("the list of changed files", scope.spans().await)?;
         let spans = spans.unwrap_or(Spans { has_gap: true, ..Spans::default() });
-        if let Some(half_moves) = skipped.if_failed("the changed files", changed::follow(scope, &spans).await)? {
-            return Ok(half_moves);
+        if skipped.if_failed("the changed files", changed::follow(scope, &spans).await)?.is_some() {
+            return Ok(());
         }
         skipped.if_failed("the new targets", super::accesses::record_all(self.relay, moved, &partitions).await)?;
-        Ok(self.position.half_moves.clone())
+        Ok(())
     }
 
     async fn list(&self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {

@@ -1,11 +1,9 @@
 //! Keeps the history of values equal to the branch: the commits of others, moved files, and keys that Muster has never set.
 
-mod carry;
 mod contents;
 pub mod earlier;
 mod file;
 pub mod first;
-pub mod replaced;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -62,7 +60,15 @@ pub(super) async fn record(scope: Scope<'_>, spans: &Spans, files: &[ChangedFile
     for partition in scope.partitions {
         recorder.record(Pass::CommitsBeforeMove, partition, &left).await?;
     }
-    carry::moved_files(scope, files, &recorder.merged).await?;
+    let mut open = shared::read::moves::to_carry(&relay.store, &moved.project.path, &moved.project.target_branch).await?;
+    let mut paths: BTreeSet<String> = present.iter().chain(&left).map(ToString::to_string).collect();
+    for later in open.iter().rev() {
+        if paths.contains(&later.from) || paths.contains(&later.to) {
+            paths.extend([later.from.clone(), later.to.clone()]);
+        }
+    }
+    open.retain(|open| paths.contains(&open.from));
+    super::moves::carry(relay, moved.project, &open, &recorder.merged).await?;
     for partition in scope.partitions {
         recorder.record(Pass::Commits, partition, &present).await?;
         recorder.record(Pass::Head, partition, &present).await?;

@@ -12,7 +12,7 @@ use shared::read::access::leavers;
 use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
 
 use super::order::Ordered;
-use super::{EffectError, Relay, renamed, requirements};
+use super::{EffectError, Relay, old_paths, renamed, requirements};
 use crate::contents::first_rendering;
 use crate::forge::ProjectRef;
 
@@ -44,7 +44,10 @@ impl Relay {
         let DraftScope { batch, partition, project, places, allowed_prefixes, secrets } = *scope;
         add_linked_names(&self.store, members).await?;
         require_files_of_later_entries(&self.store, members).await?;
+        let at_old_paths = Box::pin(old_paths::check(self, scope, head, members)).await?;
         let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
+        refused.retain(|late| at_old_paths.iter().all(|moved| moved.operation != late.operation));
+        refused.extend(at_old_paths);
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), partition, members)).await?;
         unconfirmed.append(&mut not_allowed);

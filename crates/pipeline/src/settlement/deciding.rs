@@ -2,6 +2,7 @@
 
 use model::decide::settlement::{FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided};
 use shared::StoreError;
+use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::convictions::was_dropped_before;
 use shared::transactions::settle::record_render::Expelled;
@@ -18,6 +19,8 @@ pub(super) struct Decided {
     pub merge_sha: Option<String>,
     /// The members with a change that is not on the target branch as rendered.
     pub missing: Vec<Expelled>,
+    /// The moves of the files into which Git has merged it.
+    pub moves: Vec<FileMove>,
     /// Why its jobs failed, if its content is not the cause; or what is wrong with its head or its start.
     pub said: Option<String>,
     /// The base of a new head of its branch.
@@ -28,6 +31,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
     let mut asked = FetchedFacts::default();
     let mut merge_sha = None;
     let mut missing = Vec::new();
+    let mut moves = Vec::new();
     let mut said = None;
     let mut start_sha = None;
     loop {
@@ -40,6 +44,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 asked.on_target = Some(landed.on_target);
                 merge_sha = landed.commit;
                 missing = landed.missing;
+                moves = landed.moves;
             }
             Next::AskHead if asked.head.is_none() => {
                 let Some(head_sha) = observed.facts.as_ref().and_then(|facts| facts.head_sha.as_deref()) else { return Ok(unknown(batch)) };
@@ -102,7 +107,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 asked.convicted_in_a_row = Some(convictions::before(&relay.store, batch).await?);
             }
             next if next.is_question() => return Ok(unknown(batch)),
-            next => return Ok(Decided { next, merge_sha, missing, said, start_sha }),
+            next => return Ok(Decided { next, merge_sha, missing, moves, said, start_sha }),
         }
     }
 }
@@ -114,5 +119,5 @@ fn unanswered(error: &ForgeError, batch: &Batch) -> Decided {
 
 /// The batch waits, because facts for the decision are missing.
 fn unknown(batch: &Batch) -> Decided {
-    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), said: None, start_sha: None }
+    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), moves: Vec::new(), said: None, start_sha: None }
 }

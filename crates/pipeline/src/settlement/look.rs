@@ -5,14 +5,15 @@ use model::decide::render::{Members, expected_blobs};
 use model::decide::settlement::{MergeRequestState, OnTarget, Pipeline, Stuck};
 use shared::BoxFuture;
 use shared::StoreError;
+use shared::read::moves::FileMove;
 use shared::read::settle::batch::{self, Batch};
 use shared::store::Store;
 use shared::transactions::settle::record_render::Expelled;
 
 use super::head::OUTDATED;
-use crate::contents::missing;
+use super::moved_files::{self, Checked};
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
-use crate::relay::{Relay, project_of};
+use crate::relay::{EffectError, Relay, project_of};
 
 /// Step of a batch while the forge does not say whether it checks the merge request or has found a conflict.
 pub(super) const CONFLICT_SUSPECTED: &str = "conflict_suspected";
@@ -114,11 +115,13 @@ pub(super) struct Landed {
     pub commit: Option<String>,
     /// As in [`Look`]: some members, or all if the content differs.
     pub missing: Vec<Expelled>,
+    /// The moves of the files into which Git has merged it.
+    pub moves: Vec<FileMove>,
 }
 
 impl Landed {
     fn without_commit(on_target: OnTarget) -> Self {
-        Self { on_target, commit: None, missing: Vec::new() }
+        Self { on_target, commit: None, missing: Vec::new(), moves: Vec::new() }
     }
 }
 
@@ -129,7 +132,7 @@ impl Landed {
 pub fn look<'a>(relay: &'a Relay, batch: &'a Batch) -> BoxFuture<'a, Result<Look, StoreError>> {
     Box::pin(async move {
         let observed = observe(&*relay.forge, batch).await;
-        let Landed { on_target, commit, missing } = ask_target(relay, batch, observed.facts.as_ref()).await?;
+        let Landed { on_target, commit, missing, .. } = ask_target(relay, batch, observed.facts.as_ref()).await?;
         let is_merging = batch.state().is_merge_uncertain() && commit.is_none();
         let merge_request = if is_merging { MergeRequestState::Locked } else { observed.merge_request };
         Ok(Look { merge_request, on_target, commit, missing, url: observed.facts.map(|facts| facts.url) })
@@ -151,11 +154,11 @@ pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFa
             }
             Containment::OtherContent { commit, .. } => (commit, false),
         };
-        let missing = if is_exact {
-            Vec::new()
+        let Checked { missing, moves } = if is_exact {
+            Checked::default()
         } else {
             prepared?;
-            missing(project.at(&*relay.forge, &commit), start_sha, &batch.layout.places(), &members, Judged::AsRendered).await?
+            moved_files::check(relay, batch, &commit, &members, Judged::AsRendered).await?
         };
         if !missing.is_empty() {
             // The log does not contain the paths, because they contain names of people.
@@ -163,12 +166,16 @@ pub(super) async fn ask_target(relay: &Relay, batch: &Batch, facts: Option<&MrFa
         }
         // If no member's change is there as rendered, the merge itself is wrong.
         let on_target = if !missing.is_empty() && missing.len() == members.len() { OnTarget::OtherContent } else { OnTarget::Yes };
-        Ok(Landed { on_target, commit: Some(commit), missing })
+        Ok::<_, EffectError>(Landed { on_target, commit: Some(commit), missing, moves })
     };
-    Ok(landed.await.unwrap_or_else(|error: ForgeError| {
-        report(&error, batch);
-        Landed::without_commit(OnTarget::Unknown)
-    }))
+    match landed.await {
+        Ok(landed) => Ok(landed),
+        Err(EffectError::Store(error)) => Err(error),
+        Err(EffectError::Forge(error)) => {
+            report(&error, batch);
+            Ok(Landed::without_commit(OnTarget::Unknown))
+        }
+    }
 }
 
 /// The state of a batch's changes on the target branch now.
@@ -190,11 +197,14 @@ pub async fn held_now(relay: &Relay, batch: &Batch) -> Result<Result<Held, Forge
     let held = async {
         prepared?;
         let head_sha = relay.forge.target_head(&project).await?;
-        let start = batch.start_sha.as_deref().unwrap_or(&head_sha);
-        let missing = missing(project.at(&*relay.forge, &head_sha), start, &batch.layout.places(), &members, Judged::AsItIs).await?;
-        Ok(Held { head_sha, missing })
+        let missing = moved_files::check(relay, batch, &head_sha, &members, Judged::AsItIs).await?.missing;
+        Ok::<_, EffectError>(Held { head_sha, missing })
     };
-    Ok(held.await)
+    match held.await {
+        Ok(held) => Ok(Ok(held)),
+        Err(EffectError::Forge(error)) => Ok(Err(error)),
+        Err(EffectError::Store(error)) => Err(error),
+    }
 }
 
 async fn members(store: &Store, batch: &Batch) -> Result<Members, StoreError> {

@@ -1,10 +1,13 @@
 //! The file and the keys that a query names, and their history.
 
 use adapters::problem::Problem;
+use api::deploys::MovedFile;
 use model::decide::route::{NO_TARGET, route};
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;
 use shared::StoreError;
+use shared::read::moves::{self, FileMove};
+use shared::read::partitions::partition;
 use shared::read::values::{self as read, Branches, KnownKey};
 use shared::read::{siblings, spellings, targets};
 use shared::store::Store;
@@ -68,10 +71,38 @@ impl NamedFile {
     pub async fn newest(&self, store: &Store, sight: &Sight<'_>, branches: &Branches, limit: u32) -> Result<History, Problem> {
         let history = self.read(store, sight, branches, limit).await.map_err(problems::store)?;
         if history.changes.is_empty() {
+            let moves = self.moves(store, sight).await.map_err(problems::store)?;
+            if let Some(moved) = moves.first().filter(|moved| moved.from == self.path) {
+                let detail = format!("{}, and its history with it", moved.in_words());
+                return Err(problems::NOT_FOUND.because(detail).with("moved_to", moved.to.as_str()));
+            }
             let name = self.in_words();
             return Err(problems::NOT_FOUND.because(format!("Muster has merged no change of {name}, or you may not read this file")));
         }
         Ok(history)
+    }
+
+    /// The moves to this path, and the move of the file that has left it; the newest first. Only for a caller who may read the file.
+    pub async fn moves(&self, store: &Store, sight: &Sight<'_>) -> Result<Vec<MovedFile>, StoreError> {
+        let path = self.path.as_str();
+        let target = spellings::target(store, &self.target).await?;
+        let Some(home) = targets::home(store, &target).await? else { return Ok(Vec::new()) };
+        let Ok(key) = route(&target, &home, &siblings::of_target(store, &target).await?, &[path]) else { return Ok(Vec::new()) };
+        let Some(found) = partition(store, &key).await?.filter(|_| sight.reads_values(&key, &target, path)) else { return Ok(Vec::new()) };
+
+        let (project, branch) = (&found.settings.project, &found.settings.target_branch);
+        let mut all = moves::backwards(store, project, branch, &[path].into()).await?.remove(path).unwrap_or_default();
+        all.extend(moves::away_from(store, project, branch, path).await?.map(|last| FileMove { from: self.path.clone(), ..last }));
+        all.sort_by_key(|moved| std::cmp::Reverse(moved.id));
+
+        let shown = |moved: FileMove| MovedFile {
+            from: moved.from,
+            to: moved.to,
+            commit: moved.commit_sha,
+            by: moved.author,
+            at: moved.found_at.to_rfc3339(),
+        };
+        Ok(all.into_iter().map(shown).collect())
     }
 
     async fn read(&self, store: &Store, sight: &Sight<'_>, branches: &Branches, limit: u32) -> Result<History, StoreError> {

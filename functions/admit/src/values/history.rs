@@ -47,6 +47,7 @@ pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request)
         history.changes.retain(|change| !change.is_first_value());
     }
     let mut page = whole_page(store, &sight, &branches, &history).await.map_err(problems::store)?;
+    page.moves = file.moves(store, &sight).await.map_err(problems::store)?;
     page.next_cursor = next_cursor(skipped + limit, page.changes.len());
     page.changes = page.changes.into_iter().skip(skipped).take(limit).collect();
     answer::ok(&page)
@@ -68,6 +69,7 @@ async fn whole_page(store: &Store, sight: &Sight<'_>, branches: &Branches, histo
         present: present.iter().map(|change| open.shown(sight, branches, change)).collect(),
         changes: entries(changes, &earlier, &open),
         next_cursor: None,
+        moves: Vec::new(),
     })
 }
 

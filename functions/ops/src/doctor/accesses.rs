@@ -17,6 +17,7 @@ use shared::StoreError;
 use shared::read::access::recorded::{self, Recorded};
 use shared::read::partitions::partitions;
 
+use super::moves;
 use super::persons::first_of;
 use crate::branch::Scope;
 use crate::differing::{is_removed, lost_end};
@@ -28,11 +29,10 @@ const OVERDUE_AFTER_MINUTES: u32 = 30;
 const ENDS_MAX: u32 = 500;
 
 /// The accesses whose end has no list: those that a commit has ended, and those in force whose file has left the places.
-async fn without_file(relay: &Relay, until: Instant) -> Result<Vec<Recorded>, StoreError> {
+async fn without_file(relay: &Relay, ending: &[Recorded], until: Instant) -> Result<Vec<Recorded>, StoreError> {
     let partitions = partitions(&relay.store).await?;
     let mut lost = recorded::unconfirmed(&relay.store, HandChange::ListRemoved).await?;
     lost.retain(|access| access.lost_end().is_some() && partitions.iter().any(|one| one.key == access.row.partition_key));
-    let ending = recorded::ending_next(&relay.store, ENDS_MAX).await?;
     for partition in partitions {
         let scope = Scope::of(partition);
         let keys: Vec<_> = ending.iter().filter(|one| one.row.partition_key == scope.partition.key).map(Recorded::key).collect();
@@ -64,7 +64,14 @@ async fn maybe_renamed(relay: &Relay) -> Result<Vec<Recorded>, StoreError> {
 
 pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreError> {
     let store = &relay.store;
-    let lost = without_file(relay, until).await?;
+    let ending = recorded::ending_next(store, ENDS_MAX).await?;
+    let lost = without_file(relay, &ending, until).await?;
+    let cure_of_lost = match moves::of_lost_files(store, &lost).await? {
+        Some(doubts) => format!("{doubts}. If so, set the end on the new target with `muster grant`. Then run `muster adopt`"),
+        None => "bring the file back, or correct the places. If the target has a new name, set the end there with `muster grant`. \
+                 Then run `muster adopt`"
+            .to_owned(),
+    };
     let all = [
         (
             "returned_entries",
@@ -82,8 +89,7 @@ pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreE
             "ends_without_file",
             lost,
             "these ends will not happen, because no file has the list of their target any more",
-            "bring the file back, or correct the places. If the target has a new name, set the end there with `muster grant`. \
-             Then run `muster adopt`",
+            cure_of_lost.as_str(),
         ),
         (
             "ends_without_entry",
@@ -96,7 +102,8 @@ pub async fn examine(relay: &Relay, until: Instant) -> Result<Vec<Check>, StoreE
     let failed = all.into_iter().filter(|(_, accesses, ..)| !accesses.is_empty()).map(|(name, accesses, problem, todo)| {
         Check::failed(name, format!("{problem}: {}", first_of(&accesses.iter().map(in_words).collect::<Vec<_>>())), todo)
     });
-    Ok(failed.collect())
+    let of_returned_files = moves::of_expiries(store, &ending).await?;
+    Ok(failed.chain(of_returned_files).collect())
 }
 
 fn in_words(Recorded { row, .. }: &Recorded) -> String {

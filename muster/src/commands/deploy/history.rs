@@ -32,7 +32,7 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
     to.label.tell(screen);
     let mut changes: Vec<Answer<HistoryEntry>> = Vec::new();
     let mut cursor = None;
-    let present = loop {
+    let (present, moves) = loop {
         let mut query = named.clone();
         query.push(("limit", (usize::from(history.limit) - changes.len()).min(PAGE).to_string()));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
@@ -40,12 +40,13 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         changes.extend(page.changes);
         cursor = page.next_cursor;
         if cursor.is_none() || changes.len() >= usize::from(history.limit) {
-            break page.present;
+            break (page.present, page.moves);
         }
     };
     changes.iter_mut().for_each(|entry| to.label.add_to(&mut entry.json));
     screen.answer(&Answer::array(&changes), |screen| {
         if !screen.is_terminal() {
+            moves.iter().for_each(|moved| screen.progress(&format!("{}.", moved.in_words())));
             return screen.table(&[], changes.iter().map(|entry| for_programs(entry)));
         }
         let row = |entry: &Answer<HistoryEntry>| {
@@ -61,6 +62,7 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         };
         screen.table(&["MERGED", "KEY", "VALUE", "STATE", "BY", "REASON", "ID"], changes.iter().map(row));
         screen.say("");
+        moves.iter().for_each(|moved| screen.say(&format!("{}.", moved.in_words())));
         present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
         screen.say(&format!("Go back: {}", rollback_command(&history, &to)));
     });

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use api::apply::Apply;
+use api::deploys::HistoryPage;
 use edits::Format;
 use model::state::ApplyStatus;
 
 use super::location::Location;
 use super::{assignment, wrong};
-use crate::client::Client;
 use crate::client::failure::Failure;
+use crate::client::{Call, Client};
 use crate::commands::base::repository::{Destination, Files, WhichBranch};
 use crate::screen::Screen;
 
@@ -34,6 +35,18 @@ pub(super) async fn file_and_key(
     query.extend(of_document.map(|(_, document)| ("document", document.to_owned())));
     query.extend(at.map(|at| ("key", edits::place(&at))));
     Ok((query, to))
+}
+
+/// Where the earlier file of this path has moved. `None` also if the caller may not read it, or if the path is in use again.
+pub(super) async fn new_path(client: &Client, to: &Destination, path: &str) -> Option<String> {
+    let query = vec![("path", path.to_owned()), ("target", to.target.clone())];
+    let page: HistoryPage = match client.read(Call { query, ..Call::get("/values/history") }).await {
+        Ok(answer) => answer.typed,
+        Err(failure) => return failure.to_json()["moved_to"].as_str().map(str::to_owned),
+    };
+
+    let has_one_change = page.changes.windows(2).all(|two| two[0].merge_sha == two[1].merge_sha);
+    page.moves.into_iter().next().filter(|moved| moved.from == path && has_one_change).map(|moved| moved.to)
 }
 
 pub(super) fn for_shell(word: &str) -> String {

@@ -14,11 +14,14 @@ use super::assignment::{Assignment, list_edit, place, text_value, without_value,
 use super::location::Location;
 use super::operands::Reading;
 use super::ordered::is_ordered;
-use super::{Options, dry_run, variables, wrong};
+use super::{Options, dry_run, past, variables, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
 use crate::screen::Screen;
+
+/// With --create, the command asks for so many files whether they have moved.
+const CHECKED_PATHS: usize = 5;
 
 const FORMS: &str = r"Forms of FILE and KEY:
   muster set shop.yaml image.tag=v2 replicas:=3 image.digest-
@@ -67,6 +70,13 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
         set.options.send(&client, &to, body, &asked, &expected, screen).await?;
+        if set.create {
+            for &path in paths.iter().take(CHECKED_PATHS) {
+                if let Some(new) = past::new_path(&client, &to, path).await {
+                    screen.progress(&format!("Warning: {path} has moved to {new}. --create makes another file at the old path."));
+                }
+            }
+        }
         if !set.options.sending.wait && change.edits().iter().any(|file| file.edit.order.is_some()) {
             screen.progress("An item that its list already has will be left out. With --wait, the command names it.");
         }

@@ -28,9 +28,6 @@ pub struct Position {
     pub begun_heads: String,
     #[mysql(json)]
     pub done_part: Option<DonePart>,
-    /// The oldest first.
-    #[mysql(json)]
-    pub half_moves: Vec<HalfMove>,
     /// The database's clock.
     pub now: Moment,
 }
@@ -41,16 +38,6 @@ pub struct DonePart {
     pub head: String,
     pub is_deleted: bool,
     pub path: String,
-}
-
-/// Between two commits, files were added or deleted. A later commit can make a move of that.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct HalfMove {
-    pub before: String,
-    pub after: String,
-    pub has_added: bool,
-    pub has_deleted: bool,
-    pub seen_unix_s: i64,
 }
 
 /// A batch that is active, or has ended lately.
@@ -79,7 +66,7 @@ const LIST_FOLLOWED: &str = "/* branches.list_followed */ SELECT project, MAX(pr
 
 const READ_POSITION: &str = "/* branches.read_position */ \
     SELECT head_sha, last_number, read_at, swept_at, COALESCE(leased_until > CURRENT_TIMESTAMP(6), 0) AS is_leased, failures, skipped_at, \
-        lost_after, begun_heads, COALESCE(done_part, 'null') AS done_part, COALESCE(half_moves, '[]') AS half_moves, \
+        lost_after, begun_heads, COALESCE(done_part, 'null') AS done_part, \
         CURRENT_TIMESTAMP(6) AS now \
     FROM branch_position WHERE project = ? AND target_branch = ?";
 

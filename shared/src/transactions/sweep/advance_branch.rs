@@ -6,7 +6,7 @@
 use model::moment::Moment;
 use serde_json::{Value, json};
 
-use crate::read::sweep::branches::{HalfMove, KEPT_COMMITS};
+use crate::read::sweep::branches::KEPT_COMMITS;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone, Default)]
@@ -28,12 +28,11 @@ pub struct AdvanceBranch {
     pub is_sweep: bool,
     /// Batches that the database has lost follow this commit.
     pub lost_after: Option<String>,
-    pub half_moves: Vec<HalfMove>,
 }
 
 const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     UPDATE branch_position SET head_sha = ?, last_number = ?, read_at = ?, failures = 0, swept_at = COALESCE(?, swept_at), \
-        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), lost_after = COALESCE(?, lost_after), half_moves = ?, \
+        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), lost_after = COALESCE(?, lost_after), \
         begun_heads = '', done_part = NULL, version = version + 1 \
     WHERE project = ? AND target_branch = ? AND last_number = ? AND begun_heads IN (?, ?)";
 
@@ -54,11 +53,9 @@ impl Guarded for AdvanceBranch {
         let Self { project, branch, read_number, head_sha, read_at, has_skipped, lost_after, .. } = self;
         let last_number = read_number + self.commits.len() as u64;
         let swept_at = self.is_sweep.then_some(*read_at);
-        let halves = json!(self.half_moves).to_string();
         let begun = &self.read_begun;
         let with_own = format!("{begun}{head_sha} ");
-        let row =
-            (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, halves, project, branch, read_number, begun, with_own);
+        let row = (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, project, branch, read_number, begun, with_own);
         if tx.write(MOVE_READ_POSITION, row).await? == 0 {
             return refuse(false);
         }

@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 46] = [
+const STATELESS: [&str; 48] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -56,6 +56,8 @@ const STATELESS: [&str; 46] = [
     "record_deliveries",
     "record_found",
     "record_merge_request",
+    "record_moves",
+    "redirect_change",
     "release_hold",
     "remove_partition",
     "rename_target",

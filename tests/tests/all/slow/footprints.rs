@@ -20,6 +20,7 @@ const HOUSE_ORDER: &[&[&str]] = &[
     &["branch_position"],
     &["branch_commit"],
     &["merge_partition"],
+    &["file_move"],
     &["rule_set"],
     &["owner"],
     &["proposal"],
@@ -151,6 +152,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             }
             "recover" if command == Command::RecoverValue => assert_eq!(tables[0], "merge_partition", "{seen:?}"),
             "move_files" => assert!(tables.starts_with(&["branch_position", "merge_partition"]), "{seen:?}"),
+            "redirect_change" => assert_eq!(tables, ["merge_batch", "place_mark", "operation_content", "request_path"], "{seen:?}"),
             "note_progress" => assert_eq!(tables, ["merge_batch", "outbox"], "{seen:?}"),
             "note_look" | "note_merge_attempt" | "accept_head" => assert_eq!(tables, ["merge_batch"], "{seen:?}"),
             // The other transactions take not even an intention lock on the gate or a batch.

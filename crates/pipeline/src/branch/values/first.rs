@@ -242,7 +242,7 @@ pub(super) async fn transaction(store: &Store, partition: &Partition, read_head:
 }
 
 /// The target of a change that names none, on the branch of this partition.
-pub(super) async fn target_of(store: &Store, partition: &Partition) -> Result<TargetKey, StoreError> {
+pub(in crate::branch) async fn target_of(store: &Store, partition: &Partition) -> Result<TargetKey, StoreError> {
     let parse = |name: String| TargetKey::parse(name).map_err(|why| StoreError::corrupt(why.to_string()));
     let default = parse(NO_TARGET.to_owned())?;
     let branch = siblings::keys(store, &partition.key).await?;

@@ -79,7 +79,7 @@ const REWRITE_PARTITION: &str = sql!(
     WHERE partition_key = ? AND version = ?"
 );
 
-pub(super) const TABLES: [Table; 15] = [
+pub(super) const TABLES: [Table; 16] = [
     Table {
         name: "operation",
         columns: &[Id, Id, Text, Text, Id, Text, Json],
@@ -131,6 +131,15 @@ pub(super) const TABLES: [Table; 15] = [
         rewrite: "/* forget.rewrite_value */ \
             UPDATE value_change SET path = ?, key_name = ?, place = ?, old_value = ?, new_value = ?, author = ?, first_path = ? \
             WHERE batch_id = ? AND operation_id = ? AND number = ?",
+    },
+    Table {
+        name: "file_move",
+        columns: &[Text, Text, Text],
+        first: "0",
+        window: numbers_of!("file_move", "id", "2000"),
+        find: rows_of!("file_move", "author, old_path, new_path", "id", "id"),
+        rewrite: "/* forget.rewrite_move */ \
+            UPDATE file_move SET author = LEFT(?, 255), old_path = ?, new_path = ?, version = version + 1 WHERE id = ?",
     },
     Table {
         name: "merge_batch_member",

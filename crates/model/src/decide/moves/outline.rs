@@ -1,0 +1,214 @@
+//! Compares the texts of two files. Equal lines are not enough for a move, because files from one template have them too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use serde_json::Value;
+
+use crate::state::MoveEvidence;
+
+/// The share of equal lines, in thousandths, from which two texts are similar. Git uses the same number.
+const SIMILAR_SHARE: usize = 500;
+/// The same for two files that have nothing else in common.
+const SIMILAR_SHARE_OF_STRANGERS: usize = 600;
+/// So many lines of a text are compared, and the values of so many keys.
+const LINES_MAX: usize = 300;
+const KEYS_MAX: usize = 2_000;
+/// The keys that name a service.
+const NAME_KEYS: [&str; 4] = ["name", "nameoverride", "fullnameoverride", "releasename"];
+/// The ends of the keys whose values change with each build, and with each release of a chart.
+const TAG_KEYS: [&str; 2] = ["tag", "digest"];
+const VERSION_KEYS: [&str; 3] = ["version", "revision", "sha"];
+
+/// The hashes of the values of each key. All items of a list share their keys.
+type Values = BTreeMap<u64, BTreeSet<u64>>;
+
+/// What a comparison needs of a file. It is much smaller than the text.
+#[derive(Debug, Default)]
+pub struct Outline {
+    lines: BTreeSet<u64>,
+    is_parsed: bool,
+    persons: BTreeSet<String>,
+    images: BTreeSet<String>,
+    charts: BTreeSet<String>,
+    tags: BTreeSet<u64>,
+    names: Values,
+    /// All texts except images, tags and versions.
+    texts: Values,
+}
+
+impl Outline {
+    /// `persons`: those who have an access by this file.
+    pub fn of(path: &str, text: &str, persons: BTreeSet<String>) -> Self {
+        let lines = text.lines().map(str::trim).filter(|line| line.contains(char::is_alphanumeric));
+        let mut outline = Self { lines: lines.take(LINES_MAX).map(hash).collect(), persons, ..Self::default() };
+
+        for document in edits::documents_as_written(path, text, None).unwrap_or_default() {
+            outline.is_parsed = true;
+            outline.add(&document, &mut Vec::new());
+        }
+        outline
+    }
+
+    fn add(&mut self, node: &Value, keys: &mut Vec<String>) {
+        match node {
+            Value::Object(map) => {
+                for (key, value) in map {
+                    keys.push(key.to_lowercase());
+                    self.add(value, keys);
+                    keys.pop();
+                }
+                if let (Some(repository), true) = (node["repository"].as_str(), map.contains_key("tag")) {
+                    self.add_image(repository);
+                }
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.add(item, keys)),
+            Value::String(text) => self.add_text(text, keys),
+            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+
+    fn add_text(&mut self, text: &str, keys: &[String]) {
+        let mut upwards = keys.iter().rev().map(String::as_str);
+        let key = upwards.next().unwrap_or_default();
+        let parent = upwards.next().unwrap_or_default();
+
+        let is_image = |key: &str| key.ends_with("image") || key.ends_with("images");
+        let of_image = key.strip_suffix("repository").or_else(|| key.strip_suffix("repo")).or_else(|| key.strip_suffix("name"));
+        let names_image = of_image.is_some_and(|start| is_image(parent) || is_image(start.trim_end_matches(['_', '-'])));
+        let is_number_or_switch = text.parse::<f64>().is_ok() || text.parse::<bool>().is_ok();
+
+        if is_image(key) || names_image {
+            self.add_image(text);
+        } else if key == "chart" || key == "name" && matches!(parent, "chart" | "dependencies" | "helmcharts") {
+            self.charts.insert(text.to_owned());
+        } else if TAG_KEYS.iter().any(|end| key.ends_with(end)) {
+            if !text.is_empty() && text != "latest" {
+                self.tags.insert(hash(text));
+            }
+        } else if !VERSION_KEYS.iter().any(|end| key.ends_with(end)) && !is_number_or_switch && self.texts.len() < KEYS_MAX {
+            self.texts.entry(hash(keys)).or_default().insert(hash(text));
+            if NAME_KEYS.contains(&key) && matches!(parent, "" | "metadata" | "spec") {
+                self.names.entry(hash(keys)).or_default().insert(hash(text));
+            }
+        }
+    }
+
+    /// An image stays the same one in another registry.
+    fn add_image(&mut self, reference: &str) {
+        let without_digest = reference.split('@').next().unwrap_or_default();
+        let without_registry = match without_digest.split_once('/') {
+            Some((host, rest)) if host.contains(['.', ':']) => rest,
+            _ => without_digest,
+        };
+        let (name, tag) = without_registry.split_once(':').unwrap_or((without_registry, "latest"));
+
+        if !name.is_empty() {
+            self.images.insert(name.to_owned());
+        }
+        if tag != "latest" {
+            self.tags.insert(hash(tag));
+        }
+    }
+
+    /// The share of equal lines, in thousandths.
+    pub(super) fn share(&self, other: &Self) -> usize {
+        share(&self.lines, &other.lines)
+    }
+
+    pub fn is_like(&self, other: &Self) -> bool {
+        self.share(other) >= SIMILAR_SHARE
+    }
+
+    /// Whether the `added` file continues this text at least as well as the `present` file at its path.
+    pub fn may_have_become(&self, added: &Self, present: &Self) -> bool {
+        self.is_like(added) && self.share(added) >= self.share(present)
+    }
+
+    /// What speaks for or against a move of this file to `new`. `None`: their texts are not similar.
+    pub fn evidence(&self, new: &Self, has_same_name: bool) -> Option<MoveEvidence> {
+        let evidence = self.compare_values(new);
+        let is_related = has_same_name || matches!(evidence, MoveEvidence::SameImages | MoveEvidence::SamePersons);
+        let needed = if is_related { SIMILAR_SHARE } else { SIMILAR_SHARE_OF_STRANGERS };
+        (self.share(new) >= needed).then_some(evidence)
+    }
+
+    fn compare_values(&self, new: &Self) -> MoveEvidence {
+        if is_replaced(&self.images, &new.images) || is_replaced(&self.charts, &new.charts) {
+            return MoveEvidence::OtherImage;
+        }
+
+        if !self.persons.is_empty() && !new.persons.is_empty() {
+            let keeps_most = share(&self.persons, &new.persons) > SIMILAR_SHARE;
+            return if keeps_most { MoveEvidence::SamePersons } else { MoveEvidence::SimilarLines };
+        }
+
+        // Two services can run one image. Many run one chart, so a chart proves nothing.
+        let has_same_images = !self.images.is_empty() && self.images == new.images;
+        if has_same_images && !has_replaced(&self.names, &new.names) {
+            MoveEvidence::SameImages
+        } else if !self.tags.is_empty() && self.tags == new.tags {
+            MoveEvidence::SameTags
+        } else if self.is_parsed && new.is_parsed && !has_replaced(&self.texts, &new.texts) {
+            MoveEvidence::SameTexts
+        } else {
+            MoveEvidence::SimilarLines
+        }
+    }
+}
+
+/// Whether one thing has gone and another has come. A thing that is only added or only removed is an ordinary edit.
+fn is_replaced<T: Ord>(old: &BTreeSet<T>, new: &BTreeSet<T>) -> bool {
+    !old.is_subset(new) && !new.is_subset(old)
+}
+
+fn has_replaced(old: &Values, new: &Values) -> bool {
+    old.iter().any(|(key, before)| new.get(key).is_some_and(|after| is_replaced(before, after)))
+}
+
+fn share<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> usize {
+    2_000 * one.intersection(other).count() / (one.len() + other.len()).max(1)
+}
+
+fn hash(value: impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TEMPLATE: &str = "replicas: 2\nport: 80\nprobe: /health\ncpu: 100m\nmemory: 64Mi\nzone: eu\n";
+
+    #[test]
+    fn files_from_one_template_are_told_apart() {
+        use MoveEvidence::{OtherImage, SameImages, SameTags, SameTexts, SimilarLines};
+        for (old, new, expected) in [
+            ("image: {repository: fax, tag: v8}", "image: {repository: chat, tag: v8}", OtherImage),
+            ("image: reg.io/fax/app:v8\nproxy: {image: envoy}", "image: reg.io/chat/app:v1\nproxy: {image: envoy}", OtherImage),
+            ("images: [{name: app, newName: fax}]", "images: [{name: app, newName: chat}]", OtherImage),
+            ("spec: {chart: fax, version: 1}", "spec: {chart: chat, version: 1}", OtherImage),
+            ("image: {repository: fax, tag: v8}\nhost: a", "image: {repository: fax, tag: v9}\nhost: b", SameImages),
+            ("image: old.io/fax:v8", "image: new.io:5000/fax:v9", SameImages),
+            ("image: nginx:v8\nnameOverride: fax", "image: nginx:v1\nnameOverride: chat", SimilarLines),
+            ("imageTag: v8\nhost: fax", "imageTag: v8\nhost: telefax", SameTags),
+            ("imageTag: latest\nhost: fax", "imageTag: latest\nhost: chat", SimilarLines),
+            ("imageTag: v8\nhost: fax", "imageTag: v9\nhost: fax\nteam: a", SameTexts),
+            ("imageTag: v8\nhost: fax", "imageTag: v1\nhost: chat", SimilarLines),
+            ("chart: app\nversion: 1\nname: fax", "chart: app\nversion: 1\nname: chat", SimilarLines),
+            ("imagePullSecrets: [{name: a}]\nhost: fax", "imagePullSecrets: [{name: a}]\nhost: chat", SimilarLines),
+        ] {
+            let outline = |text: &str| Outline::of("values.yaml", &format!("{TEMPLATE}{text}\n"), BTreeSet::new());
+            assert_eq!(outline(old).evidence(&outline(new), true), Some(expected), "{old} to {new}");
+        }
+    }
+
+    #[test]
+    fn a_team_is_the_same_one_if_most_persons_stay() {
+        let team = |names: &str| Outline::of("team.yaml", TEMPLATE, names.split(' ').map(str::to_owned).collect());
+        assert_eq!(team("ann ben").evidence(&team("ann ben eve"), false), Some(MoveEvidence::SamePersons));
+        assert_eq!(team("ann ben").evidence(&team("ann eve"), false), Some(MoveEvidence::SimilarLines));
+    }
+}

@@ -1,0 +1,85 @@
+//! Finds the added files that a changed file may have become. That may also be a copy, so it is never sure.
+//!
+//! It needs the texts of the changed files. So Muster looks only at those with a hold or a secret pattern.
+
+use model::decide::moves::{Outline, Pair};
+use model::decide::order::Mark;
+use model::state::MoveEvidence;
+use shared::read::marks;
+
+use super::texts::{File, text};
+use super::{COMPARED_TEXTS_MAX, Search};
+use crate::forge::ForgeResult;
+use crate::relay::EffectError;
+
+struct Edited {
+    path: String,
+    old_id: String,
+    new_id: String,
+}
+
+impl Search<'_> {
+    pub(super) async fn find_reused_paths(&mut self) -> Result<(), EffectError> {
+        let added = self.comparable(&self.left.added);
+        let both_ids = self.comparison.files.iter().filter_map(|file| Some((&file.path, file.before.clone()?, file.after.clone()?)));
+        let mut edited: Vec<Edited> = both_ids.map(|(path, old_id, new_id)| Edited { path: path.clone(), old_id, new_id }).collect();
+        if added.is_empty() || edited.is_empty() {
+            return Ok(());
+        }
+
+        let mut holds = marks::holds(&self.relay.store).await?;
+        holds.retain(|hold| self.partitions.iter().any(|partition| partition.key == hold.partition_key));
+        let has_secret = |path: &str| self.partitions.iter().any(|partition| partition.settings.secrets.names_file(path));
+        edited.retain(|file| has_secret(&file.path) || holds.iter().any(|hold| hold.path == file.path));
+
+        if (1..=COMPARED_TEXTS_MAX).contains(&edited.len()) && added.len() <= COMPARED_TEXTS_MAX {
+            let before = edited.iter().map(|file| (file.path.clone(), file.old_id.clone())).collect();
+            let after = edited.iter().map(|file| (file.path.clone(), file.new_id.clone())).chain(added.iter().cloned()).collect();
+            self.texts.read(self.comparison.before, before).await?;
+            self.texts.read(self.comparison.after, after).await?;
+        }
+
+        for file in &edited {
+            let successors = self.successors(file, &added);
+            self.possible.extend(successors.iter().map(|to| (file.path.clone(), to.clone())));
+            if let Some(to) = successors.into_iter().next()
+                && self.puts_a_hold_in_doubt(file, &holds).await?
+            {
+                self.add(Pair { from: file.path.clone(), to, evidence: MoveEvidence::PathReused });
+            }
+        }
+        Ok(())
+    }
+
+    /// A file with the present content of the old path is an ordinary copy.
+    fn successors(&self, file: &Edited, added: &[File]) -> Vec<String> {
+        let outlines = &self.texts.outlines;
+        let no_text = Outline::default();
+        let outline = |id: &str| outlines.get(id).unwrap_or(&no_text);
+        let continues = |id: &str| id == file.old_id || outline(&file.old_id).may_have_become(outline(id), outline(&file.new_id));
+
+        let fitting = added.iter().filter(|(_, id)| *id != file.new_id && continues(id));
+        fitting.take(COMPARED_TEXTS_MAX).map(|(path, _)| path.clone()).collect()
+    }
+
+    /// It does not if the file was only edited beside the held keys.
+    async fn puts_a_hold_in_doubt(&self, file: &Edited, holds: &[Mark]) -> ForgeResult<bool> {
+        let holds: Vec<&Mark> = holds.iter().filter(|hold| hold.path == file.path).collect();
+        if holds.is_empty() {
+            return Ok(false);
+        }
+
+        let outlines = self.texts.outlines.get(&file.old_id).zip(self.texts.outlines.get(&file.new_id));
+        let is_same_file = outlines.is_some_and(|(old, new)| old.evidence(new, true).is_some_and(|seen| seen != MoveEvidence::OtherImage));
+        if !is_same_file || holds.iter().any(|hold| hold.places.is_none()) {
+            return Ok(true);
+        }
+
+        let forge = &*self.relay.forge;
+        let before = text(self.project.at(forge, self.comparison.before), (file.path.clone(), file.old_id.clone())).await?;
+        let after = text(self.project.at(forge, self.comparison.after), (file.path.clone(), file.new_id.clone())).await?;
+        let places: Vec<_> = holds.iter().flat_map(|hold| hold.places.iter().flatten()).collect();
+        let values = |text: &str| edits::entries_at(&file.path, text, &places).into_iter().map(Result::ok).collect::<Vec<_>>();
+        Ok(values(&before) != values(&after))
+    }
+}

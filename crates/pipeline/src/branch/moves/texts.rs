@@ -1,0 +1,72 @@
+//! Reads the texts of files that may have moved, and keeps only their outlines.
+
+use std::collections::BTreeSet;
+
+use model::decide::moves::{Outline, Outlines};
+use model::state::MoveEvidence;
+use places::Places;
+use shared::read::moves::FileMove;
+use shared::read::partitions::Partition;
+
+use crate::contents::{each_text, file_ids, texts};
+use crate::forge::{At, ForgeResult, PathQuery, ProjectRef};
+use crate::relay::Relay;
+
+/// A path, and the id of its content.
+pub(super) type File = (String, String);
+
+pub(super) struct Texts<'t> {
+    relay: &'t Relay,
+    project: &'t ProjectRef,
+    places: Vec<Places>,
+    pub outlines: Outlines,
+}
+
+impl<'t> Texts<'t> {
+    pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
+        let places = partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect();
+        Self { relay, project, places, outlines: Outlines::new() }
+    }
+
+    /// Reads each content once. A file that is no text gets no outline.
+    pub async fn read(&mut self, commit: &str, mut files: Vec<File>) -> ForgeResult<()> {
+        let Self { relay, project, places, outlines } = self;
+        let mut seen = BTreeSet::new();
+        files.retain(|(_, id)| !outlines.contains_key(id) && seen.insert(id.clone()));
+
+        each_text(project.at(&*relay.forge, commit), &files, |number, text| {
+            let (path, id) = &files[number];
+            if let Ok(text) = text {
+                let entries = places.iter().flat_map(|places| places.read(path, &text).entries);
+                let persons = entries.map(|entry| entry.access.subject.to_lowercase()).collect();
+                outlines.insert(id.clone(), Outline::of(path, &text, persons));
+            }
+        })
+        .await
+    }
+}
+
+/// Whether the file at the old path of a move is the moved one again. It may also be another file, or there may be none.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn has_returned(head: At<'_>, moved: &FileMove) -> ForgeResult<bool> {
+    let ids = file_ids(head, &[PathQuery { path: moved.from.clone(), hash: false }]).await?;
+    let Some(id) = ids.get(&moved.from) else { return Ok(false) };
+    if *id == moved.blob_id {
+        return Ok(true);
+    }
+
+    let before = outline(At { commit: &moved.commit_sha, ..head }, (moved.to.clone(), moved.blob_id.clone())).await?;
+    let now = outline(head, (moved.from.clone(), id.clone())).await?;
+    Ok(before.evidence(&now, true).is_some_and(|evidence| evidence != MoveEvidence::OtherImage))
+}
+
+async fn outline(at: At<'_>, file: File) -> ForgeResult<Outline> {
+    Ok(Outline::of(&file.0, &text(at, file.clone()).await?, BTreeSet::new()))
+}
+
+/// Empty if the file is no text.
+pub(super) async fn text(at: At<'_>, file: File) -> ForgeResult<String> {
+    Ok(texts(at, &[file]).await?.pop().and_then(Result::ok).unwrap_or_default())
+}

@@ -1,0 +1,202 @@
+//! Decides about the changes that name the old path of a moved file.
+//!
+//! A change that was sent before the move follows its file. Any other one is told the new path.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::Format;
+use model::decide::order::verdict::{held_by, held_in_words};
+use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, Mark, Stage};
+use model::decide::render::{Expelled, Members};
+use model::decide::values::Kept;
+use model::ids::OperationId;
+use model::paths::{check_path, is_allowed};
+use model::request::Change;
+use shared::read::moves::{self, FileMove};
+use shared::read::values::Present;
+use shared::read::{marks, rules};
+use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
+
+use super::{DraftScope, EffectError, Relay};
+use crate::contents::{file_ids, texts};
+use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+
+/// A file that the head has only at another path.
+struct MovedAway {
+    /// Its last move.
+    last: FileMove,
+    /// Of its content at the head.
+    blob_id: String,
+}
+
+/// What a change does with one moved file.
+enum Fate {
+    Follows,
+    /// It creates another file at the old path, as it has asked.
+    Creates,
+    Refused {
+        code: &'static str,
+        reason: String,
+    },
+}
+
+struct OldPaths<'o> {
+    relay: &'o Relay,
+    scope: &'o DraftScope<'o>,
+    head: At<'o>,
+    /// Of the old and the new paths, on this branch.
+    marks: Vec<Mark>,
+}
+
+/// Gives the new paths to the members that follow their files, and returns those that must not land.
+pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
+    let at = scope.project.at(&*relay.forge, head);
+    let moved = moved_away(relay, at, members).await?;
+    if moved.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let paths = moved.iter().flat_map(|(old, file)| [old.as_str(), file.last.to.as_str()]).collect();
+    let mut marks = marks::of_paths(&relay.store, &paths).await?;
+    let branch = shared::read::siblings::keys(&relay.store, scope.partition).await?;
+    marks.retain(|mark| branch.contains(&mark.partition_key));
+    let old_paths = OldPaths { relay, scope, head: at, marks };
+
+    let mut refused = Vec::new();
+    for (operation, change) in members {
+        refused.extend(old_paths.check_member(operation, change, &moved).await?);
+    }
+    Ok(refused)
+}
+
+/// By the old paths. It asks the forge only if a file has left one of the paths at some time.
+async fn moved_away(relay: &Relay, head: At<'_>, members: &Members) -> Result<BTreeMap<String, MovedAway>, EffectError> {
+    let changes = members.iter().map(|(_, change)| change).filter(|change| change.sets_values());
+    let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
+    let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let last_moves: Vec<(String, FileMove)> = chains.into_iter().filter_map(|(old, mut chain)| Some((old, chain.pop()?))).collect();
+
+    let asked: BTreeSet<&String> = last_moves.iter().flat_map(|(old, last)| [old, &last.to]).collect();
+    let queries: Vec<PathQuery> = asked.into_iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
+    let ids = file_ids(head, &queries).await?;
+
+    let gone = last_moves.into_iter().filter(|(old, _)| !ids.contains_key(old));
+    Ok(gone.filter_map(|(old, last)| Some((old, MovedAway { blob_id: ids.get(&last.to)?.clone(), last }))).collect())
+}
+
+fn creates(change: &Change, path: &str) -> bool {
+    change.edits().iter().any(|file| file.path == path && file.edit.create)
+        || change.files().iter().any(|file| file.path == path && file.content.is_some())
+}
+
+impl OldPaths<'_> {
+    async fn check_member(
+        &self,
+        operation: &OperationId,
+        change: &mut Change,
+        moved: &BTreeMap<String, MovedAway>,
+    ) -> Result<Option<Expelled>, EffectError> {
+        let mut paths = BTreeMap::new();
+        for mark in &self.marks {
+            let Some(file) = moved.get(&mark.path).filter(|_| mark.operation_id == *operation) else { continue };
+            match self.fate(mark, change, file).await? {
+                Fate::Follows => paths.insert(mark.path.clone(), file.last.to.clone()),
+                Fate::Creates => continue,
+                Fate::Refused { code, reason } => return Ok(Some(Expelled { operation: operation.clone(), code, reason })),
+            };
+        }
+        if paths.is_empty() {
+            return Ok(None);
+        }
+
+        change.move_files(&paths);
+        let Some(batch) = self.scope.batch else { return Ok(None) };
+        let head_sha = self.head.commit.to_owned();
+        match self.relay.store.run(&RedirectChange { batch, operation: operation.clone(), paths, change: change.clone(), head_sha }).await?
+        {
+            RedirectChangeOutcome::Redirected => Ok(None),
+            RedirectChangeOutcome::Preempted => Err(ForgeError::Busy { detail: "another process renders this batch".to_owned() }.into()),
+        }
+    }
+
+    async fn fate(&self, mark: &Mark, change: &Change, file: &MovedAway) -> Result<Fate, EffectError> {
+        let moved = file.last.in_words(&mark.path);
+        let send_again = "send the change again with the new path";
+
+        if let Some(noted) = &mark.head_sha
+            && let Some(old_id) = self.id_at(noted, &mark.path).await?
+        {
+            let obstacle = self.obstacle(mark, change, &file.last.to).await?;
+            if obstacle.is_none() && (mark.overwrites || self.is_untouched(mark, noted, old_id, file).await?) {
+                return Ok(Fate::Follows);
+            }
+            let obstacle = obstacle.unwrap_or("a commit has also changed the value");
+            let reason = format!("{moved}, after this change was first sent, and {obstacle}; {send_again}");
+            return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason });
+        }
+
+        if !creates(change, &mark.path) {
+            return Ok(Fate::Refused { code: "edit_refused", reason: format!("{moved}; {send_again}") });
+        }
+
+        // A new file at the old path would look like a deploy past the hold.
+        for hold in self.marks.iter().filter(|hold| hold.path == file.last.to && hold.is_hold_in_force()) {
+            let there = Mark { path: hold.path.clone(), partition_key: hold.partition_key.clone(), ..mark.clone() };
+            if held_by(&[&there], std::slice::from_ref(hold)).is_some() {
+                return Ok(Fate::Refused { code: HELD, reason: format!("{moved}, and {}", held_in_words(&[&there], hold)) });
+            }
+        }
+        Ok(Fate::Creates)
+    }
+
+    /// `None` also if the forge has lost the commit.
+    async fn id_at(&self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
+        match file_ids(At { commit, ..self.head }, &[PathQuery { path: path.to_owned(), hash: false }]).await {
+            Err(ForgeError::NotFound { .. }) => Ok(None),
+            ids => Ok(ids?.remove(path)),
+        }
+    }
+
+    /// Why the admission of the change does not count for the new path.
+    async fn obstacle(&self, mark: &Mark, change: &Change, new: &str) -> Result<Option<&'static str>, EffectError> {
+        if check_path(new).is_err() || !is_allowed(new, self.scope.allowed_prefixes) {
+            return Ok(Some("the new path is outside its partition"));
+        }
+        if Format::of(new) != Format::of(&mark.path) {
+            return Ok(Some("the file has another format now"));
+        }
+
+        let there = Mark { path: new.to_owned(), ..mark.clone() };
+        let is_underway = |other: &Mark| matches!(other.stage(), Stage::Waiting | Stage::InBatch);
+        if change.writes().paths().contains(&new) || self.marks.iter().any(|other| is_underway(other) && other.touches(&there)) {
+            return Ok(Some("another change waits for the new path"));
+        }
+
+        let mut rule_sets = rules::rule_sets(&self.relay.store).await?;
+        rule_sets.retain(|set| set.partition == *self.scope.partition);
+        let has_other_rules = rule_sets.iter().any(|set| !set.rules.treat_alike(&mark.path, new));
+        Ok(has_other_rules.then_some("the new path has other rules"))
+    }
+
+    /// Whether the places of the mark have the values that they had at its noted head, or values that Muster has set since.
+    async fn is_untouched(&self, mark: &Mark, noted: &str, old_id: String, file: &MovedAway) -> Result<bool, EffectError> {
+        if old_id == file.blob_id {
+            return Ok(true);
+        }
+        let Some(places) = &mark.places else { return Ok(false) };
+
+        let new = &file.last.to;
+        let before = texts(At { commit: noted, ..self.head }, &[(mark.path.clone(), old_id)]).await?.pop();
+        let now = texts(self.head, &[(new.clone(), file.blob_id.clone())]).await?.pop();
+        let (Some(Ok(before)), Some(Ok(now))) = (before, now) else { return Ok(false) };
+        let present = Present::in_files(&self.relay.store, self.scope.partition, &BTreeSet::from([new.as_str()])).await?;
+
+        Ok(places.iter().all(|place| {
+            let value = |text: &str| edits::entries_at(new, text, &[place]).pop().and_then(Result::ok);
+            let key = ChangedPlace(Some(place)).key();
+            let by_muster = present.iter().find(|known| known.key == key && known.operation_id.is_some());
+            let at_head = value(&now);
+            value(&before) == at_head || by_muster.is_some_and(|known| Some(&known.new) == at_head.flatten().map(Kept::Value).as_ref())
+        }))
+    }
+}

@@ -1,0 +1,102 @@
+//! Checks the content of a merged batch. If a file has moved while the batch was open, Git merges the change into the moved file.
+
+use std::collections::BTreeSet;
+
+use model::decide::landed::Judged;
+use model::decide::render::{BaseFiles, Expelled, Members};
+use places::Places;
+use shared::read::moves::{self, FileMove};
+use shared::read::settle::batch::Batch;
+use shared::{BoxFuture, StoreError};
+
+use super::look::report;
+use crate::branch;
+use crate::contents::{exist, missing, read_texts};
+use crate::forge::{At, ForgeResult, PathQuery};
+use crate::relay::{EffectError, Relay, project_of};
+use crate::sources::is_possible;
+
+#[derive(Debug, Default)]
+pub struct Checked {
+    /// The members with a change that the commit lacks.
+    pub missing: Vec<Expelled>,
+    /// The moves of their files up to that commit, the oldest first.
+    pub moves: Vec<FileMove>,
+}
+
+/// Looks for each change at its path, or where its file has moved. It reads the branch only if a change and a file are missing.
+///
+/// # Errors
+/// If the database or the forge does not answer.
+pub fn check<'a>(
+    relay: &'a Relay,
+    batch: &'a Batch,
+    commit: &'a str,
+    members: &'a Members,
+    judged: Judged,
+) -> BoxFuture<'a, Result<Checked, EffectError>> {
+    Box::pin(async move {
+        let project = project_of(batch);
+        let at = project.at(&*relay.forge, commit);
+        let start = batch.start_sha.as_deref().unwrap_or(commit);
+        let places = batch.layout.places();
+
+        let at_old_paths = Checked { missing: missing(at, start, &places, members, judged, BaseFiles::new()).await?, moves: Vec::new() };
+        if at_old_paths.missing.is_empty() {
+            return Ok(at_old_paths);
+        }
+
+        let paths = paths_of(&places, members);
+        let before = files_at(At { commit: start, ..at }, &paths).await?;
+        let after = files_at(at, &paths).await?;
+        let gone: BTreeSet<&str> = before.keys().filter(|path| !after.contains_key(*path)).map(String::as_str).collect();
+        if gone.is_empty() {
+            return Ok(at_old_paths);
+        }
+
+        branch::follow(relay, &project).await?;
+        let chains = moves::onwards(&relay.store, &project.path, &project.target_branch, &gone).await?;
+        let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
+        let mut new_files = files_at(at, &new_paths).await?;
+        read_texts(at, &mut new_files, &new_paths).await?;
+
+        let mut moved_files = BaseFiles::new();
+        let mut moves = Vec::new();
+        for (old_path, chain) in chains {
+            // The file may have moved again after this commit.
+            let Some(file) = chain.iter().find_map(|moved| new_files.get(&moved.to)) else { continue };
+            moved_files.insert(old_path, file.clone());
+            moves.extend(chain);
+        }
+        moves.sort_by_key(|moved| moved.id);
+        Ok(Checked { missing: missing(at, start, &places, members, judged, moved_files).await?, moves })
+    })
+}
+
+fn paths_of(places: &Places, members: &Members) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
+    for (_, change) in members {
+        paths.extend(change.all_files().map(|file| file.path.clone()));
+        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+        paths.extend(change.wishes(places).iter().flat_map(|wish| places.sources(Some(wish)).paths));
+    }
+    paths.retain(|path| is_possible(path));
+    paths
+}
+
+async fn files_at(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<BaseFiles> {
+    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
+    exist(at, &queries).await
+}
+
+/// The holds, the numbers and the history of the batch follow these moves. Returns whether that is done.
+pub(super) async fn carry(relay: &Relay, batch: &Batch, moves: Vec<FileMove>) -> Result<bool, StoreError> {
+    match Box::pin(branch::moves::carry_batch(relay, &project_of(batch), moves, batch.id)).await {
+        Ok(()) => Ok(true),
+        Err(EffectError::Store(error)) => Err(error),
+        Err(EffectError::Forge(error)) => {
+            report(&error, batch);
+            Ok(false)
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! Finds the doubtful moves, and the moved files that have come back, which concern a hold or an expiry.
+
+use std::collections::BTreeSet;
+
+use api::ops::checks::Check;
+use model::decide::order::Mark;
+use model::ids::TargetKey;
+use model::state::{MoveEvidence, MoveState};
+use pipeline::branch::moves::has_returned;
+use pipeline::forge::At;
+use pipeline::relay::EffectError;
+use shared::StoreError;
+use shared::read::access::recorded::{self, Recorded};
+use shared::read::moves::{self, FileMove};
+use shared::read::partitions::{Partition, partitions};
+use shared::store::Store;
+
+use super::persons::first_of;
+
+/// What the stored moves say about the file of a hold.
+pub(super) enum Doubt {
+    /// The hold has stayed at the old path.
+    MayHaveMoved(FileMove),
+    /// The hold has followed this move, and the old path has the file again.
+    Returned(FileMove),
+}
+
+/// One answer for each hold of `own`. `all`: the holds of all partitions. A move from before a hold does not concern it.
+pub(super) async fn of_holds(store: &Store, head: At<'_>, own: &[Mark], all: &[Mark]) -> Result<Vec<Option<Doubt>>, EffectError> {
+    let (project, branch) = (&head.project.path, &head.project.target_branch);
+    let paths: BTreeSet<&str> = own.iter().map(|hold| hold.path.as_str()).collect();
+    let left = moves::from_paths(store, project, branch, &paths).await?;
+    let arrived = moves::backwards(store, project, branch, &paths).await?;
+
+    let mut doubts = Vec::new();
+    for hold in own {
+        let concerns_hold = |moved: &&FileMove| moved.found_at > hold.created_at;
+        let doubtful = left.iter().filter(concerns_hold).find(|moved| moved.from == hold.path && is_doubtful(moved));
+        let mut doubt = doubtful.cloned().map(Doubt::MayHaveMoved);
+
+        let is_held = |path: &str| all.iter().any(|other| other.path == path && hold.each_place().all(|place| other.covers_place(place)));
+        for moved in arrived.get(&hold.path).map(Vec::as_slice).unwrap_or_default() {
+            if doubt.is_none() && concerns_hold(&moved) && !is_held(&moved.from) && has_returned(head, moved).await? {
+                doubt = Some(Doubt::Returned(moved.clone()));
+            }
+        }
+        doubts.push(doubt);
+    }
+    Ok(doubts)
+}
+
+/// A file for another image is another file.
+fn is_doubtful(moved: &FileMove) -> bool {
+    moved.state == MoveState::Doubtful && moved.evidence != MoveEvidence::OtherImage
+}
+
+pub(super) fn doubt_in_words(moved: &FileMove) -> String {
+    let why = match moved.evidence {
+        MoveEvidence::SeveralFiles => "another file fits as well",
+        MoveEvidence::PathReused => "the old path still has a file",
+        MoveEvidence::NameTaken => "the target of the new path exists already",
+        _ => "the two files are only similar",
+    };
+    format!("{} may have moved the file {} to {} ({why})", moved.commit_in_words(), moved.from, moved.to)
+}
+
+fn of_partition<'a>(accesses: &'a [Recorded], partition: &Partition) -> Vec<&'a Recorded> {
+    accesses.iter().filter(|access| access.row.partition_key == partition.key).collect()
+}
+
+fn paths_of<'a>(accesses: &[&'a Recorded]) -> BTreeSet<&'a str> {
+    accesses.iter().flat_map(|access| access.granted.paths()).collect()
+}
+
+/// Where the files of these accesses may be now.
+pub(super) async fn of_lost_files(store: &Store, lost: &[Recorded]) -> Result<Option<String>, StoreError> {
+    let mut doubts = Vec::new();
+    for partition in partitions(store).await? {
+        let paths = paths_of(&of_partition(lost, &partition));
+        let left = moves::from_paths(store, &partition.settings.project, &partition.settings.target_branch, &paths).await?;
+        for path in paths {
+            if let Some(last) = left.iter().rfind(|moved| moved.from == path).filter(|moved| is_doubtful(moved)) {
+                doubts.push(doubt_in_words(last));
+            }
+        }
+    }
+    Ok((!doubts.is_empty()).then(|| first_of(&doubts)))
+}
+
+/// Names the entries without an expiry in a file that has come back, if the expiry has followed the move of that file.
+pub(super) async fn of_expiries(store: &Store, expiring: &[Recorded]) -> Result<Option<Check>, StoreError> {
+    let all = partitions(store).await?;
+    let mut found = Vec::new();
+    for partition in &all {
+        let accesses = of_partition(expiring, partition);
+        let arrived = moves::backwards(store, &partition.settings.project, &partition.settings.target_branch, &paths_of(&accesses)).await?;
+
+        for access in accesses {
+            let own_moves: Vec<&FileMove> = access.granted.paths().into_iter().filter_map(|path| arrived.get(path)).flatten().collect();
+            for moved in own_moves {
+                let name = all.iter().find_map(|partition| partition.settings.layout().places().target_of_path(&moved.from));
+                let Some(old_target) = name.and_then(|name| TargetKey::parse(name).ok()) else { continue };
+
+                let twins = recorded::of_names(store, &[(access.row.subject_id.clone(), old_target.clone())]).await?;
+                if twins.iter().any(|twin| twin.row.in_force && twin.row.expires_at.is_none() && twin.unconfirmed().is_some()) {
+                    found.push(format!("{} on {old_target} ({} had moved to {})", access.row.subject_id, moved.from, moved.to));
+                }
+            }
+        }
+    }
+
+    if found.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(Check::failed(
+        "ends_of_returned_files",
+        format!("these entries have no end, because it has followed a moved file, and the old file is back: {}", first_of(&found)),
+        "set an end with `muster grant PERSON TARGET --until TIME`, or remove the entry with `muster revoke`. Then run `muster adopt`",
+    )))
+}
