@@ -151,8 +151,12 @@ impl Rule {
         self.subjects.iter().any(|pattern| if pattern.as_str() == SELF { is_own } else { has_name(pattern) })
     }
 
-    pub(super) fn has_path(&self, path: &str) -> bool {
-        self.paths.iter().any(|pattern| pattern.matches_path(path))
+    pub fn has_path(&self, path: &str) -> bool {
+        self.paths.iter().any(|pattern| pattern.matches_path(path)) && self.exception_for(path).is_none()
+    }
+
+    fn exception_for(&self, path: &str) -> Option<&Pattern> {
+        self.except.iter().find(|pattern| pattern.matches_path(path))
     }
 
     fn wrong_urgency(&self, request: &Request) -> Option<String> {
@@ -175,6 +179,9 @@ impl Rule {
         }
         let mut paths = writes.files.iter().map(|file| &file.path).chain(writes.edits.iter().map(|file| &file.path));
         let outside = paths.find(|path| !self.has_path(path))?;
+        if let Some(exception) = self.exception_for(outside) {
+            return Some(format!("does not allow {outside:?}, because it has {exception} in except"));
+        }
         Some(format!("allows only the paths {}, and not {outside:?}", listed(&self.paths)))
     }
 

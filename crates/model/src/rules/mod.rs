@@ -66,6 +66,9 @@ pub struct Rule {
     /// The files that a request's own `change` may write.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<Pattern>,
+    /// The files among `paths` that the rule does not allow.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub except: Vec<Pattern>,
     /// The targets that a grant may add through `requires` of a place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub requires: Vec<Pattern>,

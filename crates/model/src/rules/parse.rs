@@ -7,10 +7,11 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::groups::PREFIX;
 use super::{Callers, Group, Pattern, Rule, Rules, SELF, distinct, only_self};
+use crate::decide::route::NO_TARGET;
 use crate::ids::SubjectId;
 use crate::moment::Span;
 use crate::state::Action;
@@ -81,16 +82,28 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
     let Value::Object(written) = written else {
         return (None, vec![format!("{written} is not a rule; write the keys name, actions, targets and callers")]);
     };
+    let is_short = is_short_form(&written);
     let mut members = Members::new(written);
+    let name = members.required("name", rule_name).unwrap_or_default();
+    let actions = |value: &Value| list(value, action);
+    let (actions, targets, usual_subjects) = if is_short {
+        let actions = members.optional("actions", actions).unwrap_or_else(|| vec![Action::Change]);
+        let targets = members.optional("targets", patterns).unwrap_or_else(|| vec![Pattern::new(NO_TARGET)]);
+        (actions, targets, vec![Pattern::new("*")])
+    } else {
+        let actions = members.required("actions", actions).unwrap_or_default();
+        (actions, members.required("targets", patterns).unwrap_or_default(), only_self())
+    };
     let mut rule = Rule {
-        name: members.required("name", rule_name).unwrap_or_default(),
-        actions: members.required("actions", |value| list(value, action)).unwrap_or_default(),
-        targets: members.required("targets", patterns).unwrap_or_default(),
+        name,
+        actions,
+        targets,
         callers: members.required("callers", |value| list(value, callers)).unwrap_or_default(),
-        subjects: members.optional("subjects", |value| list(value, subject)).unwrap_or_else(only_self),
+        subjects: members.optional("subjects", |value| list(value, subject)).unwrap_or(usual_subjects),
         roles: members.optional("roles", patterns).unwrap_or_default(),
         attributes: members.optional("attributes", attributes).unwrap_or_default(),
         paths: members.optional("paths", |value| list(value, path)).unwrap_or_default(),
+        except: members.optional("except", |value| list(value, path)).unwrap_or_default(),
         requires: members.optional("requires", patterns).unwrap_or_default(),
         longest: members.optional("longest", span),
         needs_reason: members.optional("needs_reason", flag).unwrap_or_default(),
@@ -112,6 +125,15 @@ fn rule(written: Value) -> (Option<Rule>, Vec<String>) {
     (Some(rule), [members.problems(), conflicts].concat())
 }
 
+/// A rule only for changes, without `targets`. It is for each subject. Up to 0.4.0 each rule has `targets`, so none of these gets wider.
+fn is_short_form(written: &Map<String, Value>) -> bool {
+    let is_for_changes = match written.get("actions") {
+        Some(actions) => list(actions, action).is_ok_and(|actions| actions == [Action::Change]),
+        None => written.contains_key("paths"),
+    };
+    is_for_changes && !written.contains_key("targets")
+}
+
 /// Members that do not fit together. Each problem comes with the member that it is about.
 fn conflicts(rule: &Rule) -> Vec<(&'static str, String)> {
     let mut problems = Vec::new();
@@ -123,6 +145,7 @@ fn conflicts(rule: &Rule) -> Vec<(&'static str, String)> {
         "paths",
         "the action change needs paths: the files that it may write",
     );
+    check(!rule.except.is_empty() && rule.paths.is_empty(), "paths", "except needs paths: it takes files out of them");
     check(rule.hold && !rule.actions.contains(&Action::Change), "actions", "hold needs the action change");
     if rule.break_glass {
         let is_listed =

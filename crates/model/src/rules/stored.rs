@@ -3,9 +3,13 @@
 use mysql_common::prelude::FromValue;
 use mysql_common::{FromValueError, Value};
 
-use super::{Rules, UNCONFIRMED_MAX_S};
+use super::{Pattern, Rules, UNCONFIRMED_MAX_S};
 use crate::ids::{PartitionKey, TargetKey};
 use crate::rows::FromRow;
+
+/// No pattern of a rules file begins with a slash, and such a pattern matches no file.
+const DISABLED_PATH: &str = "/needs a newer Muster:/";
+const EXCEPTION: &str = "/except:/";
 
 #[derive(Debug, Clone, FromRow)]
 pub struct RuleSet {
@@ -13,7 +17,7 @@ pub struct RuleSet {
     pub partition: PartitionKey,
     pub commit_sha: String,
     pub blob_id: String,
-    #[mysql(rename = "content", json)]
+    #[mysql(rename = "content", deserialize_with = "read_rules")]
     pub rules: Rules,
     /// RFC 3339.
     #[mysql(deserialize_with = "crate::columns::rfc3339")]
@@ -41,6 +45,61 @@ impl RuleSet {
     }
 }
 
+impl Rules {
+    /// The form in the database. 0.4.0 reads this, and does not know `except`. So it must allow no file by such a rule. The same holds for
+    /// each later rule, which could let a request pass without the approval of the earlier one.
+    #[must_use]
+    pub fn to_stored(&self) -> Self {
+        let mut stored = self.clone();
+        for rule in stored.rules.iter_mut().skip_while(|rule| rule.except.is_empty()) {
+            let paths = rule.paths.drain(..).map(|path| format!("{DISABLED_PATH}{path}"));
+            let exceptions = rule.except.drain(..).map(|path| format!("{EXCEPTION}{path}"));
+            rule.paths = paths.chain(exceptions).map(Pattern::new).collect();
+        }
+        stored
+    }
+
+    /// Undoes [`Self::to_stored`].
+    fn from_stored(mut stored: Self) -> Self {
+        for rule in &mut stored.rules {
+            for path in std::mem::take(&mut rule.paths) {
+                let path = path.as_str();
+                match path.strip_prefix(EXCEPTION) {
+                    Some(exception) => rule.except.push(Pattern::new(exception)),
+                    None => rule.paths.push(Pattern::new(path.strip_prefix(DISABLED_PATH).unwrap_or(path))),
+                }
+            }
+        }
+        stored
+    }
+}
+
+fn read_rules(content: Value) -> Result<Rules, FromValueError> {
+    let text = String::from_value_opt(content)?;
+    serde_json::from_str(&text).map(Rules::from_stored).map_err(|_| FromValueError(Value::from(text)))
+}
+
 fn is_too_long(unconfirmed_s: Value) -> Result<bool, FromValueError> {
     Ok(i64::from_value_opt(unconfirmed_s)? > i64::from(UNCONFIRMED_MAX_S))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_release_without_except_allows_no_file_by_that_rule_or_a_later_one() {
+        let file = "rules:
+          - {name: dev, callers: everyone, paths: dev/}
+          - {name: prod, callers: everyone, paths: [prod/, '!odd'], except: prod/pay/, approvers: bob}
+          - {name: rest, callers: everyone, paths: '**'}";
+        let rules = Rules::parse(file).expect("valid");
+        let stored = rules.to_stored();
+
+        let allowing = |path: &str| Vec::from_iter(stored.rules.iter().filter(|rule| rule.has_path(path)).map(|rule| rule.name.clone()));
+        assert_eq!(allowing("dev/a.yaml"), ["dev"]);
+        assert!(allowing("prod/a.yaml").is_empty() && allowing("prod/pay/a.yaml").is_empty());
+        assert!(stored.rules.iter().all(|rule| rule.except.is_empty()));
+        assert_eq!(Rules::from_stored(stored), rules);
+    }
 }

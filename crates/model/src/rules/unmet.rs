@@ -160,6 +160,7 @@ fn covers(wide: &Rule, narrow: &Rule, action: Action) -> bool {
         && each(&wide.callers, &narrow.callers, covers_callers)
         && each(&wide.subjects, &narrow.subjects, subject)
         && each(&wide.paths, &narrow.paths, path)
+        && each(&narrow.except, &wide.except, path)
         && !refuses_own_change
         && (action != Action::Grant || covers_grants(wide, narrow))
 }
@@ -228,6 +229,13 @@ mod tests {
     #[test]
     fn a_rule_for_holds_is_not_hidden_by_one_without_them() {
         assert_eq!(of("actions: change, paths: apps/", "actions: change, paths: apps/, hold: true"), [""; 0]);
+    }
+
+    #[test]
+    fn a_rule_for_the_exceptions_of_another_is_not_hidden() {
+        let wide = "actions: change, paths: apps/, except: apps/pay/";
+        assert_eq!(of(wide, "actions: change, paths: apps/pay/"), [""; 0]);
+        assert_eq!(of(wide, wide).len(), 1);
     }
 
     #[test]

@@ -130,8 +130,9 @@ impl StoreRules {
             return tx.write_exactly(1, DELETE_READ_RULES, (partition, read_version)).await;
         };
         let Snapshot { commit_sha, blob_id, rules } = new;
-        let content = serde_json::to_string(&rules_for_0_2_0(rules))?;
-        let full = serde_json::to_string(rules)?;
+        let rules = rules.to_stored();
+        let content = serde_json::to_string(&rules_for_0_2_0(&rules))?;
+        let full = serde_json::to_string(&rules)?;
         match read_version {
             Some(version) => {
                 tx.write_exactly(1, REPLACE_READ_RULES, (commit_sha, blob_id, content, blob_id, full, partition, version)).await

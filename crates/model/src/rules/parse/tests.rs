@@ -146,3 +146,14 @@ fn a_file_that_is_no_list_of_rules_is_refused_with_the_cause() {
         assert!(found.len() == 1 && found[0].contains(cause), "{cause}: {found:?}");
     }
 }
+
+#[test]
+fn only_a_rule_without_targets_is_for_each_subject() {
+    let rule = |members: &str| Rules::parse(&format!("rules: [{{name: a, callers: everyone, paths: apps/, {members}}}]"));
+
+    let long = rule("actions: change, targets: default, subjects: '*'").expect("valid");
+    assert_eq!([rule(""), rule("actions: change")], [Ok(long.clone()), Ok(long)]);
+    assert_eq!(rule("actions: change, targets: default").expect("valid").rules[0].subjects, only_self());
+    assert!(rule("actions: [change, grant]").is_err() && rule("targets: default").is_err());
+    assert_eq!(problems("except: apps/"), ["rule a: except needs paths: it takes files out of them"]);
+}

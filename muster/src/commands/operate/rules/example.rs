@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use clap::Args;
+use clap::{ArgGroup, Args};
+use model::decide::route::NO_TARGET;
 use model::ids::{Principal, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Change, FileChange, Request, Writes};
@@ -16,48 +17,49 @@ use crate::typed::pairs;
 const ANY_TIME: &str = "2000-01-01T00:00:00Z";
 
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("request").args(["target", "paths"]).multiple(true))]
 pub struct Example {
     /// Explain a request for this target
     #[arg(long, value_parser = |name: &str| TargetKey::parse(name))]
     target: Option<TargetKey>,
     /// The caller is this signed-in person
-    #[arg(long, requires = "target", value_parser = |name: &str| SubjectId::parse(name))]
+    #[arg(long, requires = "request", value_parser = |name: &str| SubjectId::parse(name))]
     person: Option<SubjectId>,
     /// A group of the caller, who is a person only with --person; repeat the option for several groups
-    #[arg(long = "group", value_name = "GROUP", requires = "target")]
+    #[arg(long = "group", value_name = "GROUP", requires = "request")]
     groups: Vec<String>,
     /// The caller has the API token with this name
-    #[arg(long, value_name = "NAME", requires = "target", conflicts_with_all = ["person", "groups", "claims", "caller"])]
+    #[arg(long, value_name = "NAME", requires = "request", conflicts_with_all = ["person", "groups", "claims", "caller"])]
     token: Option<String>,
     /// A claim of the caller's token; without --person, the caller is a job
-    #[arg(long = "claim", value_name = "NAME=VALUE", requires = "target")]
+    #[arg(long = "claim", value_name = "NAME=VALUE", requires = "request")]
     claims: Vec<String>,
     /// The `sub` of the caller's token, or its IAM role
-    #[arg(long, value_name = "PRINCIPAL", requires = "target")]
+    #[arg(long, value_name = "PRINCIPAL", requires = "request")]
     caller: Option<String>,
     /// The caller is an operator
-    #[arg(long, requires = "target")]
+    #[arg(long, requires = "request")]
     operator: bool,
-    /// grant, revoke or change [default: grant]
-    #[arg(long, requires = "target", value_parser = action)]
+    /// grant, revoke or change [default: grant; change for --path without --target]
+    #[arg(long, requires = "request", value_parser = action)]
     action: Option<Action>,
-    /// Who gets or loses the access, or what changes [default: --person]
-    #[arg(long, requires = "target", value_parser = |name: &str| SubjectId::parse(name))]
+    /// Who gets or loses the access, or what changes [default: --person, or else the first --path]
+    #[arg(long, requires = "request", value_parser = |name: &str| SubjectId::parse(name))]
     subject: Option<SubjectId>,
     /// The role that the access would have
-    #[arg(long, requires = "target")]
+    #[arg(long, requires = "request")]
     role: Option<String>,
     /// Another attribute that the access would have
-    #[arg(long = "attribute", value_name = "NAME=VALUE", requires = "target")]
+    #[arg(long = "attribute", value_name = "NAME=VALUE", requires = "request")]
     attributes: Vec<String>,
     /// The access would end after this time [default: never]
-    #[arg(long = "for", value_name = "DURATION", value_parser = duration, requires = "target")]
+    #[arg(long = "for", value_name = "DURATION", value_parser = duration, requires = "request")]
     length: Option<Duration>,
     /// A file that the request's own change writes; repeat the option for several files
-    #[arg(long = "path", value_name = "PATH", requires = "target")]
+    #[arg(long = "path", value_name = "PATH")]
     paths: Vec<String>,
     /// The request is a break-glass request
-    #[arg(long, requires = "target")]
+    #[arg(long, requires = "request")]
     break_glass: bool,
 }
 
@@ -70,7 +72,11 @@ pub struct Imagined {
 impl Example {
     /// `None`: the command line describes no request.
     pub fn imagined(&self) -> Result<Option<Imagined>, String> {
-        let Some(target) = &self.target else { return Ok(None) };
+        let target = match &self.target {
+            Some(target) => target,
+            None if self.paths.is_empty() => return Ok(None),
+            None => &TargetKey::parse(NO_TARGET).map_err(|why| why.to_string())?,
+        };
         Ok(Some(Imagined { identity: self.identity()?, request: self.request(target)?, now: Moment::parse(ANY_TIME)? }))
     }
 
@@ -94,8 +100,11 @@ impl Example {
     }
 
     fn request(&self, target: &TargetKey) -> Result<Request, String> {
-        let subject = self.subject.as_ref().or(self.person.as_ref()).ok_or("name the subject of the request with --subject")?;
-        let action = self.action.unwrap_or(Action::Grant);
+        let action = self.action.unwrap_or(if self.target.is_some() { Action::Grant } else { Action::Change });
+        // The subject of a change begins with its file.
+        let of_file = self.paths.first().filter(|_| action == Action::Change).and_then(|path| SubjectId::parse(format!("{path}:")).ok());
+        let subject = self.subject.as_ref().or(self.person.as_ref()).or(of_file.as_ref());
+        let subject = subject.ok_or("name the subject of the request with --subject")?;
         if action == Action::Change && self.paths.is_empty() {
             return Err("a change writes files; name them with --path".to_owned());
         }
