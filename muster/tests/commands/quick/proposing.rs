@@ -157,6 +157,16 @@ async fn removed_accounts_and_unreadable_files_are_named_and_no_file_is_replaced
 }
 
 #[tokio::test]
+async fn the_owners_of_a_folder_are_named_after_it() {
+    let files = [("OWNERS", "approvers: [ann]\n"), ("teps/OWNERS", "approvers: [ann, ben, cy]\n")];
+    let answer = init(checkout(files).path(), &["--json"]).await.json();
+
+    let places = Places::parse(&answer["places"]).expect("valid");
+    let targets = files.map(|(path, text)| places.read(path, text).entries.remove(0).access.target);
+    assert_eq!(targets, ["OWNERS", "teps"], "{answer}");
+}
+
+#[tokio::test]
 async fn a_version_is_no_person() {
     let folder = checkout([
         ("teams/web.yaml", "members: [ann, ben]\n"),
@@ -201,6 +211,8 @@ async fn a_checkout_without_accesses_gets_no_place() {
         ("renovate.json", "{\"reviewers\": [\"ann\"]}"),
         ("review.yaml", "rules: [{name: billing, approvers: [ann@example.com]}]\n"),
         ("review.json", "{\"pull_request\": {\"requested_reviewers\": [{\"login\": \"ann\"}]}}"),
+        ("base/issuer.yaml", "apiVersion: v2\nkind: HelmRelease\nspec: {values: {issuers: [{name: acme, email: ops@example.com}]}}\n"),
+        ("elections/users.csv", "Rank,Login,Score\n1,ann,90\n2,ben,70\n"),
         ("alerts.yaml", "recipients: [ann@example.com]\n"),
         ("requirements.txt", "requests\nflask\n"),
         ("LICENSE", "Written by ann@example.com\n"),

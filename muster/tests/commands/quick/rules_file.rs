@@ -44,6 +44,8 @@ async fn the_first_rules_allow_deploys_but_no_change_of_a_list_of_persons() {
     let folder = folder.path();
     for (path, text) in [
         ("envs/prod/shop.yaml", "image:\n  tag: v1\n"),
+        ("envs/prod/pay.yaml", "podAnnotations: {owner: ann@x.org}\nimage: {tag: v1}\n"),
+        ("envs/prod/proxy.yaml", "annotations: {owner: ann@x.org, allowed-users: ann@x.org}\n"),
         ("envs/teams/db.yaml", "members:\n  - ann@x.org\n  - bob@x.org\n"),
         ("envs/teams/web.yaml", "members:\n  - ann@x.org\n  - cy@x.org\n"),
     ] {
@@ -55,10 +57,14 @@ async fn the_first_rules_allow_deploys_but_no_change_of_a_list_of_persons() {
     }
     assert_eq!(command(folder, "init --yes --approver group:acme:leads --members-read-values").await.code, Some(0));
     for (caller, approvals) in [("--operator", 0), ("--token deploy-jobs", 0), ("--person ann", 1)] {
-        let line = format!("rules check --json --target default --action change --subject shop {caller} --path");
-        let answer = command(folder, &format!("{line} envs/prod/shop.yaml")).await.json();
-        assert_eq!((&answer["warnings"], &answer["request"]["approvals"]), (&json!([]), &json!(approvals)), "{answer}");
-        assert_eq!(command(folder, &format!("{line} envs/teams/db.yaml")).await.code, Some(1), "{caller}");
+        let line = format!("rules check --json {caller} --path");
+        for allowed in ["envs/prod/shop.yaml", "envs/prod/pay.yaml", "envs/new/values.yaml"] {
+            let answer = command(folder, &format!("{line} {allowed}")).await.json();
+            assert_eq!((&answer["warnings"], &answer["request"]["approvals"]), (&json!([]), &json!(approvals)), "{answer}");
+        }
+        for refused in ["envs/teams/db.yaml", "envs/teams/new.yml", "envs/prod/proxy.yaml"] {
+            assert_eq!(command(folder, &format!("{line} {refused}")).await.code, Some(1), "{caller} {refused}");
+        }
     }
 }
 

@@ -139,7 +139,7 @@ async fn a_colleague_gets_an_approved_access_and_none_before_the_rules() {
     until("the access", async || journey.file_on_main("teams/core.yaml").filter(|list| list.contains("ann"))).await;
     expect(&with_token(&server, "of-the-job", "set apps/shop.yaml tag=v2").await, 0, "Request");
     olga.says("set apps/shop.yaml tag=v3", 0, "Request").await;
-    expect(&with_token(&server, "of-the-job", "set apps/rbac.yaml kind=x").await, 3, "allows only the paths");
+    expect(&with_token(&server, "of-the-job", "set apps/rbac.yaml kind=x").await, 3, "has apps/rbac.yaml in except");
     expect(&with_token(&server, &ann, "get apps/shop.yaml tag").await, 3, "may not read");
     olga.says("setup --team --yes --members-read-values", 2, "remove the #").await;
     olga.says("partition set default --secret tag -m hidden", 0, "secret values: none → tag").await;

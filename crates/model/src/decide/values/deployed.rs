@@ -24,6 +24,7 @@ pub fn keys(path: &str, text: &str) -> Vec<Edit> {
     for (number, document) in documents.iter().enumerate() {
         let mut places = Vec::new();
         walk(document, &mut Vec::new(), &mut places);
+        places.extend(of_flux_source(document));
         for at in places.into_iter().take(KEYS_MAX - keys.len()) {
             let mut edit = json!({ "at": at, "unset": true });
             if documents.len() > 1 {
@@ -40,6 +41,15 @@ pub(super) fn name_of(document: &Value) -> Option<String> {
     Some(format!("{}/{}", document["kind"].as_str()?, document["metadata"]["name"].as_str()?))
 }
 
+/// An OCIRepository pins a chart or an artifact, and a GitRepository a release.
+fn of_flux_source(document: &Value) -> Vec<Vec<Value>> {
+    if !matches!(document["kind"].as_str(), Some("OCIRepository" | "GitRepository")) {
+        return Vec::new();
+    }
+    let pinned = ["tag", "digest"].into_iter().filter(|key| is_literal(&document["spec"]["ref"][*key]));
+    pinned.map(|key| vec![json!("spec"), json!("ref"), json!(key)]).collect()
+}
+
 fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
     if places.len() >= KEYS_MAX {
         return;
@@ -53,6 +63,8 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
             places.push(at.clone());
         } else if key == "image" && value.as_str().is_some_and(has_tag) {
             places.push([at.as_slice(), &[json!(edits::TAG)]].concat());
+        } else if key == "image" && value.as_str().is_some_and(|image| image.contains("@sha256:")) {
+            places.push(at.clone());
         }
         at.pop();
     }
@@ -107,6 +119,9 @@ mod tests {
             ("sources: [{chart: shop, targetRevision: 1.2.3}, {path: a, targetRevision: HEAD}]", "sources[chart=shop].targetRevision"),
             ("version: 1\ndependencies: [{name: db, version: 2}]", "dependencies[name=db].version"),
             ("kind: Job\nmetadata: {name: a}\nimageTag: v1\n---\nimageTag: v2", "#Job/a imageTag #1 imageTag"),
+            ("kind: OCIRepository\nspec: {url: 'oci://r/a', ref: {tag: 1.2.3, digest: 'sha256:1'}}", "spec.ref.tag spec.ref.digest"),
+            ("kind: OCIRepository\nspec: {ref: {semver: '>=1'}}\n---\nkind: Link\nspec: {ref: {tag: a}}", ""),
+            ("containers: [{name: a, image: 'reg:5000/a@sha256:1'}]", "containers[name=a].image"),
             ("tag: blue\nimage: {tag: ''}\nimageTag: '{{ .tag }}'", ""),
             ("image: {tag: [v1", ""),
         ] {

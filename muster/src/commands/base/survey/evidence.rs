@@ -6,8 +6,9 @@ use edits::folded;
 use places::{FileKind, without_comments};
 use serde_json::{Value, json};
 
+use super::annotations;
 use super::checkout::{Checkout, split};
-use super::lists::{self, Kind, List};
+use super::lists::{self, Kind, List, PERSON, ROLE};
 use super::words::{self, most};
 
 /// A name in a list of this length is a person, even if a team has the same name.
@@ -119,7 +120,9 @@ impl Evidence {
                 continue;
             }
             let text = checkout.text(path).unwrap_or_default();
-            if self.names_person(path) || without_comments(path, &text).into_iter().any(|line| self.names_person(line)) {
+            let is_named = without_comments(path, &text).into_iter().any(|line| self.names_person(line))
+                && annotations::other_texts(path, &text).is_none_or(|texts| texts.iter().any(|text| self.names_person(text)));
+            if is_named || self.names_person(path) {
                 self.leave_out("known persons are named, but not in a list that Muster recognizes", path);
             }
         }
@@ -200,7 +203,8 @@ impl Evidence {
             let is_for_persons = group.lists[0].key.as_deref().is_some_and(words::is_several);
             group.has_teams = !is_for_persons && most(&group.names, |name| self.is_team(name));
             let is_deployed = group.lists.iter().all(|list| self.deployments.contains(&list.path));
-            if is_deployed && group.names.len() < DEPLOYED_PERSONS && !most(&group.names, words::is_address) {
+            let has_persons = most(&group.names, words::is_address) && !group.lists.iter().all(has_only_contact_addresses);
+            if is_deployed && group.names.len() < DEPLOYED_PERSONS && !has_persons {
                 group.objection.get_or_insert_with(|| "the lists look like the accounts of programs".to_owned());
             }
         }
@@ -218,12 +222,26 @@ impl Evidence {
         if words::is_contacts(label(list)) && list.team.as_deref() != Some(label(list)) || !list.is_named && stem.starts_with('.') {
             return Some(format!("{:?} looks like contacts", label(list)));
         }
+        let mut forms = list.forms.iter().filter_map(Value::as_str);
+        if list.heading.is_some() && forms.any(|form| words::has_result(form) && !form.contains(ROLE)) {
+            return Some("the table looks like a ranking or a vote".to_owned());
+        }
         let top = list.at.first().and_then(Value::as_str).unwrap_or_default();
         if matches!((top, label(list)), ("rules", "approvers") | ("body" | "payload" | "pull_request", _)) {
             return Some("the lists look like parts of rules or of a recorded message".to_owned());
         }
         model::paths::check_path(&list.path).err().map(|_| "Muster never changes this file".to_owned())
     }
+}
+
+/// Whether the items are things with an `email`, such as the issuers of certificates. Neither a word nor a role shows persons.
+fn has_only_contact_addresses(list: &List) -> bool {
+    let is_thing = |form: &Value| {
+        let Some(pairs) = form.as_object() else { return false };
+        let has_address = pairs.iter().any(|(key, capture)| capture == PERSON && key.to_lowercase().contains("mail"));
+        has_address && pairs.values().all(|capture| capture != ROLE)
+    };
+    !words::is_role(label(list)) && list.forms.iter().all(is_thing)
 }
 
 /// Whether the line belongs to a binding of Kubernetes, to the users of EKS, or to a policy of Argo CD.

@@ -10,6 +10,7 @@ use model::rules::{FILE, Rules};
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use self::paths::{DeployPaths, ValueFile};
 use super::checkout::Checkout;
 use super::choice::Choice;
 use crate::client::failure::{Failure, Kind};
@@ -73,12 +74,12 @@ impl RulesFor<'_> {
         .concat()
     }
 
-    fn changes(&self, paths: &[String], is_open: bool) -> String {
+    fn changes(&self, DeployPaths { paths, except }: &DeployPaths, is_open: bool) -> String {
         if paths.is_empty() {
             return "  # No files for deploys were found, so no rule allows `muster set` or `muster rollback`.\n".to_owned();
         }
-        let keys =
-            |callers: &str| format!("actions: [change]\ntargets: [\"*\"]\ncallers: {callers}\nsubjects: [\"*\"]\npaths: {}", list(paths));
+        let except = if except.is_empty() { String::new() } else { format!("\nexcept: {}", list(except)) };
+        let keys = |callers: &str| format!("callers: {callers}\npaths: {}{except}", list(paths));
         let on_call: Vec<&str> = ["operators"].into_iter().chain(self.on_call.iter().map(String::as_str)).collect();
         let (jobs, hint) = match self.jobs {
             [] => (list(&[format!("token:{JOB_TOKEN}")]), format!(" `muster token {JOB_TOKEN}` creates their token.")),
@@ -91,7 +92,7 @@ impl RulesFor<'_> {
                 &(keys(&list(&on_call)) + "\nhold: true"),
                 "",
             ),
-            rule(&format!("Deploy jobs change values without approval.{hint}"), "deploy-jobs", &keys(&jobs), ""),
+            rule(&format!("Deploy jobs change values without approval, but cannot roll back.{hint}"), "deploy-jobs", &keys(&jobs), ""),
             self.propose(&keys("[everyone]"), is_open),
         ]
         .concat()
@@ -134,7 +135,7 @@ pub struct FirstRules {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     files_with_persons: Vec<String>,
     #[serde(skip)]
-    paths: Vec<String>,
+    deploys: DeployPaths,
     #[serde(skip)]
     is_open: bool,
     /// The file, if the command has written it.
@@ -147,18 +148,21 @@ impl FirstRules {
         let wrong = |why: String| Failure::new(Kind::Usage, why);
         let checkout = Checkout::open(wanted.checkout).map_err(|why| wrong(format!("{}: {why}", wanted.checkout.display())))?;
         let files_with_persons = paths::outside_places(wanted.allowed, wanted.places, Choice::files_with_persons(wanted.checkout)?);
-        let paths = paths::without_accesses(wanted.allowed, wanted.places, &files_with_persons, &checkout.paths);
-        let is_open = !paths.is_empty() && (wanted.members_read_values)()?;
-        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&paths, is_open).trim_end());
+        let files = ValueFile::all(&checkout, wanted.allowed);
+        let deploys = DeployPaths::of(wanted.allowed, wanted.places, &files_with_persons, &files);
+        let is_open = !deploys.paths.is_empty() && (wanted.members_read_values)()?;
+        let content = format!("{REVOKES}{}{}\n", wanted.grants(), wanted.changes(&deploys, is_open).trim_end());
         let rules = Rules::parse(&content).map_err(|problems| wrong(format!("the first rules are not valid: {}", problems.join("; "))))?;
-        Ok(Self { content, warnings: rules.mistaken_teams(), files_with_persons, paths, is_open, output: None })
+        Ok(Self { content, warnings: rules.mistaken_teams(), files_with_persons, deploys, is_open, output: None })
     }
 
     /// What the rules for deploys allow, as lines of a plan.
     pub fn describe(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        if !self.paths.is_empty() {
-            lines.push(format!("deploy jobs and operators may change {}", self.paths.join(", ")));
+        let DeployPaths { paths, except } = &self.deploys;
+        if !paths.is_empty() {
+            let except = if except.is_empty() { "" } else { ", except the files with accesses" };
+            lines.push(format!("deploy jobs and operators may change {}{except}", paths.join(", ")));
             lines.push(if self.is_open {
                 "EACH MEMBER MAY READ the values there, also the secrets that Muster does not recognize".to_owned()
             } else {

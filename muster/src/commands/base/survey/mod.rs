@@ -1,5 +1,6 @@
 //! Finds the lists of people in a checkout, and proposes places and first rules for them.
 
+mod annotations;
 mod checkout;
 pub mod choice;
 mod draft;

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::checkout::split;
 use super::families::Family;
 use super::lists::{Kind, List};
+use super::words;
 
 pub struct Naming {
     pub path: String,
@@ -50,7 +51,8 @@ impl Part {
 }
 
 /// `taken` has the targets of other families. Equal names would join different accesses, so these targets get a prefix.
-pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
+/// `at_root` has the files with lists at the root of the repository.
+pub fn of(family: &Family, taken: &BTreeSet<String>, at_root: &BTreeSet<String>) -> Naming {
     let first = &family.lists[0];
     let (folders, stem, extension) = split(&first.path);
     let mut parts = folder_parts(family);
@@ -67,7 +69,16 @@ pub fn of(family: &Family, taken: &BTreeSet<String>) -> Naming {
     if first.kind != Kind::OwnFile {
         choose(family, &mut parts, file);
     }
-    let mut prefix = if parts.iter().any(|part| part.is_in_target) { Vec::new() } else { vec![stem.to_owned()] };
+
+    // A target named `OWNERS` must not stand for `docs/OWNERS`.
+    let is_like_owners = extension.is_empty() && words::is_people(stem) && !stem.contains(char::is_lowercase);
+    let describes_folder = is_like_owners || at_root.contains(&format!("{stem}{extension}"));
+    let own_name = match folders.last() {
+        Some(folder) if describes_folder => *folder,
+        _ => stem,
+    };
+
+    let mut prefix = if parts.iter().any(|part| part.is_in_target) { Vec::new() } else { vec![own_name.to_owned()] };
     let keys = family.at.iter().rev().filter_map(|step| step.as_str()).filter(|key| key.starts_with(char::is_alphabetic));
     let mut labels = keys.take(1).chain(folders.first().copied()).chain([stem]);
     while targets(family, &parts, &prefix).iter().any(|target| taken.contains(target)) {

@@ -30,8 +30,9 @@ pub fn places(lists: Vec<List>, mut leavers: Vec<List>) -> Vec<Draft> {
     let mut taken = BTreeSet::new();
     let mut named = Vec::new();
     let mut all = Vec::new();
+    let at_root = lists.iter().map(|list| list.path.clone()).filter(|path| !path.contains('/')).collect();
     for family in families::of(lists) {
-        let naming = naming::of(&family, &taken);
+        let naming = naming::of(&family, &taken, &at_root);
         taken.extend(naming.targets.iter().cloned());
         named.push((relation(&family, &naming), family, naming));
     }

@@ -6,6 +6,10 @@ const PEOPLE: &str = "member members owner owners admin admins administrators ma
     readers writers viewers editors operators employees staff principals logins usernames";
 /// Lists of names that give no access.
 const CONTACTS: &str = "author authors contact contacts notify notifications recipients to cc bcc email emails assignees workspace";
+/// Annotations and labels that say who looks after something.
+const RESPONSIBLE: &str = "owner owners maintainer maintainers author authors contact contacts team lead oncall by";
+/// Columns of a ranking or a vote.
+const RESULTS: &str = "rank ranking score votes points contributions commits";
 const REMOVED: &str = "alumni alumnus former removed absent emeritus emeriti retired inactive disabled deleted departed leavers offboarded \
     archive archived suspended revoked banned blocked denied exclude excluded past previous old ex";
 /// Maps and lists of things that have members.
@@ -89,6 +93,22 @@ pub fn person_key<'k>(keys: impl Iterator<Item = &'k str>, is_named: bool) -> Op
 
 pub fn is_contacts(name: &str) -> bool {
     ends_with(name, CONTACTS)
+}
+
+/// Also `podAnnotations` and `commonLabels` are such keys.
+pub fn is_annotations(name: &str) -> bool {
+    ends_with(name, "annotations labels")
+}
+
+/// `owner`, `example.com/owner-email` and `created-by` are such keys.
+pub fn is_responsible(key: &str) -> bool {
+    let name = key.rsplit('/').next().unwrap_or(key);
+    words(name).iter().any(|word| ends_with(word, RESPONSIBLE))
+}
+
+/// Whether the form of an entry has such a column.
+pub fn has_result(form: &str) -> bool {
+    words(form).iter().any(|word| ends_with(word, RESULTS))
 }
 
 pub fn is_groups(name: &str) -> bool {

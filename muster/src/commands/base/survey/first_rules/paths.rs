@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use model::decide::values::deployed;
 use model::paths::{check_path, included, is_allowed};
 use model::rules::Pattern;
 use serde_json::Value;
+
+use crate::commands::base::survey::checkout::Checkout;
 
 /// Where a partition without places keeps its accesses.
 const WITHOUT_PLACES: &str = "access/**";
@@ -24,37 +27,75 @@ fn patterns(places: &[Value]) -> Vec<Pattern> {
     written.filter_map(Value::as_str).map(pattern).collect()
 }
 
-/// The allowed folders. If a folder can have files with accesses or persons, only the parts that have its other `files`.
-pub fn without_accesses(allowed: &[String], places: &[Value], with_persons: &[String], files: &[String]) -> Vec<String> {
-    let mut of_accesses = patterns(places);
-    of_accesses.extend(with_persons.iter().map(Pattern::new));
-    let is_free = |part: &str| {
-        let is_folder = part.is_empty() || part.ends_with('/');
-        !of_accesses.iter().any(|path| if is_folder { path.matches_below(part) } else { path.matches_path(part) })
-    };
-    let is_free_name =
-        |name: &str| !of_accesses.iter().any(|path| Pattern::new(path.as_str().rsplit('/').next().unwrap_or_default()).matches_name(name));
-    let has_format =
-        |file: &str| edits::Format::of(file).is_some() || [".env", "VERSION", "Dockerfile"].iter().any(|end| file.ends_with(*end));
-    let has_values = |file: &str| has_format(file) && check_path(file).is_ok() && is_allowed(file, allowed);
-    let mut paths = BTreeSet::new();
-    for prefix in included(allowed) {
-        if is_free(prefix) {
-            paths.insert(prefix.to_owned());
-            continue;
-        }
-        // In a rule, a star in a name would match other files.
-        for file in files.iter().filter(|file| file.starts_with(prefix) && !file.contains('*') && is_free(file) && has_values(file)) {
-            let folders: Vec<&str> = file.match_indices('/').map(|(at, _)| &file[..=at]).filter(|one| one.starts_with(prefix)).collect();
-            let name = file.rsplit('/').next().unwrap_or_default();
-            paths.insert(match (folders.iter().find(|folder| is_free(folder)), folders.first()) {
-                (Some(free), _) => (*free).to_owned(),
-                (None, Some(top)) if is_free_name(name) => format!("{top}**/{name}"),
-                (None, _) => file.clone(),
-            });
-        }
+/// An allowed file in which a job could set a value.
+pub struct ValueFile {
+    path: String,
+    /// It has the tag of an image, or the version of a chart.
+    has_version: bool,
+}
+
+impl ValueFile {
+    pub fn all(checkout: &Checkout, allowed: &[String]) -> Vec<Self> {
+        let has_format =
+            |path: &str| edits::Format::of(path).is_some() || [".env", "VERSION", "Dockerfile"].iter().any(|end| path.ends_with(*end));
+        let paths = checkout.paths.iter().filter(|path| has_format(path) && check_path(path).is_ok() && is_allowed(path, allowed));
+        let has_version = |path: &str| checkout.text(path).is_ok_and(|text| !deployed::keys(path, &text).is_empty());
+        paths.map(|path| Self { path: path.clone(), has_version: has_version(path) }).collect()
     }
-    paths.into_iter().collect()
+}
+
+/// `paths` and `except` of the rules. They name whole folders, so a new service needs no new rule.
+#[derive(Debug)]
+pub struct DeployPaths {
+    pub paths: Vec<String>,
+    pub except: Vec<String>,
+}
+
+impl DeployPaths {
+    pub fn of(allowed: &[String], places: &[Value], with_persons: &[String], files: &[ValueFile]) -> Self {
+        let mut closed: Vec<Pattern> = patterns(places).into_iter().map(|place| with_its_folder(place, files)).collect();
+        closed.extend(with_persons.iter().map(Pattern::new));
+        let is_open = |path: &str| !closed.iter().any(|pattern| reaches(pattern, path));
+        let open_files: Vec<&str> = files.iter().map(|file| file.path.as_str()).filter(|path| is_open(path)).collect();
+
+        let mut paths = BTreeSet::new();
+        for prefix in included(allowed) {
+            if prefix.is_empty() {
+                // In a rule, a star in a name would match other files.
+                paths.extend(open_files.iter().map(|path| top_of(path)).filter(|top| !top.contains('*')));
+            } else if is_open(prefix) || open_files.iter().any(|path| prefix.ends_with('/') && path.starts_with(prefix)) {
+                paths.insert(prefix);
+            }
+        }
+
+        let needed = closed.iter().filter(|pattern| paths.iter().any(|path| reaches(pattern, path)));
+        let except: BTreeSet<String> = needed.map(Pattern::to_string).collect();
+        Self { paths: paths.into_iter().map(str::to_owned).collect(), except: except.into_iter().collect() }
+    }
+}
+
+/// Whether the pattern matches this file, or can match a file below this folder.
+fn reaches(pattern: &Pattern, path: &str) -> bool {
+    if path.ends_with('/') { pattern.matches_below(path) } else { pattern.matches_path(path) }
+}
+
+/// The file's first folder, or the file itself.
+fn top_of(path: &str) -> &str {
+    path.split_inclusive('/').next().unwrap_or(path)
+}
+
+/// In a folder such as `teams/`, a file of another name or format may give access too. So all of it is closed, unless it has deploys.
+fn with_its_folder(place: Pattern, files: &[ValueFile]) -> Pattern {
+    let Some((folder, name)) = place.as_str().rsplit_once('/') else { return place };
+    let folder = folder.trim_end_matches("/**");
+    let has_any_name = name.starts_with("*.") || name == "*";
+    if !has_any_name || folder == "**" {
+        return place;
+    }
+
+    let whole = Pattern::new(format!("{folder}/**"));
+    let has_deploys = files.iter().any(|file| file.has_version && whole.matches_path(&file.path) && !place.matches_path(&file.path));
+    if has_deploys { place } else { whole }
 }
 
 /// Matches all files of a place's path, and perhaps more.
@@ -82,20 +123,22 @@ mod tests {
 
     #[test]
     fn no_path_covers_a_file_with_accesses() {
-        let files =
-            ["access/db/ann.yaml", "apps/shop/owners.yaml", "apps/shop/values.yaml", "apps/teams/db.yaml", "top.yaml"].map(String::from);
-        for (allowed, place, expected) in [
-            ("apps/ new/ teams/ !apps/ci/", Some("teams/{target_key}.yaml"), "apps/ new/"),
-            ("", None, "apps/ top.yaml"),
-            ("apps/", Some("apps/teams/{target_key}.yaml"), "apps/shop/"),
-            ("apps/", Some("apps/{target_key}/owners.yaml"), "apps/**/db.yaml apps/**/values.yaml"),
-            ("apps/", Some("{target_key:**}/owners.yaml"), "apps/**/db.yaml apps/**/values.yaml"),
-            ("apps/ top.yaml", Some("{target_key:**}.yaml"), ""),
-            ("apps/ top.yaml", Some("top.yaml"), "apps/"),
+        let files = ["access/db/ann.yaml", "apps/shop/owners.yaml", "apps/shop/values.yaml", "apps/teams/db.yaml", "top.yaml"]
+            .map(|path| ValueFile { path: path.to_owned(), has_version: path.ends_with("values.yaml") });
+        for (allowed, place, paths, except) in [
+            ("apps/ new/ teams/ !apps/ci/", Some("teams/{target_key}.yaml"), "apps/ new/", ""),
+            ("", None, "apps/ top.yaml", ""),
+            ("apps/", Some("apps/teams/{target_key}.yaml"), "apps/", "apps/teams/**"),
+            ("apps/", Some("apps/{target_key}.yaml"), "apps/", "apps/*.yaml"),
+            ("apps/", Some("apps/{target_key}/owners.yaml"), "apps/", "apps/*/owners.yaml"),
+            ("apps/", Some("{target_key:**}/owners.yaml"), "apps/", "**/*/owners.yaml"),
+            ("apps/ top.yaml", Some("{target_key:**}.yaml"), "", ""),
+            ("apps/ top.yaml", Some("top.yaml"), "apps/", ""),
         ] {
             let allowed: Vec<String> = allowed.split(' ').map(String::from).collect();
             let places = Vec::from_iter(place.map(|path| json!({ "path": path })));
-            assert_eq!(without_accesses(&allowed, &places, &[], &files).join(" "), expected, "{place:?}");
+            let found = DeployPaths::of(&allowed, &places, &[], &files);
+            assert_eq!([found.paths.join(" "), found.except.join(" ")], [paths, except], "{place:?}");
         }
     }
 }
