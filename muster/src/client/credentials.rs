@@ -41,9 +41,20 @@ impl Credentials {
         if let Some(command) = command {
             return Ok(Self::Printed(command.to_owned(), Mutex::new(Secret::new(printed(command).await?))));
         }
-        let job = || GitHubJob::find(url).map_or(Self::None, Self::GitHubJob);
-        let local = || Installation::token_for(url).map_or_else(job, |token| Self::Local(Mutex::new(Secret::new(token))));
-        Ok(session.filter(SessionFile::exists).map_or_else(local, Self::Session))
+
+        let local = Installation::token_for(url);
+        if let Some(session) = session.filter(SessionFile::exists) {
+            // An earlier installation on this machine may have had the same address.
+            let is_left_over = local.is_some() && session.is_for_another_server(url).await;
+            if !is_left_over {
+                return Ok(Self::Session(session));
+            }
+        }
+
+        Ok(match local {
+            Some(token) => Self::Local(Mutex::new(Secret::new(token))),
+            None => GitHubJob::find(url).map_or(Self::None, Self::GitHubJob),
+        })
     }
 
     pub async fn token(&self) -> Result<Option<Secret>, Failure> {

@@ -5,11 +5,14 @@ use std::io::ErrorKind;
 use std::path::PathBuf;
 
 use api::caller::SignInSettings;
+use reqwest::StatusCode;
+use reqwest::redirect::Policy;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::credentials::is_valid;
 use super::failure::{Failure, Kind};
+use super::http_client;
 use super::provider::{Provider, Tokens};
 use crate::home;
 
@@ -38,6 +41,18 @@ impl SessionFile {
 
     pub fn exists(&self) -> bool {
         self.path.exists()
+    }
+
+    /// Whether the server at this address says that it has no sign-in, or another one than that of the session.
+    pub async fn is_for_another_server(&self, url: &str) -> bool {
+        let (Ok(session), Ok(http)) = (self.read(), http_client(url, Policy::none())) else { return false };
+        let Ok(answer) = http.get(format!("{url}/sign-in")).send().await else { return false };
+        if answer.status() == StatusCode::NOT_FOUND {
+            return true;
+        }
+
+        let Ok(present) = answer.json::<SignInSettings>().await else { return false };
+        (present.issuer, present.client_id) != (session.settings.issuer, session.settings.client_id)
     }
 
     /// A valid token. It is renewed if necessary.

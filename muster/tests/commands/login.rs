@@ -73,6 +73,32 @@ async fn whoami_names_the_person_the_server_and_the_credentials() {
 }
 
 #[tokio::test]
+async fn the_session_of_an_earlier_installation_does_not_hide_the_local_token() {
+    let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
+    let server = start(&journey, &issuer, &[("PAGE_AUDIENCE", "muster")]).await;
+    let user = User::of(&server);
+    user.log_in().await;
+
+    // A running server of `muster setup` keeps this file locked.
+    let token = issuer.sign(&json!({ "sub": "olga", "email": "olga@example.com" }));
+    crate::changing::write(user.home.path(), "muster/ours/server", format!("{} {token}", server.url));
+    let announced = std::fs::File::open(user.home.path().join("muster/ours/server")).expect("the file");
+    announced.lock().expect("a lock");
+    let person = async || {
+        let mut command = user.command(&["whoami", "--json"]);
+        command.env("XDG_DATA_HOME", user.home.path());
+        run(command).await.json()["person"].take()
+    };
+    assert_eq!(person().await, PERSON);
+
+    for file in std::fs::read_dir(user.home.path().join("sessions")).expect("the sessions").flatten() {
+        let session = std::fs::read_to_string(file.path()).expect("a file");
+        std::fs::write(file.path(), session.replace("\"page\"", "\"tutorial\"")).expect("it can be written");
+    }
+    assert_eq!(person().await, "olga@example.com");
+}
+
+#[tokio::test]
 async fn a_session_is_private_is_renewed_once_and_ends() {
     let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
     let server = start(&journey, &issuer, &[("PAGE_AUDIENCE", "muster")]).await;
