@@ -154,9 +154,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
     let wait = Wait::of_request(situation, revokes);
     let say = |reason, about_s| Waits::new(wait.codes().0, reason, about_s);
     let after = |seconds: Option<u64>| Some(seconds? + usual_s?);
-    let divided = |who: &str| {
+    let divided = |next: &str| {
         let cause = "a batch with this request failed, and the cause may be another request; smaller batches find the cause";
-        Waits::new("division", format!("{cause}, and {who} tries some of the requests"), None)
+        Waits::new("division", format!("{cause}; {next}"), None)
     };
     let batch = situation.batch.as_ref().map(|(batch, _)| batch);
     let words = batch.and_then(|batch| batch.merge_request.as_ref()?.url.as_deref()).map(ForgeWords::of_url);
@@ -179,7 +179,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");
             Waits::new(FORGE_AWAY, reason, None)
         }
-        Wait::Round if situation.is_suspect => divided("the next round"),
+        Wait::Round if situation.is_suspect => divided("the next round follows"),
         Wait::Round => say("the next round takes the request".into(), usual_s),
         Wait::Operator { is_failing: false } => {
             let cause = codes::sentence(batch.and_then(|batch| batch.code.as_deref())).map(|sentence| format!(": {sentence}"));
@@ -213,7 +213,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             };
             say(format!("{what} merges when its pipeline passes{note}"), left_s.filter(|left_s| *left_s > 0))
         }
-        Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id}")),
+        Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id} must end first")),
         Wait::Opening { .. } | Wait::Pipeline => {
             Waits::new("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s))
         }

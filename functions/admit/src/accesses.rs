@@ -11,7 +11,8 @@ use model::ids::{PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
-use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter};
+use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
+use shared::read::partitions::partitions;
 use shared::read::view::Page;
 
 use crate::answer::{self, Answered};
@@ -73,8 +74,27 @@ async fn page(
     } else {
         read::accesses(&state.store, filter, &page).await
     };
-    let Listed { items, next_cursor } = listed.map_err(problems::store)?;
+    let Listed { mut items, next_cursor } = listed.map_err(problems::store)?;
+    add_default_roles(state, &mut items).await?;
     Ok(Listed { items: items.into_iter().map(|access| redact::access(sight, access).into()).collect(), next_cursor })
+}
+
+/// A grant stores only the role that it has named. Each other role than the default would be an edit by hand.
+async fn add_default_roles(state: &AdmitState, accesses: &mut [AccessView]) -> Result<(), Problem> {
+    let is_default = |access: &AccessView| access.has_default_role && !access.adopted && access.by_hand.is_none();
+    if !accesses.iter().any(is_default) {
+        return Ok(());
+    }
+
+    for partition in partitions(&state.store).await.map_err(problems::store)? {
+        let layout = partition.settings.layout();
+        for access in accesses.iter_mut().filter(|access| access.partition == partition.key.as_str() && is_default(access)) {
+            if let Some(role) = layout.default_role(access.subject_id.as_str(), access.target_key.as_str()) {
+                access.attributes.get_or_insert_default().insert("role".to_owned(), role.into());
+            }
+        }
+    }
+    Ok(())
 }
 
 fn is_about_another_person(filter: &AccessFilter) -> bool {

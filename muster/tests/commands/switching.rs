@@ -80,3 +80,19 @@ async fn rules_on_and_doctor_report_a_role_that_no_place_has() {
     expect(set_places("{role:members|reader}").await, 0, "accesses: other places in teams/{target_key}.yaml");
     assert!(!server.run(&["doctor"]).await.out.contains("the rule billing"));
 }
+
+#[tokio::test]
+async fn the_list_shows_the_role_that_the_places_have_chosen() {
+    let journey = Journey::new().await;
+    journey
+        .forge
+        .push_as("kim", "main", &[("teams/db.yaml", Some("members: [ann]\nadmins: [kim]\n"))], "Add a team")
+        .await
+        .expect("a push");
+    let server = Server::start(&journey, &[]).await;
+    let places = r#"places=[{"path": "teams/{target_key}.yaml", "at": ["{role:members|admins}"]}]"#;
+    expect(server.run(&["partition", "set", "default", "--allow", "teams/", "--set", places, "-m", "our layout"]).await, 0, "");
+
+    expect(server.run(&["grant", "ben", "db", "--wait"]).await, 0, "MERGED");
+    expect(server.run(&["accesses", "--subject", "ben", "--csv"]).await, 0, "role: members");
+}

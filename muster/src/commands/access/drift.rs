@@ -71,8 +71,10 @@ fn show_drift(drift: &DriftView, screen: &Screen) {
 fn verdict(drift: &DriftView) -> Result<(), Failure> {
     let why = if !drift.is_whole {
         "there was not enough time to check all accesses; check single targets with --target"
-    } else if drift.differing.count + drift.without_access.count > 0 {
+    } else if drift.differing.count > 0 {
         "the accesses and the target branch differ"
+    } else if drift.without_access.count > 0 {
+        "the target branch has further accesses, which `muster adopt` must record or confirm"
     } else {
         return all_read(&drift.unreadable, &drift.unmatched);
     };

@@ -44,6 +44,9 @@ pub struct AccessView {
     /// Its role and other attributes. `None`: the grant's change contains none. After the purge, only the role is left.
     #[serde(skip_deserializing)]
     pub attributes: Option<Map<String, Value>>,
+    /// Its grant has added a new entry by the places, and has named no role. So the places have chosen it.
+    #[serde(skip_deserializing)]
+    pub has_default_role: bool,
     /// After a return to an earlier state, this, `origin` and `approval_ref` belong to the grant of that state.
     pub requested_by: String,
     #[serde(flatten, deserialize_with = "crate::read::origin::stored")]
@@ -287,6 +290,9 @@ impl AccessFilter {
 fn view_from((access, merge_request, content, role): Columns) -> Result<AccessView, StoreError> {
     let mut access: AccessView = from_json("access_list", &access)?;
     access.merge_request = from_optional_json("access_list", merge_request)?;
+    let grant = from_optional_json::<GrantChange>("access_list", content.clone())?;
+    let lacks_role = |grant: &GrantChange| grant.listed.as_ref().is_some_and(|listed| !listed.contains_key("role"));
+    access.has_default_role = grant.is_some_and(|grant| lacks_role(&grant) && grant.earlier.is_none());
     access.attributes = attributes_of(&access.subject_id, &access.target_key, content, role)?;
     Ok(access)
 }

@@ -91,7 +91,7 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
         (Situation { is_forge_away: true, ..batch("claimed") }, true, "forge_away", "the forge", None),
         (Situation { is_forge_away: true, ..on_gitea("armed") }, true, "forge_away", "Gitea does not answer", None),
         (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),
-        (Situation { is_suspect: true, ..batch("armed") }, false, "division", "batch 7 tries some of the requests", None),
+        (Situation { is_suspect: true, ..batch("armed") }, false, "division", "batch 7 must end first", None),
         (Situation { is_suspect: true, ..Situation::default() }, false, "division", "the cause may be another request", None),
     ] {
         let situation = Situation { is_member, ..situation };
