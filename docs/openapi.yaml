@@ -1583,6 +1583,7 @@ components:
         reason: { type: string, description: Why the order was refused. }
         new_values: { type: integer, description: "Of `adopt` with `only_values`: the keys that have got their first value." }
         later_keys: { type: array, items: { type: string }, description: "Of `try_rollback`: the other keys of the file that commits have changed later." }
+        plan_again: { type: boolean, description: "Of `try_rollback`: the trial has added the name of an image to the history, so get a new plan." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
         services: { type: array, items: { $ref: "#/components/schemas/PromotedService" }, description: "Of `plan_promotion`, by name." }
         candidates: { type: array, items: { type: string }, description: "Of `plan_promotion`: what an unknown or ambiguous name may mean." }
@@ -1755,6 +1756,12 @@ components:
                   minItems: 1
                   maxItems: 250
                   items: { $ref: "#/components/schemas/EntryEdit" }
+                keep_type:
+                  description: >-
+                    Only for the action `change`. Positions in `edits`, from 0. The text of such an edit becomes a number or a boolean,
+                    if its key has that type and the text fits it.
+                  type: array
+                  items: { type: integer, minimum: 0 }
                 written_in:
                   description: Only as `GET /values/rollback` gives it. For each edit, the commit from which its key gets its text.
                   type: array

@@ -1864,6 +1864,7 @@
 - id: R-approvals-paths
   what: "an own change stays in the allowed paths"
   file: crates/model/src/rules/judge.rs
+  within: "self.paths.iter().any(|pattern| pattern.matches_path(path))"
   text: "pattern.matches_path(path)"
   replacement: "pattern.matches_path(path) || true"
   killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]

@@ -235,4 +235,7 @@ pub struct TriedRollback {
     /// The other keys of the file that commits have changed after the keys of the rollback.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_keys: Vec<String>,
+    /// The trial has added to the history, so a new plan differs from the rejected one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub plan_again: bool,
 }

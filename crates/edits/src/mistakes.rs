@@ -1,24 +1,26 @@
 //! Finds edits of a deploy job that can be applied, but whose result nobody wants. Edits of accesses are not checked here.
 
 mod keys;
+mod types;
 mod values;
 
 use crate::locate::follow;
 use crate::tree::{Id, Tree};
 use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, documents, parts, syntax};
+pub use types::{may_keep_type, with_kept_types};
 
 /// For each member, the refusal of its first wrong edit. An edit that [`apply`](crate::apply) refuses may have none.
 pub fn mistakes(path: &str, text: &str, members: &[&[Edit]]) -> Vec<Option<Refusal>> {
     let format = members.iter().find_map(|edits| edits.first()?.format.or_else(|| Format::of(path)));
     let mut tree = format.and_then(|format| syntax::read(format, text).ok());
     let mut refusal = |edit: &Edit, all: &[Edit]| {
-        let cause = mistake(path, tree.as_mut()?, edit, all)?;
+        let cause = mistake(path, tree.as_mut()?, edit, all, members)?;
         Some(Refusal { file: path.to_owned(), place: describe::place(&edit.at), cause })
     };
     members.iter().map(|edits| edits.iter().find_map(|edit| refusal(edit, edits))).collect()
 }
 
-fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cause> {
+fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit], members: &[&[Edit]]) -> Option<Cause> {
     let numbers = match documents::choose(tree, edit).ok()? {
         Some(number) if may_mean_another(tree, number, edit) => return Some(documents::which(tree)),
         Some(number) => number..number + 1,
@@ -30,7 +32,7 @@ fn mistake(path: &str, tree: &mut Tree, edit: &Edit, all: &[Edit]) -> Option<Cau
         let parent = parent.1.is_empty().then_some(parent.0);
         let (last, left) = follow(tree, number, at).ok()?;
         let old = left.is_empty().then_some(last);
-        let place = EditSite { tree, edit, all, at, part, root: tree.documents[number], parent, old };
+        let place = EditSite { tree, edit, all, members, at, part, root: tree.documents[number], parent, old };
         place.path_as_key(path, left).or_else(|| place.missing_key(last, left).map(Cause::Mistake)).or_else(|| place.wrong_result())
     };
     numbers.into_iter().find_map(in_document)
@@ -59,6 +61,8 @@ struct EditSite<'p> {
     edit: &'p Edit,
     /// All edits of the member in this file.
     all: &'p [Edit],
+    /// The edits of each member in this file.
+    members: &'p [&'p [Edit]],
     /// The steps to the whole value, and the step to its part.
     at: &'p [Step],
     part: Option<&'p str>,

@@ -1,4 +1,5 @@
-//! Steps into a text: `|tag` is the tag of an image, `|ref` the `ref` of an address, and `{"^": "…"}` the list item that begins so.
+//! Steps into a text: `|tag` and `|name` are the parts of an image, `|ref` the `ref` of an address, and `{"^": "…"}` the list item
+//! that begins so.
 
 use std::ops::Range;
 
@@ -12,13 +13,15 @@ use crate::{Action, Cause, Edit, Step, describe};
 
 /// The step from an image to its tag.
 pub const TAG: &str = "|tag";
+/// The step from an image to its name, which includes the registry.
+pub const NAME: &str = "|name";
 /// The step from an address to its `ref`.
 pub const REF: &str = "|ref";
 
 /// The place of the whole text, and the step to its part.
 pub(crate) fn split(at: &[Step]) -> (&[Step], Option<&str>) {
     match at {
-        [text @ .., Step::Key(key)] if key == TAG || key == REF => (text, Some(key)),
+        [text @ .., Step::Key(key)] if key == TAG || key == NAME || key == REF => (text, Some(key)),
         _ => (at, None),
     }
 }
@@ -35,6 +38,10 @@ pub(crate) fn is_in_text(at: &[Step]) -> bool {
 /// Where the part is. A tag includes the digest behind it. A colon before the last slash belongs to the registry's port.
 /// The port of an address is no tag, and neither is the end of `${IMAGE:-shop:v1}` or of `run shop:v1 --fast`.
 pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
+    if part == NAME {
+        let end = range(text, TAG).map(|tag| tag.start - 1).or_else(|| text.find('@'));
+        return end.map(|end| 0..end);
+    }
     if part == TAG {
         let image = text.split('@').next()?;
         let name = image.rfind('/').unwrap_or(0);
@@ -69,6 +76,7 @@ fn is_valid(new: &str, part: &str) -> bool {
     let is_word = |word: &str, more: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
     match new.split_once('@') {
         _ if part == REF => is_word(new, "_.-/+@%"),
+        _ if part == NAME => is_word(new, "_.-/:${}") && range(new, TAG).is_none(),
         Some((tag, digest)) => is_word(tag, "_.-") && digest.split_once(':').is_some_and(|(by, hash)| is_word(by, "") && is_word(hash, "")),
         None => is_word(new, "_.-"),
     }

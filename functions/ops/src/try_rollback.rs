@@ -7,6 +7,7 @@ use model::paths::check_path;
 use model::request::{Change, Request, exact_json, place_of};
 use model::rules::Identity;
 use pipeline::branch::values::earlier::{self, Wanted};
+use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
@@ -62,6 +63,20 @@ async fn trial(
         Box::pin(earlier::record(relay, partition, &head, path, wanted)).await?;
     }
     let Some(change) = change else { return Ok(TriedRollback::default()) };
+    match Box::pin(image_names::record(relay, partition, &head, &change)).await? {
+        ImageNames::Fit => {}
+        ImageNames::Recorded => {
+            let why = "a commit has changed the image's name with its tag; roll back again, and Muster returns both";
+            return Ok(TriedRollback { rejection: Some(why.to_owned()), plan_again: true, ..TriedRollback::default() });
+        }
+        ImageNames::Unclear { key, commit } => {
+            let why = format!(
+                "commit {commit:.8} has changed {key} with the tag, and Muster cannot tell which name the earlier tag needs now; \
+                 set the name and the tag yourself"
+            );
+            return Ok(TriedRollback { rejection: Some(why), ..TriedRollback::default() });
+        }
+    }
     let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
@@ -73,5 +88,5 @@ async fn trial(
             .1
             .expelled;
     }
-    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys })
+    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, plan_again: false })
 }

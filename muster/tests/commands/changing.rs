@@ -71,6 +71,42 @@ async fn texts_stay_texts_and_a_condition_is_checked() {
 }
 
 #[tokio::test]
+async fn a_number_and_a_boolean_keep_their_types_also_when_the_job_runs_again() {
+    let (journey, server) = serving(&[(SHOP, "replicas: 2\nenabled: false\nports: [80]\nlabel: x\n")]).await;
+    let outside = tempfile::tempdir().expect("a folder");
+    let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP, "--wait"], words].concat()).await;
+
+    for _ in 0..2 {
+        let done = set(&["replicas=3", "enabled=true", "ports[+]=443", "label=7", "--sequence", "1"]).await;
+        assert_eq!(done.code, Some(0), "{done:?}");
+        assert_eq!(journey.file_on_main(SHOP).as_deref(), Some("replicas: 3\nenabled: true\nports: [80, 443]\nlabel: \"7\""));
+    }
+    assert_eq!(journey.forge.merge_requests().len(), 1);
+
+    assert_fails(&set(&[r#"replicas:="4""#, "--sequence", "2"]).await, 1, "the value is a number");
+}
+
+#[tokio::test]
+async fn in_the_checkout_of_another_repository_a_path_starts_at_the_root() {
+    let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
+    let application = checkout(&[("services/cart/main.go", "")]);
+    let below = application.path().join("services/cart");
+    let command = async |words: &[&str]| run_in(&below, &[&["--url", &server.url], words].concat()).await;
+
+    git(application.path(), &["remote", "add", "origin", "https://forge.test/acme/monorepo.git"]);
+    let done = command(&["set", SHOP, "tag=v2", "--wait"]).await;
+    assert_eq!((done.code, journey.file_on_main(SHOP).as_deref()), (Some(0), Some("tag: v2")), "{done:?}");
+    for file in [SHOP.to_owned(), format!("../../{SHOP}")] {
+        assert_eq!(command(&["get", &file, "tag"]).await.out, "v2\n", "{file}");
+    }
+    assert!(command(&["history", SHOP]).await.out.contains("v1\tv2"));
+
+    let project: String = journey.world.scalar("SELECT project FROM merge_partition", ()).await;
+    git(application.path(), &["remote", "set-url", "origin", &format!("https://forge.test/{project}.git")]);
+    assert!(command(&["set", SHOP, "tag=v3", "--dry-run"]).await.out.contains(&format!("services/cart/{SHOP}")));
+}
+
+#[tokio::test]
 async fn a_job_lands_in_the_new_partition_after_a_split() {
     let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
     let split = server.run(&["partition", "split", "production", "--folder", "apps/production", "--reason", "reviews"]).await;

@@ -286,6 +286,34 @@ async fn both_versions_work_behind_each_fence() {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
+async fn the_release_refuses_what_a_rule_with_an_exception_decides() {
+    let mut both = Both::new().await;
+    let rules = "rules: [{name: deploy, callers: everyone, paths: access/production/, except: access/production/rbac.yaml}]";
+    both.journey.forge.push_as("dora", "main", &[(FILE, Some(rules))], "Shorten the rules").await.expect("a push");
+    both.run_servers(&[New]).await;
+    both.migrate("--fence").await;
+    both.expect(New, "ann", "rules on -m short", 0, "").await;
+    both.run_servers(&[New, Old]).await;
+
+    for version in [Old, New] {
+        both.expect(version, "ann", "set access/production/rbac.yaml admin=ann --create", 3, "no rule allows").await;
+    }
+    both.expect(Old, "ann", "set SHOP tag=v41", 3, "needs a newer Muster").await;
+    both.expect(New, "ann", "set SHOP tag=v41 --wait", 0, "MERGED").await;
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn a_number_after_an_equals_sign_reaches_the_release_as_a_text() {
+    let both = Both::new().await;
+    let done = both.call(New, Old, "ann", "set SHOP replicas=3 --wait").await;
+    assert!(done.code == Some(0) && done.err.contains("this older server"), "{done:?}");
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
 async fn each_version_obeys_the_hold_of_the_other() {
     let mut both = Both::new().await;
     for (number, one, other) in [(41, Old, New), (42, New, Old)] {

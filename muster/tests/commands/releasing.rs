@@ -25,7 +25,11 @@ async fn tried(before: &str, line: &str) -> Result<String, String> {
         return Err(done.err);
     }
     let edits: Vec<model::request::FileEdit> = serde_json::from_value(done.json()["request"]["change"]["edits"].clone()).expect("edits");
-    let edits: Vec<edits::Edit> = edits.into_iter().map(|file| file.edit).collect();
+    let mut edits: Vec<edits::Edit> = edits.into_iter().map(|file| file.edit).collect();
+    let keep_type: Vec<usize> = serde_json::from_value(done.json()["request"]["change"]["keep_type"].clone()).unwrap_or_default();
+    for position in keep_type {
+        edits[position] = edits::with_kept_types(name, before, &[&edits[position]]).remove(0);
+    }
     let after = edits::apply(name, Some(before), std::slice::from_ref(&edits)).text.expect("the file");
     // After the merge, Muster checks the branch in this way.
     assert_eq!(edits::holds(name, Some(&after), &edits::lasting(&edits)), Ok(true), "{line}");
@@ -146,9 +150,13 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("images: [{name: k, newTag: v1}]\n", "a.yaml images[name=k].newTag=v2–rc1", "must be ASCII"),
         ("all: []\n", "a.yaml all[+]=pr-${{github.run_id}}", "was not replaced"),
         ("v: |\n  a\n", "a.yaml v=b\nc", "as JSON: KEY:="),
-        ("on: true\n", "a.yaml on=false", "write KEY:=true or KEY:=false"),
+        ("on: true\n", "a.yaml on=0", "write KEY:=true or KEY:=false"),
         ("canary = true\n", "a.toml canary=No", "is a boolean"),
-        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas=3", "write KEY:=3"),
+        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas:=\"3\"", "write KEY:=3"),
+        ("image: {tag: v1}\n", "a.yaml image.tag={{.Tag}}", "has a template, which was not replaced"),
+        ("image: k:v1\n", "a.yaml image=k:{{.Tag}}", "has a template"),
+        ("image: k:v1\n", "a.yaml image.|name=k:v2", "can be a name"),
+        (PINNED, "a.yaml images[name=kk].newTag=v2", "but the list has [name=k]"),
         ("image: a\n", "a.yaml image=reg.test/kiosk:", "is empty"),
         ("app: kiosk:v1\n", "a.yaml app=kiosk:", "is empty"),
         ("image: a\n", "a.yaml image=:v2", "is empty"),

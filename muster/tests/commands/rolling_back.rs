@@ -15,7 +15,7 @@ const SHOP: &str = "access/apps/shop.yaml";
 const RULES: &str = "rules:
   - {name: on-call, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:olga@x.org', hold: true}
   - {name: reviewed, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:ann@x.org', approvers: bob@x.org, hold: true}
-  - {name: jobs, actions: change, targets: default, subjects: '*', paths: access/apps/, callers: 'person:job@x.org'}
+  - {name: jobs, paths: access/apps/, except: access/apps/rbac.yaml, callers: 'person:job@x.org'}
 ";
 
 struct Shop {
@@ -191,7 +191,8 @@ async fn a_rollback_asks_after_a_revert_and_passes_over_a_deleted_file() {
     let shop = Shop::new("tag: v1\nreplicas: 2\n").await;
     shop.deploy("tag=v2").await;
     shop.push("tag: v2\nreplicas: 4\n").await;
-    shop.expect("olga", "rollback FILE --yes", 2, "muster rollback FILE replicas").await;
+    let asked = shop.expect("olga", "rollback FILE --yes", 2, "muster rollback FILE replicas").await;
+    assert!(asked.err.lines().nth(2).is_some_and(|first_choice| first_choice.ends_with(" tag")), "{asked:?}");
     shop.expect("olga", "rollback FILE tag --dry-run", 0, "tag v2 → v1").await;
     shop.push("tag: v2\nreplicas: 2\n").await;
     shop.deploy("replicas:=10").await;
@@ -205,6 +206,50 @@ async fn a_rollback_asks_after_a_revert_and_passes_over_a_deleted_file() {
     shop.expect("olga", "rollback FILE --yes", 1, "was deleted").await;
     shop.push("tag: v3\nreplicas: 10\n").await;
     shop.expect("olga", "rollback FILE --dry-run", 0, "for FILE tag v3 → v2\n").await;
+}
+
+#[tokio::test]
+async fn the_name_of_an_image_returns_with_its_tag_if_one_commit_has_changed_both() {
+    let of_chart = |name: &str, tag: &str| format!("image:\n  repository: {name}\n  tag: {tag}\n");
+    let of_manifest = |name: &str, tag: &str| format!("image: {name}:{tag}\n");
+    let forms: [(&dyn Fn(&str, &str) -> String, &str); 2] = [(&of_chart, "image.tag"), (&of_manifest, "image.|tag")];
+    for (file, key) in forms {
+        let shop = Shop::new(&file("old", "v1")).await;
+        shop.deploy(&format!("{key}=v2")).await;
+        shop.push(&file("new", "y1")).await;
+        shop.deploy(&format!("{key}=y2")).await;
+
+        shop.expect("olga", "rollback FILE --yes --wait", 0, "y2 → y1").await;
+        assert_eq!(shop.text(), file("new", "y1").trim_end());
+
+        shop.expect("olga", &format!("rollback FILE {key} --to v1 --dry-run"), 0, "new → old").await;
+        shop.expect("olga", "rollback FILE --yes --wait", 0, "new → old").await;
+        assert_eq!(shop.text(), file("old", "v2").trim_end());
+
+        shop.expect("olga", "rollback FILE --yes --wait", 0, "v2 → v1").await;
+        assert_eq!(shop.text(), file("old", "v1").trim_end());
+    }
+}
+
+#[tokio::test]
+async fn a_name_that_has_changed_without_its_tag_is_not_rolled_back() {
+    let shop = Shop::new("image: {repository: old, tag: v1}\n").await;
+    shop.deploy("image.tag=v2").await;
+    shop.push("image: {repository: mirror, tag: v2}\n").await;
+    shop.expect("olga", "rollback FILE image.tag --dry-run", 0, "for FILE image.tag v2 → v1\n").await;
+
+    shop.push("image: {repository: new, tag: y1}\n").await;
+    shop.expect("olga", "get FILE image.tag", 0, "y1").await;
+    shop.push("image: {repository: newer, tag: y1}\n").await;
+    shop.expect("olga", "rollback FILE image.tag --yes", 1, "has changed image.repository with the tag").await;
+}
+
+#[tokio::test]
+async fn a_short_rule_allows_a_new_file_of_its_folder_but_not_its_exception() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.expect("job", "set access/apps/new.yaml tag=v1 --create --wait", 0, "MERGED").await;
+    shop.expect("job", "set access/apps/rbac.yaml admin=job --create", 3, "it has access/apps/rbac.yaml in except").await;
+    shop.expect("job", "get access/apps/rbac.yaml admin", 3, "").await;
 }
 
 #[tokio::test]

@@ -1,15 +1,19 @@
 //! Finds edits that name another key than the one that was meant.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::EditSite;
 use crate::locate::values_of;
 use crate::tree::{Id, Kind, Tree};
 use crate::unfit::Unfit;
-use crate::{Action, Advice, Cause, Format, Step, describe, distance};
+use crate::{Action, Advice, Cause, Edit, Format, Step, describe, distance, parts};
 
 /// Shorter keys, such as `x` and `y`, all differ by one letter.
 const SLIP_CHARS_MIN: usize = 3;
+/// The keys that name an item. The value of another key could be a secret.
+const NAMING_KEYS: [&str; 6] = ["name", "alias", "chart", "kind", "newName", "metadata.name"];
+/// Most items that one refusal names.
+const ITEMS_MAX: usize = 10;
 
 impl EditSite<'_> {
     /// A command line cannot tell the file `apps/env=prod/v.yaml` from a key `apps/env` with the value `prod/v.yaml`. `path` is the edited
@@ -32,8 +36,11 @@ impl EditSite<'_> {
 
     /// `last` is the last node on the way that exists, and `left` are the steps behind it.
     pub(super) fn missing_key(&self, last: Id, left: &[Step]) -> Option<String> {
-        let Step::Key(key) = left.first()? else { return None };
         let found = &self.at[..self.at.len() - left.len()];
+        let key = match left.first()? {
+            Step::Key(key) => key,
+            Step::Item(pairs) => return self.missing_item(last, found, pairs),
+        };
         if matches!(&self.tree.nodes[last].kind, Kind::Text(text) if !text.is_empty()) && matches!(self.edit.action, Action::Set(_)) {
             let text = describe::place(found);
             return Some(format!("{text} is a text; a part of it is {text}.|tag, {text}.|ref or {text}.|yaml.KEY"));
@@ -57,6 +64,38 @@ impl EditSite<'_> {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
         }
         Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or {} if it is right", Advice::Create))
+    }
+
+    /// Names the items that the list has. A new item with a mistyped name would deploy nothing.
+    fn missing_item(&self, list: Id, found: &[Step], pairs: &Map<String, Value>) -> Option<String> {
+        let only_removes = matches!(self.edit.action, Action::Unset | Action::Remove { .. });
+        let item = &self.at[..=found.len()];
+        let may_add_item = |other: &Edit| other.at == found || other.create && other.at.starts_with(item);
+        let is_added = self.members.iter().any(|edits| edits.iter().any(may_add_item));
+        if only_removes || is_added || parts::beginning(pairs).is_some() {
+            return None;
+        }
+
+        let key = NAMING_KEYS.into_iter().find(|key| pairs.contains_key(*key)).unwrap_or("name");
+        let name_of = |item: Id| {
+            let value = key.split('.').try_fold(item, |map, step| values_of(self.tree, map, step).pop())?;
+            self.tree.text(value)
+        };
+        let mut names: Vec<&str> = self.tree.live_items(list).filter_map(name_of).collect();
+        if names.is_empty() {
+            return None;
+        }
+
+        let typed = pairs.values().find_map(Value::as_str).unwrap_or_default();
+        names.sort_by_cached_key(|name| (!name.contains(typed) && !typed.contains(*name), distance(name, typed)));
+        let selector = |name: &&str| describe::place(&[Step::Item(Map::from_iter([(key.to_owned(), Value::from(*name))]))]);
+        let mut items = names.iter().take(ITEMS_MAX).map(selector).collect::<Vec<_>>().join(", ");
+        if names.len() > ITEMS_MAX {
+            items += &format!(" and {} more", names.len() - ITEMS_MAX);
+        }
+
+        let missing = describe::place(item);
+        Some(format!("{missing} does not exist, but the list has {items}; name one of them, or {} for a new item", Advice::Create))
     }
 
     /// A new `tag` beside `image.tag` would deploy nothing.

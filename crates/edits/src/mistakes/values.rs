@@ -38,8 +38,7 @@ impl EditSite<'_> {
     }
 
     /// Whether a text would replace a number that is no tag or version.
-    fn loses_number(&self, key: &str, old: &str, new: &str) -> bool {
-        let ends = |key: &str, words: &str| words.split(' ').any(|word| key.to_lowercase().ends_with(word));
+    pub(super) fn loses_number(&self, key: &str, old: &str, new: &str) -> bool {
         if crate::number(old).is_none() || key.is_empty() || ends(key, "tag version cpu") {
             return false;
         }
@@ -48,14 +47,20 @@ impl EditSite<'_> {
         if !values_of(self.tree, self.root, "apiVersion").is_empty() && are_whole {
             return true;
         }
-        let is_release =
-            ends(key, RELEASE_KEYS) && !ends(key, "uid gid") || matches!(self.at, [.., Step::Key(map), _] if ends(map, RELEASE_MAPS));
-        let knows_type = matches!(self.edit.was, Some(Some(Value::Number(_))));
         // Under another key, a number with a dot may be a version, as in `python: 3.9`.
         let is_number = crate::number(new).is_some() && (are_whole || ends(key, "weight ratio rate factor percent percentage threshold"));
         let is_count = ends(key, "count replicas") && !ends(key, "account");
         // A variable or a template can still give a number.
-        !knows_type && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !is_release }
+        !self.expects_number() && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !self.is_release(key) }
+    }
+
+    pub(super) fn is_release(&self, key: &str) -> bool {
+        ends(key, RELEASE_KEYS) && !ends(key, "uid gid") || matches!(self.at, [.., Step::Key(map), _] if ends(map, RELEASE_MAPS))
+    }
+
+    /// The caller knows the old type, and so means to change it.
+    pub(super) fn expects_number(&self) -> bool {
+        matches!(self.edit.was, Some(Some(Value::Number(_))))
     }
 
     pub(super) fn wrong_result(&self) -> Option<Cause> {
@@ -103,7 +108,6 @@ impl EditSite<'_> {
 
     fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<Cause> {
         let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
-        let is_boolean = |text: &str| BOOLEANS.contains(&text.to_lowercase().as_str());
         let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
         let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
@@ -121,6 +125,14 @@ impl EditSite<'_> {
             None
         }
     }
+}
+
+pub(super) fn ends(key: &str, words: &str) -> bool {
+    words.split(' ').any(|word| key.to_lowercase().ends_with(word))
+}
+
+pub(super) fn is_boolean(text: &str) -> bool {
+    BOOLEANS.contains(&text.to_lowercase().as_str())
 }
 
 fn has_tag(image: &str) -> bool {

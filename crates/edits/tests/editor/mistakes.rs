@@ -1,6 +1,6 @@
 //! A deploy keeps the type and the form of a value, and sets the key that was meant.
 
-use edits::{Edit, apply, mistakes};
+use edits::{Action, Edit, apply, mistakes, with_kept_types};
 use serde_json::{Value, json};
 
 fn result(before: &str, edits: Value) -> Result<String, String> {
@@ -50,6 +50,38 @@ fn a_likely_mistake_is_refused_and_a_clear_edit_is_not() {
         let found = result(before, edits);
         assert!(cause.map_or(found.is_ok(), |cause| found.as_ref().is_err_and(|why| why.contains(cause))), "{before}: {found:?}");
     }
+}
+
+#[test]
+fn a_text_gets_the_type_of_its_key_unless_it_names_a_release() {
+    for (before, key, text, expected) in [
+        ("replicas: 2", "replicas", "3", json!(3)),
+        ("timeout: 1.5", "timeout", "2.5", json!(2.5)),
+        ("enabled: false", "enabled", "True", json!(true)),
+        ("apiVersion: v1\nrevision: 1", "revision", "2", json!(2)),
+        ("replicas: '2'", "replicas", "3", json!("3")),
+        ("enabled: 'false'", "enabled", "true", json!("true")),
+        ("enabled: false", "enabled", "3", json!("3")),
+        ("replicas: 2", "replicas", "true", json!("true")),
+        ("replicas: 2", "port", "80", json!("80")),
+        ("tag: 41", "tag", "42", json!("42")),
+        ("gitSha: 1234567", "gitSha", "7654321", json!("7654321")),
+        ("python: 3.9", "python", "3.10", json!("3.10")),
+    ] {
+        let edit: Edit = serde_json::from_value(set(key, text)[0].take()).expect("an edit");
+        assert_eq!(with_kept_types("a.yaml", before, &[&edit])[0].action, Action::Set(expected), "{before}");
+    }
+}
+
+#[test]
+fn a_missing_item_is_refused_with_the_names_of_the_others() {
+    let before = "images: [{name: web, password: hunter2}, {name: r.test/mail}]";
+    let refusal = |item: Value| result(before, json!([{ "at": ["images", item, "newTag"], "set": "v2" }])).expect_err("a refusal");
+
+    let near = refusal(json!({ "name": "mail" }));
+    assert!(near.contains("images[name=mail] does not exist, but the list has [name=r.test/mail], [name=web];"), "{near}");
+    let by_secret = refusal(json!({ "password": "x" }));
+    assert!(by_secret.contains("[name=web]") && !by_secret.contains("hunter2"), "{by_secret}");
 }
 
 #[test]

@@ -51,6 +51,7 @@ pub(super) struct BodyChange<'j> {
     files: Option<Vec<BodyFile>>,
     edits: Option<Vec<&'j RawValue>>,
     pub written_in: Option<Vec<WrittenIn>>,
+    pub keep_type: Option<Vec<usize>>,
 }
 
 const MEMBERS_TOLD: usize = 50;
@@ -139,8 +140,13 @@ impl<'j> Body<'j> {
         }
         let known = fields.problems.len();
         body.change = fields.given("change").and_then(|text| fields.object("change", text)).map(|Members(members)| {
-            let mut fields = Fields::new("change.", &["files", "edits", "written_in"], members, fields.problems);
-            BodyChange { files: fields.list("files"), edits: fields.list("edits"), written_in: fields.list("written_in") }
+            let mut fields = Fields::new("change.", &["files", "edits", "written_in", "keep_type"], members, fields.problems);
+            BodyChange {
+                files: fields.list("files"),
+                edits: fields.list("edits"),
+                written_in: fields.list("written_in"),
+                keep_type: fields.list("keep_type"),
+            }
         });
         // A member that could not be read has its own problem, and is not reported as missing.
         if fields.problems.len() != known {

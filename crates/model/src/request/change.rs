@@ -34,6 +34,8 @@ pub struct ValueChange {
     pub left_out: Vec<usize>,
     /// Only of a rollback: one for each edit.
     pub written_in: Vec<WrittenIn>,
+    /// The positions of the edits whose texts get the type that their keys have. Empty after a round has rendered it.
+    pub keep_type: Vec<usize>,
 }
 
 /// The change that gives an access, or replaces an access in force.

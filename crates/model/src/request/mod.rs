@@ -6,6 +6,7 @@ mod change;
 mod earlier;
 mod entries;
 mod json;
+mod kept_types;
 mod limits;
 mod parse;
 mod purpose;
@@ -35,6 +36,7 @@ pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
 pub use json::exact_json;
+pub use kept_types::keep_types;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 pub use writes::{Base, FileChange, FileEdit, Touched, Writes, blob_id};
@@ -225,9 +227,14 @@ impl Request {
             return asked.payload_hash();
         }
         let expires_at = if self.is_endless { NEVER.into() } else { serde_json::json!(self.expires_at) };
+        // Without `keep_type`, a job with a fixed key can run again with a newer command.
+        let mut change = self.change.clone();
+        if let Some(Change::Value(change)) = &mut change {
+            change.keep_type.clear();
+        }
         let mut command = serde_json::json!({
             "subject_id": self.subject, "target_key": self.target, "action": self.action.name(), "expires_at": expires_at,
-            "attributes": self.attributes, "approval_ref": self.approval_ref, "change": self.change, "priority": self.priority,
+            "attributes": self.attributes, "approval_ref": self.approval_ref, "change": change, "priority": self.priority,
         });
         // Stored hashes do not have these members.
         let newer = [

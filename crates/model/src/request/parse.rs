@@ -81,6 +81,7 @@ impl Request {
             ));
         }
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
+        let keep_type = parsed.change.as_ref().and_then(|change| change.keep_type.clone());
         let writes = parsed.change.map(|change| check_change(&mut problems, change, parsed.action));
         let of_change = [
             ("hold", parsed.order.hold),
@@ -139,6 +140,9 @@ impl Request {
         };
         if let Some((change, written_in)) = request.change.as_mut().zip(written_in) {
             change.set_written_in(written_in).map_err(|why| vec![InputError::invalid("change.written_in", why)])?;
+        }
+        if let Some((change, positions)) = request.change.as_mut().zip(keep_type) {
+            change.set_keep_type(positions).map_err(|why| vec![InputError::invalid("change.keep_type", why)])?;
         }
         if request.change.is_none() && action == Action::Grant {
             request.bytes = limits::template_bytes(&request).map_err(|why| vec![InputError::invalid("attributes", why)])?.max(bytes);

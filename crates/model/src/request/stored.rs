@@ -19,6 +19,8 @@ use crate::state;
 /// A change stores these members inside `entries`. Release 0.2.0 refuses an unknown member, but ignores the entries of a change.
 const WRITTEN_IN: &str = "written_in";
 const LEFT_OUT: &str = "left_out";
+/// 0.4.0 ignores it, and refuses a text in the place of a number or a boolean.
+const KEEP_TYPE: &str = "keep_type";
 
 /// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
 ///
@@ -94,7 +96,8 @@ impl From<Stored> for ValueChange {
         };
         let written_in = members.get(WRITTEN_IN).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
         let left_out = members.get(LEFT_OUT).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
-        Self { writes: Writes { files, edits }, undo, left_out, written_in }
+        let keep_type = members.get(KEEP_TYPE).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
+        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type }
     }
 }
 
@@ -137,9 +140,12 @@ impl From<RevokeChange> for Stored {
 impl From<Change> for Stored {
     fn from(change: Change) -> Self {
         match change {
-            Change::Value(ValueChange { writes, undo, left_out, written_in }) => {
-                let mut members =
-                    Attributes::from_iter([(WRITTEN_IN.to_owned(), json!(written_in)), (LEFT_OUT.to_owned(), json!(left_out))]);
+            Change::Value(ValueChange { writes, undo, left_out, written_in, keep_type }) => {
+                let mut members = Attributes::from_iter([
+                    (WRITTEN_IN.to_owned(), json!(written_in)),
+                    (LEFT_OUT.to_owned(), json!(left_out)),
+                    (KEEP_TYPE.to_owned(), json!(keep_type)),
+                ]);
                 members.retain(|_, all| *all != json!([]));
                 Self { undo, entries: (!members.is_empty()).then_some(Entries::Listed(members)), ..writes.into() }
             }

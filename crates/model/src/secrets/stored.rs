@@ -17,6 +17,7 @@ const REJECTIONS: &[(&str, &str, &str)] = &[
     one_value(": a part of ", " is empty; check the variable"),
     one_value(": this cannot be written there: ", " has no tag"),
     one_value(": this cannot be written there: ", " has no ref"),
+    one_value(": this cannot be written there: ", " has no name"),
     one_value(": this cannot be written there: ", " is not a text that can be a "),
     one_value(": this cannot be written there: ", " is no entry that can stand"),
     one_value(END_OF_PLACE, " would replace the whole image"),

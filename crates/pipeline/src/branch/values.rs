@@ -4,6 +4,7 @@ mod contents;
 pub mod earlier;
 mod file;
 pub mod first;
+pub mod image_names;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -5,7 +5,8 @@ use std::borrow::Cow;
 use model::codes::OFFBOARDED;
 use model::decide::order::Mark;
 use model::decide::render::{BaseFiles, Expelled, Members, Rendered};
-use model::ids::{BatchId, PartitionKey};
+use model::ids::{BatchId, OperationId, PartitionKey};
+use model::request::keep_types;
 use model::secrets::Patterns;
 use places::Places;
 use shared::read::access::leavers;
@@ -13,8 +14,8 @@ use shared::read::claim::changes::{add_linked_names, require_files_of_later_entr
 
 use super::order::Ordered;
 use super::{EffectError, Relay, old_paths, renamed, requirements};
-use crate::contents::first_rendering;
-use crate::forge::ProjectRef;
+use crate::contents::{base, first_rendering};
+use crate::forge::{At, ForgeResult, ProjectRef};
 
 /// Where the members are rendered.
 pub struct DraftScope<'s> {
@@ -45,7 +46,10 @@ impl Relay {
         add_linked_names(&self.store, members).await?;
         require_files_of_later_entries(&self.store, members).await?;
         let at_old_paths = Box::pin(old_paths::check(self, scope, head, members)).await?;
-        let Ordered { mut refused, adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
+        let mut typed = Box::pin(give_types(project.at(&*self.forge, head), places, members)).await?;
+        let Ordered { mut refused, mut adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
+        typed.retain(|operation| adjusted.iter().all(|(known, _)| known != operation));
+        adjusted.extend(members.iter().filter(|(operation, _)| typed.contains(operation)).cloned());
         refused.retain(|late| at_old_paths.iter().all(|moved| moved.operation != late.operation));
         refused.extend(at_old_paths);
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
@@ -75,4 +79,16 @@ impl Relay {
             refused.extend(more);
         }
     }
+}
+
+/// Gives the texts of `keep_type` their types, so that all later checks compare the final values. Returns these members.
+async fn give_types(head: At<'_>, places: &Places, members: &mut Members) -> ForgeResult<Vec<OperationId>> {
+    let untyped: Members = members.iter().filter(|(_, change)| !change.keep_type().is_empty()).cloned().collect();
+    if untyped.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let files = base(head, places, &untyped).await?;
+    keep_types(members.iter_mut().map(|(_, change)| change), &files);
+    Ok(untyped.into_iter().map(|(operation, _)| operation).collect())
 }

@@ -37,11 +37,14 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
     };
     match (file, operation) {
         (Some(file), None) => {
-            let history = file.history(store, &sight, &branches).await?;
+            let mut history = file.history(store, &sight, &branches).await?;
             if let Some(sent) = sent.filter(|sent| is_about(sent, &history, to.as_deref())) {
                 return repeated(&sent, &file.target);
             }
-            let of_file = file.with_all_keys().history(store, &sight, &branches).await?;
+            let stored = file.with_all_keys().history(store, &sight, &branches).await?;
+            let mut of_file = stored.clone();
+            rollback::align(&mut of_file, &stored);
+            rollback::align(&mut history, &stored);
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
             planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)

@@ -7,7 +7,7 @@ use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
 use model::decide::words::{added, left_out};
 use model::ids::OperationId;
 use model::paths::folders_above;
-use model::request::{Change, Request};
+use model::request::{Change, Request, keep_types};
 use model::secrets::Patterns;
 use serde_json::json;
 
@@ -47,13 +47,13 @@ pub(super) async fn show(
 /// The diff that a round would make of the working tree. `None`: one of the files is not there.
 pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) -> Result<Option<String>, Failure> {
     let mut base = BaseFiles::new();
-    let mut found = change.clone();
+    let mut missing = Vec::new();
     for path in change.writes().paths() {
         if let Some((name, file)) = read(&location.root, path).map_err(|why| wrong(format!("{path} cannot be read: {why}")))? {
             base.insert(name.to_owned(), file);
             continue;
         }
-        found.writes_mut().edits.retain(|file| file.path != path);
+        missing.push(path);
         screen.progress(&if location.is_checkout {
             format!(
                 "{path} is not in the working tree, so there is no diff. If the target branch lacks it too, a new value needs --create."
@@ -62,7 +62,9 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
             format!("There is no diff, because the current folder is not in a Git checkout. To compare {path}, run the command in one.")
         });
     }
-    let is_whole = found == *change;
+    let mut found = change.clone();
+    keep_types([&mut found], &base);
+    found.writes_mut().edits.retain(|file| !missing.contains(&file.path.as_str()));
     let rendered = render(&[(OperationId::new(), found)], &base, &[String::new()]);
     if let Some(refused) = rendered.expelled.first() {
         return Err(Failure::new(Kind::No, format!("with the files of your working tree: {}", options::with_hints(&refused.reason))));
@@ -80,7 +82,7 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
             None => screen.progress(&format!("{path} already has these values in the working tree.")),
         }
     }
-    Ok(is_whole.then_some(diffs))
+    Ok(missing.is_empty().then_some(diffs))
 }
 
 /// The file, or the link or submodule on its path. Git follows no link.

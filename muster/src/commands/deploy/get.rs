@@ -4,6 +4,7 @@ use api::values::FoundValue;
 use clap::Args;
 use serde_json::json;
 
+use super::location::Location;
 use super::operands::FileAndKey;
 use super::present::{explained, order};
 use super::{applied, wrong};
@@ -24,8 +25,11 @@ pub struct Get {
 }
 
 pub async fn get(connection: &Connection, get: Get, screen: &Screen) -> Result<(), Failure> {
-    let key = get.place.edit().map_err(wrong)?;
+    let location = Location::current().map_err(wrong)?;
+    // A wrong word is reported also if the server does not answer.
+    get.place.edit(&location).map_err(wrong)?;
     let client = Client::connect(connection).await?;
+    let key = get.place.edit(&location.for_repository(&client, &get.which).await?).map_err(wrong)?;
     let to = get.which.choose(&client, Files(&[key.path.as_str()]), screen).await?;
     to.label.tell(screen);
     let mut found: Answer<FoundValue> = if get.applied {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
 use clap::Args;
 
-use super::past::{file_and_key, for_shell, state_in_words};
+use super::past::{file_and_key, file_and_key_for_shell, for_shell, state_in_words};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::apply;
@@ -64,16 +64,27 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         screen.say("");
         moves.iter().for_each(|moved| screen.say(&format!("{}.", moved.in_words())));
         present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
-        screen.say(&format!("Go back: {}", rollback_command(&history, &to)));
+        screen.say(&format!("Go back: {}", rollback_command(&history, &changes, &to)));
     });
     Ok(())
 }
 
-fn rollback_command(history: &History, to: &Destination) -> String {
-    let mut words = vec![history.file.as_str()];
-    words.extend(history.key.as_deref());
-    words.extend(to.options());
-    format!("muster rollback {}", words.into_iter().map(for_shell).collect::<Vec<_>>().join(" "))
+fn rollback_command(history: &History, changes: &[Answer<HistoryEntry>], to: &Destination) -> String {
+    let key = history.key.as_deref().or_else(|| key_to_roll_back(changes));
+    let mut words = file_and_key_for_shell(&history.file, key);
+    words.extend(to.options().into_iter().map(for_shell));
+    format!("muster rollback {}", words.join(" "))
+}
+
+/// A key of the newest change, and a version if it has one. Without a key, a later commit of other keys would stop the command.
+fn key_to_roll_back(changes: &[Answer<HistoryEntry>]) -> Option<&str> {
+    let is_change = |entry: &&Answer<HistoryEntry>| entry.value.new.is_none() || entry.value.old != entry.value.new;
+    let newest = changes.iter().find(is_change).or(changes.first())?;
+    let of_newest = changes.iter().filter(|entry| entry.operation_id == newest.operation_id && entry.merge_sha == newest.merge_sha);
+
+    // An item of a list has no KEY.
+    let keys = of_newest.map(|entry| entry.value.key.as_str()).filter(|key| !key.is_empty() && !key.ends_with(']'));
+    keys.min_by_key(|key| !["tag", "version", "revision"].iter().any(|end| key.to_lowercase().ends_with(end)))
 }
 
 /// Only a change that a check applies has the last cell.
@@ -94,4 +105,23 @@ fn notes(present: &PresentValue, screen: &Screen) -> Vec<String> {
     });
     let applied = present.apply.iter().map(|state| format!("{key}: {}.", apply::in_words(state)));
     applied.chain(holds).chain(waiting).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_hint_names_the_tag_of_the_newest_change() {
+        let entry = |(commit, key, old, new): (&str, &str, &str, &str)| {
+            let entry = json!({ "path": "a.yaml", "key": key, "old": old, "new": new, "at": "", "merge_sha": commit });
+            Answer::of(entry).expect("an entry")
+        };
+        let changes =
+            [("c", "chart.version", "1", "1"), ("b", "replicas", "2", "3"), ("b", "image.tag", "v1", "v2"), ("a", "cpu", "1", "2")];
+        let changes = changes.map(entry);
+        assert_eq!([key_to_roll_back(&changes), key_to_roll_back(&changes[3..])], [Some("image.tag"), Some("cpu")]);
+    }
 }

@@ -2,11 +2,19 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use super::wrong;
+use crate::client::Client;
+use crate::client::failure::Failure;
+use crate::commands::base::repository::{WhichBranch, has_remote};
+
+#[derive(Clone)]
 pub struct Location {
     /// The root of the Git checkout, or the current folder outside a checkout.
     pub root: PathBuf,
     pub is_checkout: bool,
     current: PathBuf,
+    /// The command changes another repository than this checkout, so the current folder is none of its folders.
+    is_elsewhere: bool,
 }
 
 impl Location {
@@ -14,7 +22,23 @@ impl Location {
     pub fn current() -> Result<Self, String> {
         let current = std::env::current_dir().map_err(|why| format!("the current folder cannot be read: {why}"))?;
         let root = current.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
-        Ok(Self { is_checkout: root.is_some(), root: root.unwrap_or_else(|| current.clone()), current })
+        Ok(Self { is_checkout: root.is_some(), root: root.unwrap_or_else(|| current.clone()), current, is_elsewhere: false })
+    }
+
+    /// The current folder, for a command that has connected.
+    pub async fn find(client: &Client, which: &WhichBranch) -> Result<Self, Failure> {
+        Self::current().map_err(wrong)?.for_repository(client, which).await
+    }
+
+    /// Whether only the server can say where a path starts.
+    pub fn depends_on_repository(&self) -> bool {
+        self.current != self.root && has_remote()
+    }
+
+    /// Asks the server whether the command is for this checkout.
+    pub async fn for_repository(self, client: &Client, which: &WhichBranch) -> Result<Self, Failure> {
+        let is_elsewhere = self.depends_on_repository() && which.repository.is_not_checked_out(client).await?;
+        Ok(Self { is_elsewhere, ..self })
     }
 
     /// The path from the root, with `/` between its names. It is empty for the root.
@@ -37,6 +61,12 @@ impl Location {
 
     /// The folder at which a typed path starts. In a subfolder, people also type paths from the root, as Muster prints them.
     fn start_of(&self, typed: &Path) -> Result<&Path, String> {
+        // A checkout with an unknown remote can still be a mirror. So a file that is here stays the one that is meant.
+        let starts_with_name = matches!(typed.components().next(), Some(Component::Normal(_)));
+        if self.is_elsewhere && starts_with_name && !self.current.join(typed).exists() {
+            return Ok(&self.root);
+        }
+
         let Some(Component::Normal(first)) = typed.parent().and_then(|folder| folder.components().next()) else { return Ok(&self.current) };
         if self.current == self.root || self.current.join(first).exists() {
             return Ok(&self.current);

@@ -32,8 +32,9 @@ use model::request::subject::shortened;
 use model::state::Action;
 use serde_json::{Value, json};
 
+use self::location::Location;
 use super::base::options;
-use super::base::repository::{Destination, Files, Label, WhichBranch};
+use super::base::repository::{DRY_RUN_LIMIT, Destination, Files, Label, WhichBranch};
 use super::base::sending::Sending;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
@@ -41,6 +42,8 @@ use crate::screen::{Screen, put_json};
 
 /// The largest number that every JSON reader keeps exactly.
 const SEQUENCE_MAX: u64 = (1 << 53) - 1;
+/// A member of `change` that 0.4.0 refuses.
+const KEEP_TYPE: &str = "keep_type";
 
 #[derive(Debug, Args)]
 struct Options {
@@ -80,6 +83,19 @@ impl Options {
         })
     }
 
+    /// As [`Location::for_repository`], before the command has connected. A dry run also works without the server.
+    async fn locate(&self, connection: &Connection, location: Location) -> Result<Location, Failure> {
+        if !location.depends_on_repository() {
+            return Ok(location);
+        }
+        let located = async { location.clone().for_repository(&Client::connect(connection).await?, &self.which).await };
+        if !self.dry_run {
+            return located.await;
+        }
+        let located = tokio::time::timeout(DRY_RUN_LIMIT, located).await;
+        Ok(located.ok().and_then(Result::ok).unwrap_or(location))
+    }
+
     /// Connects, and finds the repository of the files.
     async fn connect(&self, connection: &Connection, files: Files<'_>, screen: &Screen) -> Result<(Client, Destination), Failure> {
         let client = Client::connect(connection).await?;
@@ -97,9 +113,16 @@ impl Options {
         expected: &[FileEdit],
         screen: &Screen,
     ) -> Result<(), Failure> {
-        let body = addressed(body, to);
-        let mut admitted =
-            self.post(client, &body, screen).await.map_err(|failure| to.label.explain(Self::explained(failure, &body, to, screen)))?;
+        let mut body = addressed(body, to);
+        let mut answer = self.post(client, &body, screen).await;
+        if answer.as_ref().is_err_and(|failure| failure.name() == "invalid-request" && failure.to_json().to_string().contains(KEEP_TYPE)) {
+            screen.progress("Warning: this older server takes each value after = as a text. For a number or a boolean, write KEY:=3.");
+            if let Some(Value::Object(change)) = &mut body.change {
+                change.remove(KEEP_TYPE);
+            }
+            answer = self.post(client, &body, screen).await;
+        }
+        let mut admitted = answer.map_err(|failure| to.label.explain(Self::explained(failure, &body, to, screen)))?;
         to.label.add_to(&mut admitted.json);
         let mut notes = Vec::from_iter(self.sending.stop(client, &admitted, screen).await);
         if self.hold && matches!(admitted.typed, Admitted::Proposal(_)) {

@@ -12,7 +12,7 @@ use super::location::Location;
 
 #[derive(Debug, Args)]
 pub struct FileAndKey {
-    /// The file: from the current folder in a Git checkout, else from the root of the repository
+    /// The file: from the current folder in a checkout of its repository, else from the root of the repository
     file: String,
     /// The key, such as image.tag or 'images[name=shop].newTag'; a dot for a file with one value
     key: String,
@@ -33,8 +33,8 @@ pub struct Reading {
 
 impl FileAndKey {
     /// An edit that only names the place.
-    pub fn edit(&self) -> Result<FileEdit, String> {
-        self.reading.edit(&Location::current()?, &self.file, assignment::place(&self.key)?, Action::Unset)
+    pub fn edit(&self, location: &Location) -> Result<FileEdit, String> {
+        self.reading.edit(location, &self.file, assignment::place(&self.key)?, Action::Unset)
     }
 }
 
@@ -75,7 +75,7 @@ impl Reading {
 fn format_of(path: &str, at: &[Step]) -> Option<Format> {
     let name = path.rsplit('/').next()?.to_lowercase();
     let has = |word: &str| name.split('.').any(|part| part == word);
-    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if part == edits::TAG || part == edits::REF);
+    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if [edits::TAG, edits::NAME, edits::REF].contains(&part.as_str()));
     match Format::of(path) {
         None if has("dockerfile") || has("containerfile") => Some(Format::Dockerfile),
         None if has("env") => Some(Format::Env),

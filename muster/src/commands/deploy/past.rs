@@ -27,7 +27,7 @@ pub(super) async fn file_and_key(
 ) -> Result<(Parameters, Destination), Failure> {
     let of_document = file.rsplit_once('#').filter(|(file, _)| Format::of(file) == Some(Format::Yaml));
     let typed = Path::new(of_document.map_or(file, |(file, _)| file));
-    let path = Location::current().and_then(|location| location.repository_path(typed)).map_err(wrong)?;
+    let path = Location::find(client, which).await?.repository_path(typed).map_err(wrong)?;
     model::paths::check_path(&path).map_err(wrong)?;
     let at = key.map(assignment::place).transpose().map_err(wrong)?;
     let to = which.choose(client, Files(&[path.as_str()]), screen).await?;
@@ -47,6 +47,16 @@ pub(super) async fn new_path(client: &Client, to: &Destination, path: &str) -> O
 
     let has_one_change = page.changes.windows(2).all(|two| two[0].merge_sha == two[1].merge_sha);
     page.moves.into_iter().next().filter(|moved| moved.from == path && has_one_change).map(|moved| moved.to)
+}
+
+/// The words FILE and KEY of a suggested command, for a key as the history names it.
+pub(super) fn file_and_key_for_shell(file: &str, key: Option<&str>) -> Vec<String> {
+    let Some(key) = key else { return vec![for_shell(file)] };
+    let Some((document, key)) = key.strip_prefix('#').and_then(|key| key.split_once(' ')) else {
+        return vec![for_shell(file), for_shell(key)];
+    };
+    let file = file.rsplit_once('#').map_or(file, |(file, _)| file);
+    vec![for_shell(&format!("{file}#{document}")), for_shell(key)]
 }
 
 pub(super) fn for_shell(word: &str) -> String {

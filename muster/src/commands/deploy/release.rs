@@ -82,7 +82,8 @@ async fn reset(client: &Client, reset: &ResetSequence, label: &Label, signed: &S
 pub async fn release(client: &Client, release: Release, screen: &Screen) -> Result<(), Failure> {
     let Release { held, keys: wanted, reason, reset_sequence, which, dry_run } = release;
     let (file, document) = held.rsplit_once('#').map_or((held.as_str(), None), |(file, document)| (file, Some(document)));
-    let repository_path = |file: &str| Location::current().and_then(|location| location.repository_path(Path::new(file))).map_err(wrong);
+    let location = Location::find(client, &which).await?;
+    let repository_path = |file: &str| location.repository_path(Path::new(file)).map_err(wrong);
     let path = repository_path(&held)?;
     let without_document = repository_path(file)?;
     let spelled = |key: &String| assignment::place(key).map(|at| edits::place(&at)).map_err(wrong);

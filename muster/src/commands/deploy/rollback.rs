@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use super::location::Location;
 use super::operands::Reading;
-use super::past::{Parameters, file_and_key, for_shell};
+use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell};
 use super::{Options, addressed, assignment, show_dry_run, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -35,7 +35,7 @@ pub struct Rollback {
     /// The file, as for `muster set`; or the ID of a merged request, to undo all its values
     #[arg(value_name = "FILE")]
     named: String,
-    /// Roll back only this key; a tag takes its digest along [default: the keys of the file's newest change]
+    /// Roll back only this key; a tag takes its digest and its name along [default: the keys of the file's newest change]
     #[arg(value_name = "KEY")]
     only_key: Option<String>,
     /// Return to this value of `muster history`, or to the values of commit:ID [default: the last earlier value that has not failed to apply]
@@ -100,23 +100,16 @@ impl Rollback {
         let values: Vec<String> = plan.values.iter().map(ChangedValue::in_words).collect();
         Err(wrong(format!(
             "nothing was sent, because a later commit has changed other keys of {}; choose one\n\
-             - if that commit is wrong, revert it, or return a value that it has replaced:\n    {}\n- if you mean {}:\n    {planned}",
+             - if you mean {}:\n    {planned}\n- if that commit is wrong, revert it, or return a value that it has replaced:\n    {}",
             self.named,
-            later.join("\n    "),
-            values.join("; ")
+            values.join("; "),
+            later.join("\n    ")
         )))
     }
 
     /// The command for a key and a value, as the history names them.
     fn command(&self, key: Option<&str>, value: Option<&str>, to: &Destination) -> String {
-        let (file, key) = match key.and_then(|key| key.strip_prefix('#')?.split_once(' ')) {
-            Some((document, key)) => {
-                (format!("{}#{document}", self.named.rsplit_once('#').map_or(&*self.named, |(file, _)| file)), Some(key))
-            }
-            None => (self.named.clone(), key),
-        };
-        let mut words = vec![for_shell(&file)];
-        words.extend(key.map(for_shell));
+        let mut words = file_and_key_for_shell(&self.named, key);
         words.extend(value.map(|value| format!("--to{}{}", if value.starts_with('-') { '=' } else { ' ' }, for_shell(value))));
         words.extend(self.subject.iter().map(|subject| format!("--subject {}", for_shell(subject))));
         to.command(&format!("muster rollback {}", words.join(" ")))
@@ -167,9 +160,14 @@ async fn checked_plan(
     query: Parameters,
     to: Option<&Destination>,
 ) -> Result<(deploys::Rollback, Vec<String>), Failure> {
-    let plan = fresh_plan(client, rollback, &query).await.map_err(with_next_step)?;
+    let mut plan = fresh_plan(client, rollback, &query).await.map_err(with_next_step)?;
     if plan.was_sent {
         return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
+    }
+    let mut trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
+    if trial.as_ref().is_ok_and(|trial| trial.plan_again) {
+        plan = read_plan(client, query.clone(), None).await.map_err(with_next_step)?;
+        trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
     }
     let failed = |one: &ChangedValue| {
         format!("Passing over {} {}, which failed to apply.", one.file_and_key(), one.new.as_deref().unwrap_or("(not shown)"))
@@ -178,8 +176,8 @@ async fn checked_plan(
     if plan.undoes_rollback {
         notes.push("Warning: this undoes a rollback, and brings back what that rollback has removed.".to_owned());
     }
-    match tried(client, &plan.target_key, json!({ "change": plan.change })).await {
-        Ok(TriedRollback { rejection: None, later_keys }) => rollback.check_newest(&plan, &later_keys, to)?,
+    match trial {
+        Ok(TriedRollback { rejection: None, later_keys, .. }) => rollback.check_newest(&plan, &later_keys, to)?,
         Ok(TriedRollback { rejection: Some(why), .. }) => {
             // The trial has read the newest commits, so a new plan can name the one that is in the way.
             read_plan(client, query, None).await.map_err(with_next_step)?;

@@ -14,7 +14,7 @@ use super::assignment::{Assignment, list_edit, place, text_value, without_value,
 use super::location::Location;
 use super::operands::Reading;
 use super::ordered::is_ordered;
-use super::{Options, dry_run, past, variables, wrong};
+use super::{KEEP_TYPE, Options, dry_run, past, variables, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
@@ -24,7 +24,7 @@ use crate::screen::Screen;
 const CHECKED_PATHS: usize = 5;
 
 const FORMS: &str = r"Forms of FILE and KEY:
-  muster set shop.yaml image.tag=v2 replicas:=3 image.digest-
+  muster set shop.yaml image.tag=v2 replicas=3 image.digest-
   muster set shop.yaml cart.yaml image.tag=v2 prod.env TAG=v2 VERSION .=2.0
   muster set 'all.yaml#Deployment/shop' \
     'spec.template.spec.containers[name=shop].image.|tag=v2'
@@ -35,11 +35,11 @@ const FORMS: &str = r"Forms of FILE and KEY:
 #[derive(Debug, Args)]
 #[command(after_help = FORMS)]
 pub struct Set {
-    /// The file: from the current folder in a Git checkout, else from the root of the repository
+    /// The file: from the current folder in a checkout of its repository, else from the root of the repository
     file: String,
-    /// KEY=TEXT sets a text, KEY:=JSON a number, a boolean or other JSON, and KEY- removes the key. [+] or [-] after KEY adds or removes
-    /// an item of its list. More files can follow, each before its keys; files in a row share their keys. Write ./ before a file with = in
-    /// its path. Muster changes all files or none
+    /// KEY=TEXT sets a text, or a number or a boolean if the key has one. KEY:=JSON sets any JSON, and KEY- removes the key. [+] or [-]
+    /// after KEY adds or removes an item of its list. More files can follow, each before its keys; files in a row share their keys. Write
+    /// ./ before a file with = in its path. Muster changes all files or none
     #[arg(required = true, value_name = "KEY=VALUE")]
     words: Vec<String>,
     /// Change the files only if the key has this value now; with several keys, write KEY=VALUE and repeat the option
@@ -59,9 +59,16 @@ pub struct Set {
 
 pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(), Failure> {
     let location = Location::current().map_err(wrong)?;
-    let change = Change::of(model::state::Action::Change, Writes::of_edits(set.edits(&location).map_err(wrong)?));
+    // A wrong word is reported also if the server does not answer.
+    set.change(&location).map_err(wrong)?;
+    let location = set.options.locate(connection, location).await?;
+    let change = set.change(&location).map_err(wrong)?;
     change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
-    let body = set.options.body(&subject::of_edits(change.edits()), json!({ "edits": change.edits() }));
+    let mut members = json!({ "edits": change.edits() });
+    if !change.keep_type().is_empty() {
+        members[KEEP_TYPE] = json!(change.keep_type());
+    }
+    let body = set.options.body(&subject::of_edits(change.edits()), members);
     let asked = asked([&change], Patterns::NONE).join("; ");
     let paths = change.writes().paths();
     let files = Files(&paths);
@@ -118,8 +125,9 @@ fn is_file(word: &str) -> bool {
 }
 
 impl Set {
-    fn edits(&self, location: &Location) -> Result<Vec<FileEdit>, String> {
+    fn change(&self, location: &Location) -> Result<Change, String> {
         let mut edits = Vec::<FileEdit>::new();
+        let mut keep_type = Vec::new();
         let mut files = vec![&self.file];
         let mut has_keys = false;
         let mut key_before_files = None;
@@ -149,6 +157,9 @@ impl Set {
                     return Err(format!("{} of {path} is set twice; set it once", edits::place(&at)));
                 }
                 let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
+                if written_text(word).is_some() && edits::may_keep_type(&edit) {
+                    keep_type.push(edits.len());
+                }
                 edits.push(FileEdit { path, edit });
             }
         }
@@ -168,7 +179,10 @@ impl Set {
             expect(&mut edits, typed).map_err(|why| format!("--was {}: {why}", without_value(typed)))?;
         }
         append_to_ordered_lists(&mut edits);
-        Ok(edits)
+
+        let mut change = Change::of(model::state::Action::Change, Writes::of_edits(edits));
+        change.set_keep_type(keep_type)?;
+        Ok(change)
     }
 }
 

@@ -31,7 +31,7 @@ pub async fn submit(connection: &Connection, submit: Submit, screen: &Screen) ->
     let location = Location::current().map_err(wrong)?;
     let options = &submit.options;
     if submit.delete {
-        return delete(connection, &submit, &location, screen).await;
+        return delete(connection, &submit, &options.locate(connection, location).await?, screen).await;
     }
     if !location.is_checkout {
         return Err(wrong(format!("{} is not in a Git checkout; run the command in one, or use `muster set`", location.root.display())));

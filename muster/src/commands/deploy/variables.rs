@@ -23,7 +23,7 @@ pub fn check(at: &[Step], text: &str) -> Result<(), String> {
     }
     let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
     let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
-    let Some(found) = found.or_else(|| is_in_release(at, text).then(|| "a variable".to_owned())) else { return Ok(()) };
+    let Some(found) = found.or_else(|| in_release(at, text).map(str::to_owned)) else { return Ok(()) };
     let key = if at.is_empty() { ".".to_owned() } else { edits::place(at) };
     Err(format!("the value of {key} has {found}, which was not replaced; check its quotes, or write KEY:='\"TEXT\"' to keep it as it is"))
 }
@@ -38,10 +38,18 @@ fn of_ci(text: &str) -> Option<&str> {
     names.find(|name| NAMES.split(' ').any(|known| known == *name) || PREFIXES.split(' ').any(|prefix| name.starts_with(prefix)))
 }
 
-/// No tag has `$TAG` or `$(git describe)`. But Argo CD replaces its own variables without braces.
-fn is_in_release(at: &[Step], text: &str) -> bool {
-    let Some(Step::Key(key)) = at.last() else { return false };
+/// No tag has `$TAG`, `$(git describe)` or `{{.Tag}}`. But Argo CD replaces its own variables without braces, and the templates in a revision.
+fn in_release(at: &[Step], text: &str) -> Option<&'static str> {
+    let Some(Step::Key(key)) = at.last() else { return None };
+    let ends_with = |ends: &[&str]| ends.iter().any(|end| key.to_lowercase().ends_with(end));
+
     let is_of_shell = |rest: &str| rest.starts_with(|c: char| c.is_ascii_alphabetic() || c == '(') && !rest.starts_with("ARGOCD_");
-    ["tag", "version", "revision", "digest", "image"].iter().any(|end| key.to_lowercase().ends_with(end))
-        && text.split('$').skip(1).any(is_of_shell)
+    if ends_with(&["tag", "version", "revision", "digest", "image"]) && text.split('$').skip(1).any(is_of_shell) {
+        return Some("a variable");
+    }
+
+    if ends_with(&["tag", "digest"]) && text.contains("{{") || ends_with(&["image"]) && text.contains(":{{") {
+        return Some("a template");
+    }
+    None
 }

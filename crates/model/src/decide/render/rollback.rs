@@ -1,6 +1,6 @@
 //! Renders a rollback: its keys get the text that they had in earlier commits.
 
-use edits::{Cause, Edit, Return};
+use edits::{Cause, Edit, Return, Step};
 
 use super::{BaseFiles, Edited, RenderedFile, at};
 use crate::decide::values::Kept;
@@ -23,7 +23,10 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns
         own.push((&one.file, returning(file, one, &present)?));
     }
     let mut text = text.map(str::to_owned);
-    for together in own.chunk_by(|a, b| a.0 == b.0) {
+    // Two parts of one text return one after the other.
+    let is_name = |one: &Return| matches!(one.edit().at.last(), Some(Step::Key(key)) if key == edits::NAME);
+    own.sort_by_key(|(_, one)| is_name(one));
+    for together in own.chunk_by(|a, b| a.0 == b.0 && is_name(&a.1) == is_name(&b.1)) {
         let earlier = match together[0].0 {
             EarlierFile::Text(earlier) => Some(&**earlier),
             EarlierFile::Absent => None,

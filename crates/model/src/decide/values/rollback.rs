@@ -2,6 +2,7 @@
 //!
 //! Each history here has the changes of one file, the newest first.
 
+mod image_names;
 mod request;
 mod stack;
 
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::Kept;
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::Landed;
+pub use image_names::align;
 pub use request::{is_from_history, undoes_only_its_change, values_of};
 use stack::{ByHand, Point, Stack, Time};
 
@@ -200,8 +202,9 @@ pub fn of_request<'h>(own: &'h [Landed], history: &'h [Landed]) -> Result<Vec<St
     if stacks.is_empty() { Err(Obstacle::NoEarlierValue) } else { Ok(past_failures(stacks)) }
 }
 
-/// Adds the digest to a tag, and the tag to a digest, from the history of the whole file. Sorts the newest change first.
+/// Adds the other parts of an image, from the history of the whole file: its name, its tag or its digest. Sorts the newest change first.
 pub fn completed<'h>(mut steps: Vec<Step<'h>>, history: &'h [Landed]) -> Result<Vec<Step<'h>>, Obstacle<'h>> {
+    image_names::add_partners(&mut steps, history);
     for changes in by_key(history).into_values() {
         let present = changes[0];
         let is_partner = |step: &&Step<'h>| step.present.place.iter().zip(&present.place).any(|(a, b)| edits::belong_together(a, b));

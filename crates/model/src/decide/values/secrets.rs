@@ -110,10 +110,12 @@ fn quotable_secrets(refusal: &Refusal, text: &str, edits: &[Edit], patterns: &Pa
     secrets
 }
 
-/// The refusal of `|tag` or `|ref` quotes the whole text.
+/// The refusal of `|tag`, `|name` or `|ref` quotes the whole text.
 fn of_whole_text(edit: &Edit) -> Edit {
     match edit.at.as_slice() {
-        [text @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => Edit { at: text.to_vec(), ..edit.clone() },
+        [text @ .., Step::Key(part)] if [edits::TAG, edits::NAME, edits::REF].contains(&part.as_str()) => {
+            Edit { at: text.to_vec(), ..edit.clone() }
+        }
         _ => edit.clone(),
     }
 }

@@ -10,7 +10,7 @@ use super::served::{is_default, is_open};
 use super::{Served, wrong};
 use crate::client::failure::Failure;
 use crate::remote::parts;
-pub use read::is_in_checkout;
+pub use read::{has_remote, is_in_checkout};
 
 #[derive(Default)]
 pub(super) struct Checkout {

@@ -14,7 +14,7 @@ use crate::client::{Client, Connection};
 use crate::screen::Screen;
 
 /// A dry run also works without the server, so it does not wait long for it.
-const DRY_RUN_LIMIT: Duration = Duration::from_secs(10);
+pub const DRY_RUN_LIMIT: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
 pub struct WhichBranch {

@@ -13,9 +13,9 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::screen::Screen;
 use checkout::Checkout;
-pub use checkout::is_in_checkout;
+pub use checkout::{has_remote, is_in_checkout};
 use choice::{Choice, Named, Need, Question, choose};
-pub use files::{Destination, Files, WhichBranch};
+pub use files::{DRY_RUN_LIMIT, Destination, Files, WhichBranch};
 pub use served::Served;
 use served::{Parts, is_open, keeps_accesses};
 
@@ -76,6 +76,17 @@ impl WhichRepository {
         let served = Served::read(client, None).await?;
         self.named(&served)?;
         Ok(served.has_several_branches() || self.branch.is_some())
+    }
+
+    /// Whether the command is surely for another repository than that of the checkout, as in the job of an application.
+    pub async fn is_not_checked_out(&self, client: &Client) -> Result<bool, Failure> {
+        let served = Served::read(client, None).await?;
+        let candidates = self.named(&served)?.map_or_else(|| served.names(), |name| vec![name]);
+        let checkout = Checkout::of_remotes();
+
+        let is_remote = |name: &str| checkout.remotes.iter().any(|(_, address)| served.at_address(address) == Some(name));
+        let may_be_checked_out = candidates.iter().any(|name| is_remote(name) || checkout.may_be_fork_of(name));
+        Ok(!candidates.is_empty() && !may_be_checked_out)
     }
 
     /// The repository of a target.

@@ -18,7 +18,17 @@ pub fn is_in_checkout() -> bool {
     Folder::current().is_some() || Checkout::of_job().is_some()
 }
 
+/// Whether the current folder is in a checkout that names its repository.
+pub fn has_remote() -> bool {
+    !Checkout::of_remotes().remotes.is_empty()
+}
+
 impl Checkout {
+    /// Only its remotes are known.
+    pub fn of_remotes() -> Self {
+        Self { remotes: Folder::current().map(|folder| folder.remotes.clone()).unwrap_or_default(), ..Self::default() }
+    }
+
     /// `None` also if neither a remote nor the branch says anything, or if the server has only the branch of `default`.
     pub fn read(served: &Served, files: Files<'_>) -> Option<Self> {
         let all = &served.0.partitions;

@@ -1,0 +1,94 @@
+//! Gives a text from a command line the type that its key has in the file.
+
+use serde_json::Value;
+
+use super::EditSite;
+use super::values::{ends, is_boolean};
+use crate::locate::follow;
+use crate::tree::{Id, Kind, Tree};
+use crate::{Action, Edit, Format, Step, documents, number, syntax};
+
+/// Whether the edit writes a text that can be a number or a boolean. A tag and a version always stay texts.
+pub fn may_keep_type(edit: &Edit) -> bool {
+    let (Some(Step::Key(key)), Some(text)) = (edit.at.last(), new_text(edit)) else { return false };
+    let is_part = key.starts_with('|');
+    !is_part && !ends(key, "tag version") && (number(text).is_some() || boolean(text).is_some())
+}
+
+/// The edits, with a number or a boolean instead of each text that fits the value at its place. It reads the file once.
+pub fn with_kept_types(path: &str, text: &str, edits: &[&Edit]) -> Vec<Edit> {
+    let format = edits.first().and_then(|edit| edit.format.or_else(|| Format::of(path)));
+    let mut tree = format.and_then(|format| syntax::read(format, text).ok());
+
+    let mut typed = Vec::new();
+    for &edit in edits {
+        let value = tree.as_mut().and_then(|tree| typed_value(tree, edit));
+        let action = match (value, &edit.action) {
+            (Some(value), Action::Set(_)) => Action::Set(value),
+            (Some(value), Action::Add { .. }) => Action::Add { value, by: None },
+            (_, action) => action.clone(),
+        };
+        typed.push(Edit { action, ..edit.clone() });
+    }
+    typed
+}
+
+fn typed_value(tree: &mut Tree, edit: &Edit) -> Option<Value> {
+    if !may_keep_type(edit) {
+        return None;
+    }
+    let document = documents::choose(tree, edit).ok()??;
+    let (old, []) = follow(tree, document, &edit.at).ok()? else { return None };
+    let tree = &*tree;
+    let site = EditSite {
+        tree,
+        edit,
+        all: &[],
+        members: &[],
+        at: &edit.at,
+        part: None,
+        root: tree.documents[document],
+        parent: None,
+        old: Some(old),
+    };
+    let new = new_text(edit)?;
+
+    if let Action::Set(_) = edit.action {
+        return site.typed_like(old, new);
+    }
+
+    // A new item gets a type only if all items have it.
+    let like_each: Option<Vec<Value>> = tree.live_items(old).map(|item| site.typed_like(item, new)).collect();
+    like_each?.pop()
+}
+
+impl EditSite<'_> {
+    fn typed_like(&self, old: Id, new: &str) -> Option<Value> {
+        let Kind::Plain(old) = &self.tree.nodes[old].kind else { return None };
+        if is_boolean(old) {
+            return boolean(new);
+        }
+
+        let key = self.key();
+        let value = number(new)?;
+        if self.loses_number(&key, old, new) {
+            return Some(value);
+        }
+
+        // A reader takes the number `3.10` for `3.1`, so such a text is probably a version.
+        let keeps_digits = value.is_number();
+        let is_quantity = number(old).is_some() && !self.is_release(&key);
+        (is_quantity && keeps_digits && !self.expects_number()).then_some(value)
+    }
+}
+
+fn new_text(edit: &Edit) -> Option<&str> {
+    match &edit.action {
+        Action::Set(value) | Action::Add { value, .. } => value.as_str(),
+        Action::Remove { .. } | Action::Unset => None,
+    }
+}
+
+fn boolean(text: &str) -> Option<Value> {
+    text.to_lowercase().parse::<bool>().ok().map(Value::Bool)
+}
