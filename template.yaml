@@ -2,8 +2,17 @@ AWSTemplateFormatVersion: "2010-09-09"
 Transform: AWS::Serverless-2016-10-31
 Description: Muster, which lands approved change requests on a Git repository as one merge request per round. docs/guides/AWS.md says how to deploy it.
 
-# To see the design, begin at Resources. A repeated block is written once: `&name` marks it, `*name` repeats it, and `<<` adds its
-# entries to a map. SAM writes them out before CloudFormation gets the template.
+#   people, CI jobs ---> API Gateway ---> admit ---------+
+#   EventBridge schedule, or by hand ---> claim-round ---+---> MySQL: guarded transactions of the crate `shared`
+#   forge ---> webhook ---> SQS --------> settle --------+       |
+#   EventBridge schedule ---------------> sweep ---------+       v
+#                                                              outbox ---> one merge request for each round
+#
+# The other functions receive webhooks, serve operators, post to a chat, and update the database's tables.
+# `make watch` runs all functions on your machine, under `cargo lambda watch`.
+#
+# The resources begin with these four functions. A repeated block is written once: `&name` marks it, `*name` repeats it, and
+# `<<` adds its entries to a map. SAM writes them out before CloudFormation gets the template.
 
 Metadata:
   AWS::CloudFormation::Interface:
@@ -654,7 +663,6 @@ Globals:
 Resources:
   # --- the four functions, their schedules and the queue -------------------------------------------------------------
 
-  # Answers the API, and stores each request.
   # Not an AWS::Serverless::Function, whose CapacityProviderConfig cannot depend on a parameter. sam build builds both types.
   AdmitFunction:
     Type: AWS::Lambda::Function
@@ -666,6 +674,7 @@ Resources:
         config:
           ignore_checks: [W3002] # sam deploy uploads the code.
     Properties:
+      Description: Answers the API, serves the page, and stores each request.
       # Lambda accepts a capacity provider only for a new function. With another name, CloudFormation replaces the function.
       FunctionName: !If [OnInstances, !Sub "${AWS::StackName}-admit-managed", !Sub "${AWS::StackName}-admit"]
       Role: !GetAtt AdmitRole.Arn
@@ -752,7 +761,6 @@ Resources:
           HOT_ROW_WAITING_MAX: !Ref HotRowWaitingMax
           HOT_ROW_PATIENCE_MS: !Ref HotRowPatienceMs
 
-  # Claims the waiting requests as a batch, and opens its merge request.
   ClaimRoundFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -761,6 +769,7 @@ Resources:
         Binary: claim-round
     Properties:
       FunctionName: !Sub ${AWS::StackName}-claim-round
+      Description: Claims the waiting requests as a batch, and opens its merge request. To start a round by hand, test it with {}.
       Role: !GetAtt ClaimRoundRole.Arn
       Timeout: 60
       # A round handles several partitions at once, and holds a batch's content for each.
@@ -811,7 +820,6 @@ Resources:
             ScheduleExpression: !Ref RoundSchedule
             Input: '{"source":"aws.scheduler","detail-type":"Scheduled Event"}'
 
-  # Finds out how a batch has ended, when a hint arrives on the queue.
   SettleFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -820,8 +828,10 @@ Resources:
         Binary: settle
     Properties:
       FunctionName: !Sub ${AWS::StackName}-settle
+      Description: Finds out how a batch has ended, and reads new commits, when a hint arrives on the queue mr-status.
       Role: !GetAtt SettleRole.Arn
       Timeout: 60
+      MemorySize: 512 # It reads most new commits. Lambda gives processor time in proportion to memory.
       RecursiveLoop: Allow # As for claim-round.
       # The queue's MaximumConcurrency. With fewer, refused messages would become dead letters.
       ReservedConcurrentExecutions: !If [Reserve, !Ref SettleConcurrency, !Ref AWS::NoValue]
@@ -842,7 +852,6 @@ Resources:
             ScalingConfig:
               MaximumConcurrency: !Ref SettleConcurrency
 
-  # Finishes the work that a crash or a lost message has left.
   SweepFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -851,6 +860,7 @@ Resources:
         Binary: sweep
     Properties:
       FunctionName: !Sub ${AWS::StackName}-sweep
+      Description: Finishes the work that a crash or a lost message has left, and ends expired accesses.
       Role: !GetAtt SweepRole.Arn
       Timeout: 60
       MemorySize: 512 # As for claim-round.
@@ -902,6 +912,7 @@ Resources:
         Binary: webhook
     Properties:
       FunctionName: !Sub ${AWS::StackName}-webhook
+      Description: Checks the signature of an event of the forge, and sends a hint to the queue mr-status.
       Role: !GetAtt WebhookRole.Arn
       Timeout: 10
       # Everybody can call it, so a limit contains a flood. The forge does not repeat a refused delivery, but the next sweep
@@ -915,7 +926,7 @@ Resources:
           WEBHOOK_TOKEN_SECRET: !If [NotLocal, !Sub "${WebhookSecret}#webhook_token", ""]
           MR_STATUS_QUEUE_URL: !Ref MrStatusQueue
 
-  # Answers POST /ops. It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
+  # It trusts the caller that the gateway names, so no policy of this stack lets a person invoke it.
   OrdersFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -936,9 +947,10 @@ Resources:
               - !Sub "${OpsSecret}#${Migration.Address}"
               - !If [IsLocal, "", !Sub "${SecretName}/ops#database_url"]
       FunctionName: !Sub ${AWS::StackName}-orders
+      Description: Answers POST /ops, with the actions of operators who have signed in.
       ReservedConcurrentExecutions: !If [Reserve, 3, !Ref AWS::NoValue]
 
-  # Answers POST /ops/read with the code of orders. It has its own sandboxes, so jobs that read values cannot delay an operator.
+  # It has the code of orders, but its own sandboxes, so jobs that read values cannot delay an operator.
   ReadsFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -948,6 +960,7 @@ Resources:
     Properties:
       <<: *orders
       FunctionName: !Sub ${AWS::StackName}-reads
+      Description: Answers POST /ops/read, with the actions that only read.
       ReservedConcurrentExecutions: !If [Reserve, !Ref ReadsConcurrency, !Ref AWS::NoValue]
 
   OpsFunction:
@@ -958,6 +971,7 @@ Resources:
         Binary: ops
     Properties:
       FunctionName: !Sub ${AWS::StackName}-ops
+      Description: Runs an action for an operator who invokes it directly, and the scheduled audit.
       Role: !GetAtt OpsRole.Arn
       Timeout: 60
       # For two operators, or for one and the scheduled audit.
@@ -990,6 +1004,7 @@ Resources:
             comment: Its queue starts at most two.
     Properties:
       FunctionName: !Sub ${AWS::StackName}-notify
+      Description: Posts events to a chat or a webhook.
       Role: !GetAtt NotifyRole.Arn
       # Enough to wait for the next turn at Teams.
       Timeout: 45
@@ -1028,6 +1043,7 @@ Resources:
             comment: Only a deployment or an operator calls it. The database allows one migration at a time.
     Properties:
       FunctionName: !Sub ${AWS::StackName}-migrate
+      Description: Creates and updates the tables and the users of the database.
       Role: !GetAtt MigrateRole.Arn
       # Indexing a large table can take minutes.
       Timeout: 900

@@ -1,7 +1,7 @@
 //! Sends several statements in one packet, which needs one round trip to the server. The server stops at the first statement that fails.
 //!
 //! The client reads the answers only after the whole packet has run, so a guard in a packet must make a statement fail: by a duplicate key,
-//! or by [`EXPECT_CHANGED`] behind a write with a WHERE that must match.
+//! or by [`EXPECT_CHANGED`] behind a write with a WHERE that must match. So a write fails if its state has changed (invariant I6).
 
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Error as MysqlError, Params, Row, Value};

@@ -1,4 +1,6 @@
 //! The operations of an open guarded transaction.
+//!
+//! A guarded write that changes too few rows rolls the transaction back. So a write fails if its state has changed (invariant I6).
 
 mod outcome;
 mod packets;

@@ -1,5 +1,8 @@
 //! Takes a partition's one slot and fills it with its oldest waiting requests.
 //!
+//! The INSERT of the batch enforces the invariant I1: a partition has at most one active batch. The guard `batch_id IS NULL` enforces I2:
+//! at most one batch claims a request.
+//!
 //! Guard: the slot is free, and every row read is still waiting.
 //! Refusals: `Contended`, `UnknownPartition`, `Paused`, `SlotOccupied`, `NothingToClaim`, `HeldBack`, `Preempted`.
 //! Locks, in house order: gate, batch, waiting rows, operations, histories, outbox.

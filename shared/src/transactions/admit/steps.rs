@@ -6,6 +6,9 @@
 //!
 //! Simultaneous requests for one target come as one group ([`super::admissions`]), which takes its seats by one statement.
 //!
+//! It locks no partition and writes no batch, so no batch blocks an admission (invariant I3). Two primary keys do the rest: a request that is
+//! sent again is admitted once (I4), and an access has one row (I5).
+//!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
 //! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, marks, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
