@@ -16,7 +16,8 @@ use tokio::sync::Mutex;
 
 use crate::config::{ConfigError, Lookup, variable};
 use crate::problem::ProblemType;
-use crate::{secret, telemetry};
+use crate::secret::{self, NotAvailable};
+use crate::telemetry;
 
 /// Each setting that is secret, and the variable that names its place in Secrets Manager.
 pub const SECRETS: [(&str, &str); 5] = [
@@ -32,6 +33,8 @@ const SECRETS_KEPT_FOR: Duration = Duration::from_secs(60);
 const RENEWAL_LIMIT: Duration = Duration::from_millis(1_500);
 const UNAVAILABLE: ProblemType = ProblemType { status: 503, name: "unavailable", title: "The function cannot start" };
 const RETRY_S: u32 = 60;
+/// The command waits at most 30 s, so it can try several times.
+const RETRY_SOON_S: u32 = 2;
 
 /// The fetched values, by the names of their settings.
 type Secrets = BTreeMap<&'static str, String>;
@@ -60,17 +63,18 @@ impl<C, S> Function<C, S> {
     ///
     /// # Errors
     /// Why the function cannot work. It is also logged, and the next invocation tries again.
-    pub async fn state(&self) -> Result<Arc<S>, String> {
+    pub async fn state(&self) -> Result<Arc<S>, NotAvailable> {
         self.state_at(Instant::now(), fetch_secrets()).await.map_err(|mut why| {
             if !is_in_stack() {
-                why += ". To run the functions on this machine with a database and a forge, use `make watch`";
+                let advice = "To run the functions on this machine with a database and a forge, use `make watch`";
+                why = NotAvailable::Wrong(format!("{why}. {advice}"));
             }
-            telemetry::start_refused(&why);
+            telemetry::start_refused(&why.to_string());
             why
         })
     }
 
-    async fn state_at(&self, now: Instant, fetch: impl Future<Output = Result<Secrets, String>>) -> Result<Arc<S>, String> {
+    async fn state_at(&self, now: Instant, fetch: impl Future<Output = Result<Secrets, NotAvailable>>) -> Result<Arc<S>, NotAvailable> {
         let mut built = self.built.lock().await;
         if let Some(built) = &*built
             && now < built.fetched_at + SECRETS_KEPT_FOR
@@ -78,16 +82,17 @@ impl<C, S> Function<C, S> {
             return Ok(Arc::clone(&built.state));
         }
         let fetched = if built.is_some() {
-            tokio::time::timeout(RENEWAL_LIMIT, fetch).await.unwrap_or_else(|_| Err("Secrets Manager did not answer in time".to_owned()))
+            let too_late = |_| Err(NotAvailable::NoAnswer("Secrets Manager did not answer in time".to_owned()));
+            tokio::time::timeout(RENEWAL_LIMIT, fetch).await.unwrap_or_else(too_late)
         } else {
             fetch.await
         };
         let (state, secrets) = match (fetched, built.take()) {
             (Ok(secrets), Some(old)) if secrets == old.secrets => (old.state, secrets),
-            (Ok(secrets), _) => (Arc::new(self.build_with(&secrets)?), secrets),
+            (Ok(secrets), _) => (Arc::new(self.build_with(&secrets).map_err(NotAvailable::Wrong)?), secrets),
             // An outage of Secrets Manager must not stop a function that works.
             (Err(error), Some(old)) => {
-                tracing::warn!(event = "secrets_not_renewed", error);
+                tracing::warn!(event = "secrets_not_renewed", %error);
                 (old.state, old.secrets)
             }
             (Err(error), None) => return Err(error),
@@ -106,7 +111,10 @@ impl<C, S> Function<C, S> {
     /// # Errors
     /// If the connection to Lambda fails.
     pub async fn serve<T: Serialize>(&self, handle: impl AsyncFn(&S, Value, Instant) -> Result<T, Error>) -> Result<(), Error> {
-        let invoke = async |event: LambdaEvent<Value>| handle(&*self.state().await?, event.payload, stop_at(event.context.deadline)).await;
+        let invoke = async |event: LambdaEvent<Value>| {
+            let state = self.state().await.map_err(|why| why.to_string())?;
+            handle(&state, event.payload, stop_at(event.context.deadline)).await
+        };
         run(service_fn(|event| with_metrics(invoke(event)))).await
     }
 }
@@ -121,7 +129,7 @@ fn is_in_stack() -> bool {
 }
 
 /// A setting that has its own variable is not fetched.
-async fn fetch_secrets() -> Result<Secrets, String> {
+async fn fetch_secrets() -> Result<Secrets, NotAvailable> {
     let mut reads = Vec::new();
     for (setting, place) in SECRETS {
         if let (None, Some(reference)) = (given(setting), given(place)) {
@@ -135,15 +143,22 @@ async fn fetch_secrets() -> Result<Secrets, String> {
 ///
 /// # Errors
 /// The cause, if the function runs on a developer's machine.
-pub fn cannot_start(why: String) -> Result<Response<String>, Error> {
+pub fn cannot_start(why: &NotAvailable) -> Result<Response<String>, Error> {
     if !is_in_stack() {
-        return Err(why.into());
+        return Err(why.to_string().into());
     }
-    let problem = UNAVAILABLE.because(
-        "nothing was done, because a setting or a secret of the stack is missing or wrong; a new stack needs `muster setup --stack NAME`; \
-         otherwise ask an operator to search the log for start_refused",
-    );
-    Ok(problem.retry_after(RETRY_S).to_response())
+    Ok(answer_without_state(why))
+}
+
+fn answer_without_state(why: &NotAvailable) -> Response<String> {
+    let (cause, pause_s) = match why {
+        NotAvailable::NoAnswer(_) => ("Secrets Manager did not answer in time; try again; if that lasts,", RETRY_SOON_S),
+        NotAvailable::Wrong(_) => {
+            ("a setting or a secret of the stack is missing or wrong; a new stack needs `muster setup --stack NAME`; otherwise", RETRY_S)
+        }
+    };
+    let problem = UNAVAILABLE.because(format!("nothing was done, because {cause} ask an operator to search the log for start_refused"));
+    problem.retry_after(pause_s).to_response()
 }
 
 /// Takes the member `api_id` out of an event. The caller's AWS credentials choose the account, and another account can have a stack of
@@ -190,10 +205,24 @@ mod tests {
             (181, Ok("wrong"), Err("not usable")),
             (182, Ok("third"), Ok("third")),
         ] {
-            let fetch = async { stored.map(|token| Secrets::from([("FORGE_TOKEN", token.to_owned())])).map_err(str::to_owned) };
-            let state = function.state_at(start + Duration::from_secs(second), fetch).await;
+            let fetch = async {
+                stored.map(|token| Secrets::from([("FORGE_TOKEN", token.to_owned())])).map_err(|why| NotAvailable::Wrong(why.to_owned()))
+            };
+            let state = function.state_at(start + Duration::from_secs(second), fetch).await.map_err(|why| why.to_string());
             assert_eq!(state.as_ref().map(|token| token.as_str()).map_err(String::as_str), used, "after {second} s");
         }
+    }
+
+    #[test]
+    fn a_slow_secret_asks_for_a_short_pause_and_blames_no_setting() {
+        let slow = answer_without_state(&NotAvailable::NoAnswer("the secret admit".to_owned()));
+        assert_eq!(slow.status(), 503);
+        assert_eq!(slow.headers()["retry-after"], "2");
+        assert!(slow.body().contains("did not answer in time") && !slow.body().contains("admit"), "{}", slow.body());
+
+        let wrong = answer_without_state(&NotAvailable::Wrong("the secret admit".to_owned()));
+        assert_eq!(wrong.headers()["retry-after"], "60");
+        assert!(wrong.body().contains("missing or wrong"), "{}", wrong.body());
     }
 
     #[tokio::test]

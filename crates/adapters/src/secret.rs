@@ -11,6 +11,8 @@ use std::time::Duration;
 
 use aws_config::timeout::TimeoutConfig;
 use aws_sdk_secretsmanager::Client;
+use aws_sdk_secretsmanager::error::{ProvideErrorMetadata, SdkError};
+use aws_sdk_secretsmanager::operation::get_secret_value::GetSecretValueError;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value};
 use shared::{AddressSource, Looking};
@@ -28,11 +30,22 @@ const FORGE_TOKEN: &str = "forge_token";
 
 static CLIENT: OnceCell<Client> = OnceCell::const_new();
 
+/// Why a function lacks a secret or a setting.
+#[derive(Debug, thiserror::Error)]
+pub enum NotAvailable {
+    /// Secrets Manager is slow, or throttles its callers. The next try can succeed.
+    #[error("{0}")]
+    NoAnswer(String),
+    /// Somebody must correct the stack.
+    #[error("{0}")]
+    Wrong(String),
+}
+
 /// The value that a reference names.
 ///
 /// # Errors
 /// If the secret cannot be read, or its key is missing or empty.
-pub async fn read(reference: &str) -> Result<String, String> {
+pub async fn read(reference: &str) -> Result<String, NotAvailable> {
     let client = CLIENT.get_or_init(|| async { client_of(&aws::config().await) }).await;
     read_with(client, reference).await
 }
@@ -42,17 +55,29 @@ fn client_of(config: &SdkConfig) -> Client {
     Client::from_conf(aws_sdk_secretsmanager::config::Builder::from(config).timeout_config(limits).build())
 }
 
-async fn read_with(client: &Client, reference: &str) -> Result<String, String> {
+async fn read_with(client: &Client, reference: &str) -> Result<String, NotAvailable> {
     let mut parts = reference.splitn(3, '#');
     let secret = parts.next().unwrap_or_default();
     let key = parts.next();
     let version = parts.next().filter(|version| !version.is_empty()).map(str::to_owned);
     let answer = Box::pin(client.get_secret_value().secret_id(secret).set_version_id(version).send()).await;
-    let answer = answer.map_err(|error| format!("the secret {secret} cannot be read: {}", causes(&error)))?;
-    let text = answer.secret_string.ok_or_else(|| format!("the secret {secret} is not a text"))?;
+    let answer = answer.map_err(|error| {
+        let why = format!("the secret {secret} cannot be read: {}", causes(&error));
+        if may_pass(&error) { NotAvailable::NoAnswer(why) } else { NotAvailable::Wrong(why) }
+    })?;
+    let text = answer.secret_string.ok_or_else(|| NotAvailable::Wrong(format!("the secret {secret} is not a text")))?;
     match key {
-        Some(key) => value_of(key, &text).map_err(|problem| format!("the secret {secret} {problem}")),
+        Some(key) => value_of(key, &text).map_err(|problem| NotAvailable::Wrong(format!("the secret {secret} {problem}"))),
         None => Ok(text),
+    }
+}
+
+fn may_pass(error: &SdkError<GetSecretValueError>) -> bool {
+    match error {
+        SdkError::TimeoutError(_) | SdkError::ResponseError(_) => true,
+        SdkError::DispatchFailure(failure) => failure.is_timeout() || failure.is_io(),
+        SdkError::ServiceError(answer) => answer.raw().status().is_server_error() || answer.err().code() == Some("ThrottlingException"),
+        _ => false,
     }
 }
 
@@ -93,10 +118,11 @@ impl AddressSource for DatabaseSecret {
     fn look(&self) -> Looking<'_> {
         Box::pin(async {
             let reference = format!("{}#{}", self.key.secret, self.key.key);
-            match &self.config {
+            let url = match &self.config {
                 Some(config) => read_with(&client_of(config), &reference).await,
                 None => read(&reference).await,
-            }
+            };
+            url.map_err(|why| why.to_string())
         })
     }
 }
@@ -117,6 +143,22 @@ mod tests {
                 assert!(!why.contains("hunter2"), "{why}");
             }
         }
+    }
+
+    #[test]
+    fn only_a_failure_of_the_service_may_pass() {
+        use aws_sdk_secretsmanager::config::http::HttpResponse;
+        use aws_sdk_secretsmanager::error::ErrorMetadata;
+
+        let answer = |status: u16, code: &str| {
+            let error = GetSecretValueError::generic(ErrorMetadata::builder().code(code).build());
+            SdkError::service_error(error, HttpResponse::new(status.try_into().expect("a status"), "".into()))
+        };
+        assert!(may_pass(&SdkError::timeout_error("5 s have passed")));
+        assert!(may_pass(&answer(400, "ThrottlingException")));
+        assert!(may_pass(&answer(500, "InternalServiceError")));
+        assert!(!may_pass(&answer(400, "AccessDeniedException")));
+        assert!(!may_pass(&answer(400, "ResourceNotFoundException")));
     }
 
     #[test]

@@ -17,7 +17,7 @@ async fn main() -> Result<(), lambda_http::Error> {
         async move {
             match function.state().await {
                 Ok(state) => with_metrics(admit::handle(&state, request)).await,
-                Err(why) => Ok(cannot_start(why)?.map(Body::Text)),
+                Err(why) => Ok(cannot_start(&why)?.map(Body::Text)),
             }
         }
     };

@@ -11,7 +11,7 @@ use serde_json::Value;
 async fn main() -> Result<(), Error> {
     let function = Function::new(MigrateConfig::from, |config| Ok(Migrator::new(config)));
     let invoke = async |event: LambdaEvent<Value>| {
-        let migrator = function.state().await;
+        let migrator = function.state().await.map_err(|why| why.to_string());
         let migrator = migrator.as_deref().map_err(String::as_str);
         if deployment::is_request(&event.payload) {
             return Ok(deployment::answer(migrator, &event.payload, stop_at(event.context.deadline)).await?);

@@ -16,7 +16,7 @@ async fn main() -> Result<(), lambda_http::Error> {
         let arrived_at = Instant::now();
         match function.state().await {
             Ok(state) => with_metrics(orders::handle(&state, request, arrived_at)).await,
-            Err(why) => Ok(cannot_start(why)?.map(Body::Text)),
+            Err(why) => Ok(cannot_start(&why)?.map(Body::Text)),
         }
     };
     run(service_fn(|event| http_event::answer(event, "http-post-ops.json", respond))).await

@@ -13,7 +13,7 @@ async fn main() -> Result<(), lambda_http::Error> {
     let respond = |request| async move {
         match function.state().await {
             Ok(state) => with_metrics(webhook::handle(&state, request)).await,
-            Err(why) => Ok(cannot_start(why)?.map(Body::Text)),
+            Err(why) => Ok(cannot_start(&why)?.map(Body::Text)),
         }
     };
     run(service_fn(|event| http_event::answer(event, "http-webhook-push.json", respond))).await
