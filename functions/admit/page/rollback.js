@@ -29,6 +29,9 @@ function queryOf({ path, key, target_key }) {
   return { path, key, target: target_key };
 }
 
+/** The trial has added the name of an image to the history, so a new plan has it. */
+class IncompletePlan extends Refusal {}
+
 /**
  * Lets the server read the target branch. In an outage of the forge, a hold must still begin, so only a rejection is thrown.
  * @param {{target_key?: string, path?: string, key?: string, change?: string}} members of the action `try_rollback`
@@ -37,6 +40,7 @@ function queryOf({ path, key, target_key }) {
 async function tried(members) {
   const answer = await post("ops", { action: "try_rollback", ...members }).catch(() => null);
   if (answer?.outcome !== "done") return false;
+  if (answer.plan_again) throw new IncompletePlan(409, `Nothing was sent: ${answer.rejection}.`);
   if (answer.rejection) throw new Refusal(409, `Nothing was sent: ${answer.rejection}.`);
   return true;
 }
@@ -70,8 +74,9 @@ function chooseReading(readings, query) {
  * Shows the change that the server has planned, and sends exactly that change with a hold.
  * @param {string} wanted the verb of the button
  * @param {Record<string, string>} query of `GET /values/rollback`
+ * @returns {Promise<unknown>}
  */
-async function confirmPlan(wanted, query) {
+async function confirmPlan(wanted, query, isFirstPlan = true) {
   const isLate = watchUser();
   let plan;
   let isChecked = false;
@@ -80,6 +85,7 @@ async function confirmPlan(wanted, query) {
     isChecked = await tried({ target_key: plan.target_key, change: plan.change });
   } catch (error) {
     if (isLate()) return;
+    if (error instanceof IncompletePlan && isFirstPlan) return confirmPlan(wanted, query, false);
     if (error instanceof Refusal && error.problem?.readings) return chooseReading(error.problem.readings, query);
     scrollTo(0, 0);
     return fill("#done", problem(error));

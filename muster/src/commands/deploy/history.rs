@@ -70,21 +70,33 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
 }
 
 fn rollback_command(history: &History, changes: &[Answer<HistoryEntry>], to: &Destination) -> String {
-    let key = history.key.as_deref().or_else(|| key_to_roll_back(changes));
-    let mut words = file_and_key_for_shell(&history.file, key);
+    let mut words = match &history.key {
+        Some(key) => file_and_key_for_shell(&history.file, Some(key.as_str())),
+        None => newest_change_for_shell(&history.file, changes),
+    };
     words.extend(to.options().into_iter().map(for_shell));
     format!("muster rollback {}", words.join(" "))
 }
 
-/// A key of the newest change, and a version if it has one. Without a key, a later commit of other keys would stop the command.
-fn key_to_roll_back(changes: &[Answer<HistoryEntry>]) -> Option<&str> {
-    let is_change = |entry: &&Answer<HistoryEntry>| entry.value.new.is_none() || entry.value.old != entry.value.new;
-    let newest = changes.iter().find(is_change).or(changes.first())?;
-    let of_newest = changes.iter().filter(|entry| entry.operation_id == newest.operation_id && entry.merge_sha == newest.merge_sha);
+/// The file alone would not do, because a later commit of other keys stops that command.
+fn newest_change_for_shell(file: &str, changes: &[Answer<HistoryEntry>]) -> Vec<String> {
+    let mut changed = changes.iter().filter(|entry| entry.value.new.is_none() || entry.value.old != entry.value.new);
+    let Some(newest) = changed.next() else { return file_and_key_for_shell(file, None) };
+    let mut keys = vec![newest.value.key.as_str()];
+    let others = changed.filter(|entry| entry.operation_id == newest.operation_id && entry.merge_sha == newest.merge_sha);
+    keys.extend(others.map(|entry| entry.value.key.as_str()));
+
+    match &newest.operation_id {
+        // After a rollback of several keys, only the file goes further back in all of them.
+        Some(_) if keys.len() > 1 && newest.is_hold => return file_and_key_for_shell(file, None),
+        Some(id) if keys.len() > 1 => return vec![id.clone()],
+        _ => {}
+    }
 
     // An item of a list has no KEY.
-    let keys = of_newest.map(|entry| entry.value.key.as_str()).filter(|key| !key.is_empty() && !key.ends_with(']'));
-    keys.min_by_key(|key| !["tag", "version", "revision"].iter().any(|end| key.to_lowercase().ends_with(end)))
+    keys.retain(|key| !key.is_empty() && !key.ends_with(']'));
+    let is_version = |key: &str| ["tag", "version", "revision"].iter().any(|end| key.to_lowercase().ends_with(*end));
+    file_and_key_for_shell(file, keys.into_iter().min_by_key(|key| !is_version(key)))
 }
 
 /// Only a change that a check applies has the last cell.
@@ -114,14 +126,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_hint_names_the_tag_of_the_newest_change() {
-        let entry = |(commit, key, old, new): (&str, &str, &str, &str)| {
-            let entry = json!({ "path": "a.yaml", "key": key, "old": old, "new": new, "at": "", "merge_sha": commit });
-            Answer::of(entry).expect("an entry")
+    fn the_hint_names_the_newest_change() {
+        let hint = |request: Option<&str>, keys: &[&str]| {
+            let entry = |key: &&str| json!({ "key": key, "old": "1", "new": "2", "merge_sha": "b", "operation_id": request });
+            let first_value = json!({ "key": "chart.version", "old": "1", "new": "1", "merge_sha": "c" });
+            let older = json!({ "key": "job.tag", "old": "1", "new": "2", "merge_sha": "a" });
+            let entries = [first_value].into_iter().chain(keys.iter().map(entry)).chain([older]);
+            let changes: Vec<Answer<HistoryEntry>> = entries.map(|entry| Answer::of(entry).expect("an entry")).collect();
+            newest_change_for_shell("a.yaml", &changes).join(" ")
         };
-        let changes =
-            [("c", "chart.version", "1", "1"), ("b", "replicas", "2", "3"), ("b", "image.tag", "v1", "v2"), ("a", "cpu", "1", "2")];
-        let changes = changes.map(entry);
-        assert_eq!([key_to_roll_back(&changes), key_to_roll_back(&changes[3..])], [Some("image.tag"), Some("cpu")]);
+
+        assert_eq!(hint(Some("r1"), &["#Job/b image.tag"]), "'a.yaml#Job/b' image.tag");
+        assert_eq!(hint(Some("r1"), &["web.tag", "db.tag"]), "r1");
+        assert_eq!(hint(None, &["replicas", "image.tag"]), "a.yaml image.tag");
     }
 }
