@@ -193,7 +193,7 @@
       tests: ["admit::refusals::a_grant_is_refused_if_another_one_comes_after_its_read", "admit::target_races::two_simultaneous_revokes_revoke_an_access_once"]
       mutants: [S-admit-reset-all, S-admit-revoke-all, S-admit-changed]
     - says: "A history keeps every change of an access."
-      how: "the same transaction appends to `binding_history`; the database's users have no right to change its rows"
+      how: "the same transaction appends to `binding_history`; the database's users can change only the names in its rows"
       by: [admit, succeed, fail]
       tests: ["admit::an_admission_writes_all_rows_of_a_grant", "database::grants::no_function_can_change_the_schema_or_the_history"]
       mutants: [S-end-outcome-once]
@@ -202,6 +202,11 @@
       by: [end_absent]
       tests: ["access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "access::absent::an_access_that_changes_during_the_transaction_does_not_end", "access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
       mutants: [S-absent-active, S-absent-same-grant, S-absent-no-change, S-absent-as-read, R-absent-unreadable, R-absent-limit]
+    - says: "A renamed file takes the accesses and the requests of its target along, also those that are admitted during the rename."
+      how: "each access has the version that was read, and both targets have the settings and the number of accesses that were read"
+      by: [rename_target]
+      tests: ["places::renamed_files::a_revoke_and_a_grant_follow_their_file", "places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along"]
+      mutants: [S-rename-access-version, S-rename-no-new-access, S-rename-read-capacity, R-rename-taken]
 
 - about: "Across tables"
   rows:

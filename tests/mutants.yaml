@@ -725,13 +725,6 @@
   replacement: "false"
   killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
 
-- id: R-hand-moved-revoke
-  what: "the revoke of a moved entry carries the version that it read"
-  file: crates/pipeline/src/branch/accesses/pass.rs
-  text: "Some(moved.row.version)"
-  replacement: "None"
-  killers: [places::by_hand::the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant]
-
 - id: R-hand-later-entry
   what: "the revoke of an unmerged grant needs its file after an entry by hand"
   file: shared/src/read/claim/changes.rs
@@ -784,9 +777,10 @@
 - id: R-hand-pending-own
   what: "what an open batch writes gets no mark"
   file: crates/pipeline/src/branch/accesses/pending.rs
-  text: "may_have_written(places, change, own, finding)"
-  replacement: "false"
-  killers: [places::by_hand::an_edit_shows_while_a_request_for_its_entry_is_underway]
+  text: "is_own_work"
+  within: "if is_own_work {"
+  replacement: "(is_own_work && false)"
+  killers: [places::by_hand::what_a_merged_batch_has_written_is_no_edit_before_its_settlement]
 
 - id: R-hand-searched-places
   what: "a revoke does not wait for a repository that cannot have its target"
@@ -807,19 +801,40 @@
   file: crates/pipeline/src/accesses/carry.rs
   text: "old.is_revoked()"
   replacement: "false"
-  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
+  killers: [places::by_hand::a_person_joins_after_an_expiry_without_an_alarm_but_not_after_a_revoke]
 
-- id: R-hand-moved-back
-  what: "a grant that has not merged does not take the end of an entry that moves back"
-  file: crates/pipeline/src/accesses/carry.rs
-  text: "own.row.removed.is_some()"
+- id: S-rename-access-version
+  what: "a renamed access has no newer request"
+  statement: rename_target.move_read_accesses
+  text: " WHERE binding.version = listed.version"
+  replacement: ""
+  killers: [places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
+
+- id: S-rename-no-new-access
+  what: "no access has begun during the rename"
+  statement: rename_target.expect_read_accesses
+  text: "COUNT(*) = ?"
+  replacement: "COUNT(*) >= ?"
+  killers: [places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
+
+- id: S-rename-read-capacity
+  what: "the target has the capacity that was read"
+  statement: rename_target.update_read_target
+  text: "capacity <=> ?"
+  replacement: "(capacity <=> ? OR TRUE)"
+  killers: [places::renamed_files::a_capacity_and_a_withdrawal_during_the_rename_count]
+
+- id: R-rename-taken
+  what: "a target with accesses of its own keeps its name"
+  file: shared/src/transactions/access/rename_target/plan.rs
+  text: "access.status != AccessStatus::Applying"
   replacement: "false"
-  killers: [places::by_hand::a_file_that_moves_back_keeps_its_end_beside_a_grant_for_the_other_path]
+  killers: [places::renamed_files::a_name_with_accesses_of_its_own_is_taken]
 
 - id: R-hand-leaver
   what: "a new entry of a person who is locked out is no ordinary edit"
   file: crates/pipeline/src/accesses/carry.rs
-  text: "self.persons.is_locked_out(&new.subject)"
+  text: "self.past.persons.is_locked_out(&self.finding.key.0)"
   replacement: "false"
   killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
 
@@ -3269,7 +3284,7 @@
 - id: R-names-end-kept
   what: "an adopted entry has the end of its earlier name"
   file: crates/pipeline/src/accesses/carry.rs
-  text: "self.under_linked_name(&finding.key)"
+  text: "self.past.under_linked_name(&self.finding.key)"
   replacement: "None::<&Recorded>"
   killers: [places::renaming::a_temporary_role_of_a_renamed_entry_ends_and_the_earlier_role_returns]
 

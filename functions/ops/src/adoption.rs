@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::ops::branch::AccessName;
 use model::moment::Moment;
-use pipeline::accesses::{AT_ONCE, Difference, Finding, Origins};
+use pipeline::accesses::{AT_ONCE, Difference, Finding};
 use pipeline::relay::{EffectError, Relay};
 use shared::read::access::recorded::Key;
 use shared::transactions::command::Command;
@@ -114,7 +114,7 @@ impl Adoption {
         let (certain, doubtful): (Vec<&Finding>, Vec<_>) = found.iter().copied().partition(|one| command.dry_run || branch.is_certain(one));
         let scope = reader.scope;
         let recorder = scope.recorder(relay, command);
-        let presents = recorder.presents(scope.project().at(&*relay.forge, &branch.commit), &certain, &Origins::default()).await?;
+        let presents = recorder.presents(scope.project().at(&*relay.forge, &branch.commit), &certain).await?;
         let mut accesses = Vec::with_capacity(certain.len());
         for (finding, present) in certain.into_iter().zip(presents) {
             match present {

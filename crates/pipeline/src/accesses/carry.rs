@@ -1,136 +1,181 @@
-//! Decides what an entry by hand keeps of an earlier access: its end, the role that returns then, and its approvals.
-
-use std::collections::BTreeMap;
+//! Decides what an entry by hand keeps of an earlier access: its expiry, the role that returns then, and its approvals.
 
 use model::ids::OperationId;
 use model::layout::attributes::attributes;
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange, is_same_attribute};
-use model::rules::Persons;
 use model::state::{AccessStatus, HandChange};
 use places::Places;
 use serde_json::Value;
-use shared::StoreError;
 use shared::read::access::accesses::AccessState;
-use shared::read::access::recorded::{self, Key, Recorded};
-use shared::read::persons::{AskedNames, with_lockouts};
-use shared::store::Store;
+use shared::read::access::recorded::Recorded;
 use shared::transactions::access::adopt::Present;
 use shared::transactions::access::by_hand::HandEdit;
 
 use super::compare::{Difference, Finding, of_entry};
-use super::origins::{Origins, can_continue};
+use super::past::Past;
 use crate::survey::BranchAccess;
 
-/// What the database knows about the persons of some entries.
-pub(super) struct Past<'p> {
-    places: &'p Places,
-    origins: &'p Origins,
-    persons: Persons,
-    /// The accesses with an end that these persons have under linked names.
-    linked: Vec<Recorded>,
-    /// The temporary roles that Muster has taken away last.
-    ended_roles: BTreeMap<Key, Value>,
+/// An entry of the branch, with all that decides about it.
+pub(super) struct Found<'f> {
+    pub places: &'f Places,
+    pub past: &'f Past,
+    pub finding: &'f Finding,
+    /// Describes the entry.
+    pub change: &'f GrantChange,
 }
 
-impl<'p> Past<'p> {
-    pub async fn read(store: &Store, places: &'p Places, origins: &'p Origins, findings: &[&Finding]) -> Result<Self, StoreError> {
-        let names = AskedNames::of(findings.iter().map(|one| one.key.0.as_str()));
-        let persons = with_lockouts(store, &names).await?;
-        let mut wanted = Vec::new();
-        let mut ended_roles = BTreeMap::new();
-        for Finding { key, recorded, .. } in findings {
-            wanted.extend(persons.other_names(&key.0).into_iter().map(|name| (name, key.1.clone())));
-            if let Some(own) = recorded
-                && own.row.is_restored
-                && let Some(role) = recorded::attributes_before(store, &own.row).await?.and_then(|mut before| before.remove("role"))
-            {
-                ended_roles.insert(key.clone(), role);
-            }
-        }
-        let mut linked = recorded::of_names(store, &wanted).await?;
-        linked.retain(|old| old.row.expires_at.is_some() && (!old.row.status.is_reappliable() || old.row.removed.is_some()));
-        Ok(Self { places, origins, persons, linked, ended_roles })
-    }
+/// How an entry relates to the stored access of its person.
+enum Entry<'f> {
+    /// It continues no access.
+    New,
+    /// The access is in force.
+    Edited(&'f Recorded),
+    /// A commit had removed it, and nobody has confirmed that.
+    Restored(&'f Recorded),
+    /// A commit had removed it, and an operator has confirmed that. So its approvals are gone.
+    AddedAgain(&'f Recorded),
+}
 
-    /// The access that stands for an entry. `change` describes the entry. The error says why it cannot be recorded.
-    pub fn present(&self, finding: &Finding, change: GrantChange) -> Result<Present, String> {
-        let own = finding.recorded.as_ref();
-        let in_force = own.filter(|own| own.row.in_force);
-        let moved = if in_force.is_none() || self.origins.completes(finding) { self.origin(finding, &change) } else { None };
-        let (subject, target) = finding.key.clone();
-        let from = own.map(|own| AccessState { status: own.row.status, version: own.row.version });
+impl<'f> Found<'f> {
+    /// The access that stands for the entry. The error says why it cannot be recorded.
+    pub fn present(&self) -> Result<Present, String> {
+        let (subject, target) = self.finding.key.clone();
+        let from = self.stored().map(|own| AccessState { status: own.row.status, version: own.row.version });
+        let change = self.change.clone();
         let mut new = Present { subject, target, operation: OperationId::new(), change, expires_at: None, from, by_hand: None };
-        let mut edit = HandEdit { kind: HandChange::Added, by: finding.by.clone(), carried_from: None, unreviewed_since: None };
-        let mut has_returned = moved.or(own).is_some_and(|old| old.is_revoked() || old.row.written == Some(HandChange::Returned));
-        let earlier = moved.into_iter().chain(own).find(|old| can_continue(old));
-        match earlier {
-            Some(old) if old.row.in_force || old.row.removed.is_some() || moved.is_some() => {
-                has_returned |= self.brings_back_role(old, &new);
-                edit.kind = if self.is_unchanged(old, &new.change) { HandChange::Moved } else { HandChange::Changed };
-                if in_force.is_none() || moved.is_some() {
-                    edit.carried_from.clone_from(&old.row.granted_by);
-                    edit.unreviewed_since = old.row.unreviewed_since;
-                } else if old.row.written == Some(HandChange::Added) {
-                    edit.kind = HandChange::Added;
-                } else if new.change.listed.is_some() {
-                    edit.kind = HandChange::Changed;
-                }
+        let mut edit = HandEdit { kind: HandChange::Added, by: self.finding.by.clone(), carried_from: None, unreviewed_since: None };
+
+        match self.classify() {
+            Entry::New => self.begin(&mut new, &mut edit)?,
+            Entry::Edited(old) => {
+                edit.kind = self.kind_of_edit(old);
                 continue_access(old, &mut new);
             }
-            // An operator has confirmed its removal, so its approvals are gone.
-            Some(old) if old.row.expires_at.is_some_and(|end| end <= old.row.now) => has_returned = true,
-            Some(old) => continue_access(old, &mut new),
-            None => {}
-        }
-        if in_force.is_none() && edit.carried_from.is_none() && new.expires_at.is_none() {
-            if let Some(old) = self.under_linked_name(&finding.key) {
-                keep_end(old, &old.granted, old.row.expires_at, &mut new);
+            Entry::Restored(old) => {
+                edit.kind = if self.is_as_granted(old) { HandChange::Moved } else { HandChange::Changed };
+                keep_approvals(old, &mut edit);
+                continue_access(old, &mut new);
             }
-            new.expires_at = end_in_file(&new.change)?.or(new.expires_at);
+            Entry::AddedAgain(old) => {
+                continue_access(old, &mut new);
+                if new.expires_at.is_none() {
+                    self.begin(&mut new, &mut edit)?;
+                }
+            }
         }
-        let was_active = earlier.is_some_and(|old| old.row.status == AccessStatus::Active);
-        if has_returned || !was_active && self.persons.is_locked_out(&new.subject) {
+        if self.has_returned() {
             edit.kind = HandChange::Returned;
         }
+
         let is_plain_adoption = edit.kind == HandChange::Added && edit.by.is_none();
         new.by_hand = (!is_plain_adoption).then_some(edit);
         Ok(new)
     }
 
-    /// The file may have moved between the merge of a grant and its settlement. The entry then shows that grant.
-    /// But the batch may not have merged. So the grant does not count if the entry also fits an access that has been in force.
-    fn origin(&self, finding: &Finding, found: &GrantChange) -> Option<&Recorded> {
-        let origin = self.origins.of(&finding.key)?;
-        // A file that has moved away and back may have had no access at the other path. Its end is then still at this path.
-        let left_behind = finding.recorded.as_ref().filter(|own| own.row.removed.is_some() && own.row.expires_at.is_some());
-        let before = if origin.stored.row.in_force { Some(&origin.stored) } else { left_behind };
-        let is_as_stored = before.is_some_and(|old| self.is_unchanged(old, found));
-        Some(origin.in_batch.as_ref().filter(|merged| !is_as_stored && self.is_unchanged(merged, found)).unwrap_or(&origin.stored))
+    fn stored(&self) -> Option<&'f Recorded> {
+        self.finding.recorded.as_ref()
     }
 
-    fn under_linked_name(&self, (subject, target): &Key) -> Option<&Recorded> {
-        let is_same =
-            |old: &&Recorded| old.row.target_key == *target && self.persons.are_one(old.row.subject_id.as_str(), subject.as_str());
-        self.linked.iter().filter(is_same).min_by_key(|old| old.row.expires_at)
+    fn classify(&self) -> Entry<'f> {
+        let Some(old) = self.stored() else { return Entry::New };
+        let is_confirmed = old.row.removed.is_none();
+
+        if old.row.in_force {
+            Entry::Edited(old)
+        } else if !old.is_absent() {
+            Entry::New
+        } else if is_overdue(old) && (is_confirmed || self.has_new_role(old)) {
+            // An expiry takes only what its grant gave.
+            Entry::New
+        } else if is_confirmed {
+            Entry::AddedAgain(old)
+        } else {
+            Entry::Restored(old)
+        }
+    }
+
+    /// Whether the entry gives back what Muster has taken away, so that an operator must look at it.
+    fn has_returned(&self) -> bool {
+        let is_active = self.stored().is_some_and(|old| old.row.in_force && old.row.status == AccessStatus::Active);
+        if !is_active && self.past.persons.is_locked_out(&self.finding.key.0) {
+            return true;
+        }
+
+        let Some(old) = self.stored() else { return false };
+        let was_revoked = old.is_revoked() && !old.has_expired();
+        if was_revoked || old.row.written == Some(HandChange::Returned) {
+            return true;
+        }
+
+        // After an expiry, a person may join for good.
+        self.finding.may_be_revert && self.undoes_expiry(old)
+    }
+
+    fn undoes_expiry(&self, old: &Recorded) -> bool {
+        match self.classify() {
+            Entry::New if old.is_absent() => !self.has_new_role(old),
+            Entry::New => old.has_expired(),
+            Entry::Edited(_) | Entry::Restored(_) => self.has_expired_role(old),
+            Entry::AddedAgain(_) => false,
+        }
+    }
+
+    /// A new access has the expiry of a linked name, or that of its own file.
+    fn begin(&self, new: &mut Present, edit: &mut HandEdit) -> Result<(), String> {
+        if let Some(old) = self.past.under_linked_name(&self.finding.key) {
+            keep_approvals(old, edit);
+            keep_end(old, &old.granted, old.row.expires_at, new);
+        }
+        new.expires_at = end_in_file(&new.change)?.or(new.expires_at);
+        Ok(())
+    }
+
+    fn kind_of_edit(&self, old: &Recorded) -> HandChange {
+        if old.row.written == Some(HandChange::Added) {
+            HandChange::Added
+        } else if self.change.listed.is_none() && self.is_as_granted(old) {
+            HandChange::Moved
+        } else {
+            HandChange::Changed
+        }
     }
 
     /// Whether the entry is the granted one, apart from the path of its file.
-    fn is_unchanged(&self, old: &Recorded, found: &GrantChange) -> bool {
+    fn is_as_granted(&self, old: &Recorded) -> bool {
         let mut moved = old.clone();
-        moved.granted.move_file(&old.granted, found);
-        match (&moved.granted.writes.files[..], &found.writes.files[..]) {
+        moved.granted.move_file(&old.granted, self.change);
+
+        match (&moved.granted.writes.files[..], &self.change.writes.files[..]) {
             ([granted], [file]) => granted.content == file.content,
-            _ => of_entry(self.places, &moved, &BranchAccess::Entries(Box::new(found.clone()))) == Difference::Same,
+            _ => of_entry(self.places, &moved, &BranchAccess::Entries(Box::new(self.change.clone()))) == Difference::Same,
+        }
+    }
+
+    /// A grant that names no role has given the default one.
+    fn has_new_role(&self, old: &Recorded) -> bool {
+        match role(old, &old.granted) {
+            Some(_) => has_other_role(old, &old.granted, self.change),
+            None => old.granted.listed.is_some() && role(old, self.change).is_some() && !self.is_as_granted(old),
         }
     }
 
     /// Whether the entry has a temporary role again whose time is over.
-    fn brings_back_role(&self, old: &Recorded, new: &Present) -> bool {
+    fn has_expired_role(&self, old: &Recorded) -> bool {
         let over = cut_short(old).filter(|state| state.expires_at.is_some_and(|end| end <= old.row.now));
-        let ended = over.and_then(|state| role(old, &state.granted)).or_else(|| self.ended_roles.get(&old.key()).cloned());
-        ended.is_some() && ended == role(old, &new.change) && has_other_role(old, &old.granted, &new.change)
+        let expired = over.and_then(|state| role(old, &state.granted)).or_else(|| self.past.expired_roles.get(&old.key()).cloned());
+        expired.is_some() && expired == role(old, self.change) && has_other_role(old, &old.granted, self.change)
     }
+}
+
+fn is_overdue(old: &Recorded) -> bool {
+    old.row.expires_at.is_some_and(|end| end <= old.row.now)
+}
+
+/// The removal of the earlier entry then needs no confirmation.
+fn keep_approvals(old: &Recorded, edit: &mut HandEdit) {
+    edit.carried_from.clone_from(&old.row.granted_by);
+    edit.unreviewed_since = old.row.unreviewed_since;
 }
 
 fn role(of: &Recorded, granted: &GrantChange) -> Option<Value> {

@@ -46,6 +46,8 @@ pub struct Finding {
     pub lacks_list: bool,
     /// Only the reader of the branch knows it.
     pub by: Option<Committed>,
+    /// `false`: the reader of the branch has seen the commits that can have made the difference, and none is a revert.
+    pub may_be_revert: bool,
 }
 
 impl Finding {
@@ -96,7 +98,7 @@ pub async fn compare(store: &Store, places: &Places, part: &Part, expected: Vec<
         let lacks_list = places.needs_texts()
             && !lists.contains(&key.1.folded())
             && !part.unreadable_paths.iter().any(|path| may_have(places, path, &key));
-        Finding { key, recorded, entry: entry.cloned(), difference, lacks_list, by: None }
+        Finding { key, recorded, entry: entry.cloned(), difference, lacks_list, by: None, may_be_revert: true }
     };
     let mut findings: Vec<Finding> = all.into_iter().map(finding).collect();
     findings.sort_by(|one, other| one.key.1.cmp(&other.key.1));

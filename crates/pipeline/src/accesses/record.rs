@@ -14,10 +14,10 @@ use shared::transactions::access::end_absent::{ACCESSES_MAX, Absent, EndAbsent, 
 use shared::transactions::command::{Command, CommandOutcome};
 use shared::transactions::operate::set_target::SetTarget;
 
-use super::carry::Past;
+use super::carry::Found;
 use super::compare::Finding;
 use super::linked;
-use super::origins::Origins;
+use super::past::Past;
 use crate::forge::At;
 use crate::relay::EffectError;
 use crate::survey::{BranchAccess, changes};
@@ -37,11 +37,15 @@ pub struct Recorder<'r> {
 
 impl Recorder<'_> {
     /// For each finding that [is new](Finding::is_new): its access, or why it cannot be recorded.
-    pub async fn presents(&self, at: At<'_>, new: &[&Finding], origins: &Origins) -> Result<Vec<Result<Present, String>>, EffectError> {
+    pub async fn presents(&self, at: At<'_>, new: &[&Finding]) -> Result<Vec<Result<Present, String>>, EffectError> {
         let entries: Vec<&BranchAccess> = new.iter().filter_map(|one| one.entry.as_ref()).collect();
         let changes = changes(at, &entries).await?;
-        let past = Past::read(self.store, self.places, origins, new).await?;
-        Ok(new.iter().zip(changes).map(|(finding, change)| past.present(finding, change?)).collect())
+        let past = Past::read(self.store, new).await?;
+        Ok(new
+            .iter()
+            .zip(changes)
+            .map(|(finding, change)| Found { places: self.places, past: &past, finding, change: &change? }.present())
+            .collect())
     }
 
     /// Stores all of at most [`AT_ONCE`] accesses, or none. `false`: something has changed since it was read.

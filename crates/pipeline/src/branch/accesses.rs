@@ -46,7 +46,7 @@ pub(super) async fn record_all(relay: &Relay, moved: &Moved<'_>, partitions: &[P
             }
         };
         all.extend(targets::all_of(&relay.store, &partition.key).await?);
-        postponed::compare_later(&relay.store, partition, all.into_iter().map(|target| (target, None)).collect(), 0).await?;
+        postponed::compare_later(&relay.store, partition, all, 0).await?;
     }
     result
 }
@@ -54,26 +54,24 @@ pub(super) async fn record_all(relay: &Relay, moved: &Moved<'_>, partitions: &[P
 /// Makes the comparisons that were due at `read_at`, before the forge was asked for the head.
 pub(super) async fn record_due(relay: &Relay, moved: &Moved<'_>, read_at: Moment) -> Result<(), EffectError> {
     let store = &relay.store;
-    let mut due = comparisons::due(store, &moved.project.path, &moved.project.target_branch, Some(read_at)).await?;
+    let due = comparisons::due(store, &moved.project.path, &moved.project.target_branch, Some(read_at)).await?;
     if due.is_empty() {
         return Ok(());
     }
-    // For each target, a known commit comes last, and wins.
-    due.sort_by_key(|one| one.commit_sha.is_some());
+
+    let subjects = comparisons::subjects(store, &due).await?;
     for partition in partitions_of(store, moved.project).await? {
         let mut touched = Touched::default();
-        for one in due.iter().filter(|one| one.partition_key == partition.key) {
-            let commit = one.commit_sha.clone().unwrap_or_else(|| moved.head.to_owned());
-            touched.add((one.target_key.clone(), None), Committed { commit, author: one.author.clone() });
-        }
-        match Pass::run(relay, moved, &partition, &touched).await {
-            // Each later read would fail in the same way.
-            Err(EffectError::Forge(error)) if !error.is_transient() => {
-                tracing::warn!(event = "entries_not_recorded", partition = %partition.key, %error);
+        for comparison in due.iter().filter(|comparison| comparison.partition_key == partition.key) {
+            let target = &comparison.target_key;
+            touched.add((target.clone(), None), Committed { commit: moved.head.to_owned(), author: None });
+            if let (Some(person), Some(commit)) = (subjects.get(&comparison.operation_id), &comparison.commit_sha) {
+                touched.note_commit(target, person, Committed { commit: commit.clone(), author: comparison.author.clone() });
             }
-            result => result?,
         }
+        Pass::run(relay, moved, &partition, &touched).await?;
     }
+
     store.run(&NoteComparison::Made { comparisons: due, read_at: Some(read_at) }).await?;
     Ok(())
 }

@@ -164,6 +164,29 @@ async fn three_database_users_admit_claim_and_merge_a_request() {
 }
 
 #[tokio::test]
+async fn each_reader_of_the_branch_can_rename_a_target() {
+    let all = Divided::new().await;
+    let path = |name: &str| format!("access/{name}/ann.json");
+    all.admitted(grant("ann", "db")).await;
+    all.settled(all.claimed().await, Progress::Succeeded).await;
+    let text = all.journey.file_on_main(&path("db")).expect("her file");
+
+    let mut name = "db";
+    for user in ["claim_round", "settle", "sweep", "ops"] {
+        let (from, to) = (path(name), path(user));
+        all.journey
+            .forge
+            .push_as("dora", "main", &[(from.as_str(), None), (to.as_str(), Some(text.as_str()))], "Rename")
+            .await
+            .expect("a push");
+        pipeline::branch::follow_all(&all.runner(user).await).await;
+        assert_eq!(all.journey.world.count(&format!("binding WHERE target_key = '{user}' AND status = 2")).await, 1);
+        name = user;
+    }
+    assert_eq!(all.journey.world.count("operation").await, 1);
+}
+
+#[tokio::test]
 async fn settle_records_required_accesses_and_ops_offboards_with_their_rights() {
     let all = Divided::new().await;
     let files = [("access/org.yaml", Some("[]\n")), ("access/teams/db.yaml", Some("[]\n"))];
@@ -251,7 +274,7 @@ async fn no_function_can_change_the_schema_or_the_history() {
     }
 }
 
-/// Records never change, except the names of persons, which `forget` replaces.
+/// Records never change, except the names of persons, which `forget` replaces, and the name of a renamed target.
 #[tokio::test]
 async fn only_ops_can_change_names_in_audit_records() {
     const NAMES: [&str; 7] = [
@@ -279,7 +302,10 @@ async fn only_ops_can_change_names_in_audit_records() {
                 Err(error) => assert!(error.missing_right().is_some(), "{user}: {error:?}"),
             }
         }
-        let wanted: &[&str] = if user == "ops" { &NAMES } else { &[] };
+        let mut wanted: Vec<&str> = if user == "ops" { NAMES.into() } else { Vec::new() };
+        if user != "admit" {
+            wanted.push("binding_history.target_key");
+        }
         assert_eq!(allowed, wanted, "{user}");
     }
 }

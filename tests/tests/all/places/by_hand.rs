@@ -17,42 +17,47 @@ use shared::transactions::sweep::purge::Purge;
 use super::*;
 use crate::http::{Api, OLGA};
 
-const BILLING: &str = "teams/billing.yaml";
+pub(super) const BILLING: &str = "teams/billing.yaml";
 
-fn team(members: &str) -> String {
+pub(super) fn team(members: &str) -> String {
     format!("members: {{{members}}}\n")
 }
 
-async fn adopted(members: &str) -> Journey {
+pub(super) async fn adopted(members: &str) -> Journey {
     let places = json!([{ "path": "teams/{target_key}.yaml", "at": ["members", "{subject_id}"], "value": "{role}" }]);
     let journey = with_places(places, &[(CORE, &team(members))]).await;
     adopt(&journey).await;
     journey
 }
 
-fn admin_for_a_time(person: &str) -> Request {
+pub(super) fn admin_for_a_time(person: &str) -> Request {
     let body = json!({ "attributes": { "role": "admin" }, "expires_at": "2098-01-01T00:00:00Z", "temporary": true, "approval_ref": "T-1" });
     grant_with(person, "core", body)
 }
 
 /// Ann is a reader, and an admin until 2098.
-async fn promoted() -> Journey {
+pub(super) async fn promoted() -> Journey {
     let journey = adopted("ann: reader").await;
     assert_eq!(ended(&journey, admin_for_a_time("ann")).await, "MERGED");
     journey
 }
 
-async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
+pub(super) async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
     journey.forge.push_as("dora", "main", files, "By hand").await.expect("a push");
     follow_all(&journey.relay).await;
 }
 
-async fn edit(journey: &Journey, members: &str) {
+pub(super) async fn revert(journey: &Journey, files: &[(&str, Option<&str>)]) {
+    journey.forge.push_as("dora", "main", files, "Revert \"Muster: 1 request for default\"").await.expect("a push");
+    follow_all(&journey.relay).await;
+}
+
+pub(super) async fn edit(journey: &Journey, members: &str) {
     commit(journey, &[(CORE, Some(&team(members)))]).await;
 }
 
 /// Each access with its role, the year of its end, its approval, and the author of its edit. A question mark: the edit is not confirmed.
-async fn listed(journey: &Journey) -> Vec<String> {
+pub(super) async fn listed(journey: &Journey) -> Vec<String> {
     let page = accesses(&journey.relay.store, &AccessFilter::default(), &Page { after: None, limit: 100 }).await.expect("a page");
     let line = |access: Access| {
         let role = access.attributes.and_then(|all| Some(all.get("role")?.as_str()?.to_owned()));
@@ -65,13 +70,13 @@ async fn listed(journey: &Journey) -> Vec<String> {
 }
 
 /// The problem that this check of `doctor` finds.
-async fn problem(journey: &Journey, check: &str) -> String {
+pub(super) async fn problem(journey: &Journey, check: &str) -> String {
     let answer = order(journey, "doctor", json!({})).await;
     let checks = answer["doctor"]["checks"].as_array().expect("checks");
     checks.iter().filter(|one| one["name"] == check).filter_map(|one| one["problem"].as_str()).collect()
 }
 
-async fn adopt_all(journey: &Journey) -> Value {
+pub(super) async fn adopt_all(journey: &Journey) -> Value {
     order(journey, "adopt", json!({ "partition": "default", "end_at_most": 9 })).await
 }
 
@@ -104,7 +109,7 @@ async fn a_returned_entry_is_adopted_only_if_the_order_names_its_person() {
     order(&journey, "offboard", json!({ "subject_id": "cy" })).await;
     finish(&journey).await;
     expire(&journey, "ann").await;
-    commit(&journey, &[(CORE, Some(&team("ann: admin, ben: reader"))), (BILLING, Some(&team("cy: reader")))]).await;
+    revert(&journey, &[(CORE, Some(&team("ann: admin, ben: reader"))), (BILLING, Some(&team("cy: reader")))]).await;
     let returned = problem(&journey, "returned_entries").await;
     assert!(["ann on core", "ben on core", "cy on billing"].iter().all(|one| returned.contains(one)), "{returned}");
 
@@ -116,52 +121,72 @@ async fn a_returned_entry_is_adopted_only_if_the_order_names_its_person() {
 }
 
 #[tokio::test]
-async fn a_renamed_file_keeps_the_end_the_approval_and_the_role_that_returns() {
-    let journey = promoted().await;
-    let text = file(&journey, CORE);
-    commit(&journey, &[(CORE, None), ("teams/pay.yaml", Some(&text))]).await;
-    assert_eq!(listed(&journey).await, ["ann pay admin 2098 T-1 by dora?"]);
-    commit(&journey, &[(BILLING, Some(&text))]).await;
-    commit(&journey, &[("teams/pay.yaml", None)]).await;
-    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1 by dora?"], "a copy and a deletion are a move, too");
-    let done = adopt(&journey).await;
-    assert_eq!((&done["absent"]["count"], &done["lost_ends"]), (&json!(0), &Value::Null), "{done}");
+async fn a_person_joins_after_an_expiry_without_an_alarm_but_not_after_a_revoke() {
+    let journey = adopted("ann: reader, cy: reader").await;
+    for request in [admin_for_a_time("ann"), admin_for_a_time("ben"), revoke("cy", "core")] {
+        journey.world.admitted(request).await;
+    }
+    finish(&journey).await;
     expire(&journey, "ann").await;
-    assert_eq!(listed(&journey).await, ["ann billing reader"]);
-    assert_agree(&journey).await;
+    expire(&journey, "ben").await;
+
+    edit(&journey, "ann: admin, ben: admin, cy: reader").await;
+    let returned = problem(&journey, "returned_entries").await;
+    assert!(returned.contains("cy on core") && !returned.contains("ann") && !returned.contains("ben"), "{returned}");
+    assert_eq!(listed(&journey).await, ["ann core admin by dora?", "ben core admin by dora?", "cy core reader by dora?"]);
 }
 
 #[tokio::test]
-async fn a_file_that_moves_back_keeps_its_end_beside_a_grant_for_the_other_path() {
-    for is_in_batch in [false, true] {
-        let journey = promoted().await;
-        let text = file(&journey, CORE);
-        journey.world.admitted(with_role("ann", "billing", "admin")).await;
-        commit(&journey, &[(CORE, None), (BILLING, Some(&text))]).await;
-        assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
-        if is_in_batch {
-            journey.world.claimed("unmerged").await;
-        }
-        commit(&journey, &[(BILLING, None), (CORE, Some(&text))]).await;
-        assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1 by dora?"], "in a batch: {is_in_batch}");
+async fn a_past_expiry_removes_a_later_entry_only_if_it_has_the_same_role() {
+    let journey = adopted("ben: reader").await;
+    for person in ["ann", "cy"] {
+        ended(&journey, admin_for_a_time(person)).await;
     }
-}
+    edit(&journey, "ben: reader").await;
+    journey.world.sql("UPDATE binding SET expires_at = created_at WHERE expires_at IS NOT NULL", ()).await;
 
-#[tokio::test]
-async fn a_waiting_return_and_a_waiting_offboard_follow_a_renamed_file() {
-    let journey = adopted("ann: reader, ben: reader").await;
-    ended(&journey, admin_for_a_time("ann")).await;
-    journey.world.sql("UPDATE binding SET expires_at = created_at, confirmed_at = '2020-01-01' WHERE subject_id = 'ann'", ()).await;
+    edit(&journey, "ben: reader, ann: writer, cy: admin").await;
     journey.sweep().await;
-    order(&journey, "offboard", json!({ "subject_id": "ben" })).await;
-    commit(&journey, &[(CORE, None), (BILLING, Some(&file(&journey, CORE)))]).await;
-    for _ in 0..2 {
-        finish(&journey).await;
-        journey.sweep().await;
+    finish(&journey).await;
+    assert_eq!(listed(&journey).await, ["ann core writer by dora?", "ben core reader"]);
+}
+
+#[tokio::test]
+async fn doctor_names_the_expiry_of_a_role_that_has_moved_to_another_entry_of_the_person() {
+    let journey = promoted().await;
+    commit(&journey, &[(BILLING, Some(&team("ann: reader")))]).await;
+    adopt_all(&journey).await;
+
+    commit(&journey, &[(CORE, Some(&team(""))), (BILLING, Some(&team("ann: admin")))]).await;
+    assert!(problem(&journey, "ends_without_entry").await.contains("ann on core until 2098-01-01"));
+}
+
+#[tokio::test]
+async fn the_log_has_edits_by_hand_among_the_grants_and_revokes() {
+    let journey = adopted("ann: reader, carl: reader").await;
+    edit(&journey, "ann: reader, eve: reader").await;
+
+    for (action, person, what) in [("revoke", "carl", "removed by hand in commit "), ("grant", "eve", "added by hand in commit ")] {
+        let page = order(&journey, "log", json!({ "of_action": "admit", "of_request": action })).await;
+        let [record] = &page["records"].as_array().expect("records")[..] else { panic!("{page}") };
+        let reason = record["reason"].as_str().expect("a reason");
+        assert!(record["subject_id"] == person && reason.starts_with(what) && reason.ends_with(" by dora"), "{record}");
     }
-    assert_eq!((listed(&journey).await, file(&journey, BILLING)), (vec!["ann billing reader".to_owned()], team("ann: reader")));
-    assert_eq!(journey.world.count("binding WHERE target_key = 'billing' AND unreviewed_since = '2020-01-01'").await, 1);
-    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn a_postponed_edit_gives_its_author_to_no_other_entry() {
+    let journey = adopted("ann: admin").await;
+    journey.world.admitted(with_role("ann", "core", "reader")).await;
+    edit(&journey, "ann: guest").await;
+    // An entry that Muster has never recorded is a difference at each comparison.
+    push(&journey, &[(CORE, &team("ann: guest, ben: reader"))]).await;
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a commit");
+    journey.world.sql("UPDATE branch_position SET head_sha = ?", (head.trim(),)).await;
+
+    finish(&journey).await;
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core guest by dora?", "ben core reader by ?"]);
 }
 
 #[tokio::test]
@@ -173,23 +198,6 @@ async fn an_offboard_just_after_a_rename_leaves_no_lost_end() {
     finish(&journey).await;
     assert_eq!(listed(&journey).await, [""; 0]);
     assert_agree(&journey).await;
-}
-
-#[tokio::test]
-async fn a_rename_keeps_its_end_if_the_settings_change_during_the_read() {
-    let journey = promoted().await;
-    let text = file(&journey, CORE);
-    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
-    let pause = Pause::new("note_comparison", At::Named("note_comparison.set_other_head"));
-    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
-    let meanwhile = async {
-        pause.reached().await;
-        journey.world.sql("UPDATE merge_partition SET waiting_max = waiting_max - 1, version = version + 1", ()).await;
-        pause.release();
-    };
-    tokio::join!(follow_all(&slow), meanwhile);
-    follow_all(&journey.relay).await;
-    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1 by dora?"]);
 }
 
 #[tokio::test]
@@ -220,31 +228,13 @@ async fn the_earlier_role_returns_when_its_file_is_repaired() {
 }
 
 #[tokio::test]
-async fn the_revoke_that_follows_a_moved_entry_leaves_a_newer_grant() {
-    let journey = adopted("ann: reader, ben: reader").await;
-    order(&journey, "offboard", json!({ "subject_id": "ben" })).await;
-    let text = file(&journey, CORE);
-    journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
-    let pause = Pause::new("admit", At::Statement(1));
-    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
-    let meanwhile = async {
-        pause.reached().await;
-        order(&journey, "unlock", json!({ "subject_id": "ben" })).await;
-        journey.world.admitted(with_role("ben", "billing", "admin")).await;
-        pause.release();
-    };
-    tokio::join!(follow_all(&slow), meanwhile);
-    finish(&journey).await;
-    assert_eq!(file(&journey, BILLING), team("ann: reader, ben: admin"));
-}
-
-#[tokio::test]
 async fn a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away() {
     for moves_first in [false, true] {
         let journey = adopted("ben: reader").await;
         journey.world.admitted(with_role("ann", "core", "admin")).await;
         edit(&journey, "ann: reader, ben: reader").await;
-        let text = file(&journey, CORE);
+        // With these members, the move is doubtful.
+        let text = team("ann: reader, cy: reader, eve: reader");
         let rename = [(CORE, None), (BILLING, Some(text.as_str()))];
         if moves_first {
             commit(&journey, &rename).await;
@@ -256,7 +246,7 @@ async fn a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved
         finish(&journey).await;
         assert_eq!(journey.world.count("operation WHERE code = 'entry_file_missing'").await, 1, "the move is first: {moves_first}");
         follow_all(&journey.relay).await;
-        assert_eq!(listed(&journey).await, ["ann billing reader by dora?", "ben billing reader by dora?"]);
+        assert_eq!(listed(&journey).await, ["ann billing reader by dora?", "cy billing reader by dora?", "eve billing reader by dora?"]);
         journey.world.assert_invariants().await;
     }
 }
@@ -268,8 +258,7 @@ async fn an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry() {
         let world = &journey.world;
         world.admitted(with_role("ann", "core", "admin")).await;
         edit(&journey, "ann: reader, ben: reader").await;
-        let text = file(&journey, CORE);
-        commit(&journey, &[(CORE, None), (BILLING, Some(text.as_str()))]).await;
+        commit(&journey, &[(CORE, None), (BILLING, Some(&team("ann: reader, cy: reader, eve: reader")))]).await;
         let operation = world.admitted(revoke("ann", "core")).await;
         if is_expiry {
             world.sql("UPDATE operation SET requested_by = 'muster:expiry' WHERE operation_id = ?", (&operation,)).await;
@@ -289,7 +278,7 @@ async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
     journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
     for dry_run in [true, false] {
         let done = order(&journey, "adopt", json!({ "partition": "default", "dry_run": dry_run })).await;
-        assert_eq!(json!([done["after"]["adopted"], done["absent"]["count"], done["lost_ends"]]), json!([1, 0, null]), "{done}");
+        assert_eq!(json!([done["after"]["adopted"], done["absent"]["count"], done["lost_ends"]]), json!([0, 0, null]), "{done}");
     }
 }
 
@@ -347,7 +336,18 @@ async fn an_edit_shows_while_a_request_for_its_entry_is_underway() {
     assert_eq!(adopt_all(&journey).await["refused"].as_array().map(Vec::len), Some(4));
 
     edit(&journey, "ann: reader, ben: reader, eve: admin").await;
-    assert_eq!(listed(&journey).await, ["ann core reader", "ben core reader", "eve core reader"], "her batch may have written that");
+    assert_eq!(listed(&journey).await, ["ann core reader", "ben core reader", "eve core admin by dora?"], "her batch has not merged");
+}
+
+#[tokio::test]
+async fn what_a_merged_batch_has_written_is_no_edit_before_its_settlement() {
+    let journey = adopted("eve: reader").await;
+    journey.world.admitted(with_role("eve", "core", "admin")).await;
+    journey.armed(journey.claimed().await).await;
+    until("the merge", async || file(&journey, CORE).contains("admin").then_some(())).await;
+
+    edit(&journey, "eve: admin, ben: reader").await;
+    assert_eq!(listed(&journey).await, ["ben core reader by dora?", "eve core reader"]);
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ mod expiring;
 mod leavers;
 mod offboarding;
 mod reading;
+mod renamed_files;
 mod renaming;
 mod searching;
 

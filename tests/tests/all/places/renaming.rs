@@ -77,9 +77,26 @@ async fn a_temporary_role_of_a_renamed_entry_ends_and_the_earlier_role_returns()
     assert_eq!(ended(&journey, raised).await, "MERGED");
     push(&journey, &[(CORE, "reader: [ann]\nadmin: [ben, kim-new]\n")]).await;
     link(&journey).await;
-    adopt_and_end(&journey).await;
+    adopt(&journey).await;
     expire(&journey, "kim-new").await;
     assert_eq!(file(&journey, CORE), "reader: [ann, kim-new]\nadmin: [ben]\n");
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn a_login_that_is_renamed_to_a_linked_one_raises_no_alarm() {
+    let journey = with_places(teams(), &[(CORE, "reader: [ann]\n")]).await;
+    adopt(&journey).await;
+    ended(&journey, grant_with("kim-old", "core", json!({ "attributes": { "role": "reader" }, "expires_at": END }))).await;
+    link(&journey).await;
+    by_hand::commit(&journey, &[(CORE, Some("reader: [ann, kim-new, ben]\n"))]).await;
+
+    assert_eq!(journey.world.count("binding WHERE subject_id = 'kim-new' AND expires_at = '2097-01-01'").await, 1);
+    for check in ["ends_without_entry", "ends_without_file"] {
+        assert_eq!(by_hand::problem(&journey, check).await, "");
+    }
+    let done = adopt(&journey).await;
+    assert_eq!((&done["absent"]["count"], &done["lost_ends"]), (&json!(0), &Value::Null), "{done}");
     assert_agree(&journey).await;
 }
 

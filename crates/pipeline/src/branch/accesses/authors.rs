@@ -1,58 +1,81 @@
 //! Finds the commit that has made each edit. The last commit of a file may be another person's.
+//!
+//! An edit gets an author only here, after a comparison with the parent of that commit. So an author may be missing, but is never wrong.
 
 use std::collections::BTreeMap;
 
+use shared::read::moves::FileMove;
 use shared::transactions::access::by_hand::Committed;
 
 use super::touched::Touched;
 use crate::accesses::{Finding, folded};
 use crate::branch::Moved;
-use crate::contents::texts;
-use crate::forge::{At, ForgeResult};
+use crate::contents::{file_ids, texts};
+use crate::forge::{At, ForgeResult, PathQuery, SpareCalls};
 use crate::survey::{Known, Selection};
 
 /// Each commit costs about two calls. An edit in an older one gets no author.
 const COMMITS_MAX: usize = 10;
 
-pub(super) async fn find(
-    at: At<'_>,
-    moved: &Moved<'_>,
-    touched: &Touched,
-    whole: &Selection<'_>,
-    mut open: Vec<&mut Finding>,
-) -> ForgeResult<()> {
+/// A forge that fails only ends the search, because the entries matter more than their authors.
+pub(super) async fn find(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Selection<'_>, open: Vec<&mut Finding>) {
+    if let Err(error) = search(at, moved, touched, whole, open).await {
+        tracing::warn!(event = "authors_not_found", project = moved.project.path, %error);
+    }
+}
+
+async fn search(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Selection<'_>, mut open: Vec<&mut Finding>) -> ForgeResult<()> {
+    if !moved.is_complete {
+        return Ok(());
+    }
     let mut commits = moved.line();
     commits.retain(|commit| !moved.own.contains(&commit.id));
     let is_single = commits.len() == 1;
-    if !moved.is_complete || is_single && !touched.moves.is_empty() {
-        return Ok(());
-    }
+
+    let mut passed_moves: Vec<&FileMove> = Vec::new();
     for commit in commits.into_iter().take(COMMITS_MAX) {
-        if open.is_empty() {
+        if open.is_empty() || at.forge.spare_calls() != SpareCalls::Available {
             break;
         }
         let Some(parent) = commit.parents.first() else { break };
-        let selected = open.iter().map(|one| (one.key.1.clone(), Some(one.key.0.clone()))).collect();
-        let selection = Selection { selected: &selected, recorded: &[], ..*whole };
         let parent = At { commit: parent, ..at };
-        let known = if is_single { earlier_files(parent, touched).await? } else { Known::new() };
-        let before = selection.read(parent, &known).await?;
+        passed_moves.extend(touched.arrivals.iter().filter(|arrival| arrival.commit_sha == commit.id));
+
+        let mut known = if is_single { files_at(parent, touched.earlier_ids.clone()).await? } else { Known::new() };
+        known.extend(before_moves(parent, &passed_moves).await?);
+
+        let selected = open.iter().map(|finding| (finding.key.1.clone(), Some(finding.key.0.clone()))).collect();
+        let before = Selection { selected: &selected, recorded: &[], ..*whole }.read(parent, &known).await?;
+        if !before.unreadable_paths.is_empty() {
+            break;
+        }
+
         let before: BTreeMap<_, _> = before.accesses.iter().map(|(key, entry)| (folded(key), entry)).collect();
-        for finding in open.extract_if(.., |one| before.get(&folded(&one.key)).copied() != one.entry.as_ref()) {
+        for finding in open.extract_if(.., |finding| before.get(&folded(&finding.key)).copied() != finding.entry.as_ref()) {
             finding.by = Some(Committed { commit: commit.id.clone(), author: Some(commit.author.clone()) });
         }
-    }
-    for by in open.into_iter().filter_map(|one| one.by.as_mut()) {
-        by.author = None;
     }
     Ok(())
 }
 
-/// The changed files before the only commit. Their ids are known, which saves a call.
-async fn earlier_files(parent: At<'_>, touched: &Touched) -> ForgeResult<Known> {
-    let blobs: Vec<(String, String)> = touched.earlier_ids.iter().filter_map(|(path, id)| Some((path.clone(), id.clone()?))).collect();
+/// What moved files had at their old paths, by their new paths. So a rename is no edit of their entries.
+async fn before_moves(parent: At<'_>, moves: &[&FileMove]) -> ForgeResult<Known> {
+    if moves.is_empty() {
+        return Ok(Known::new());
+    }
+    let queries: Vec<PathQuery> = moves.iter().map(|file| PathQuery { path: file.from.clone(), hash: false }).collect();
+    let ids = file_ids(parent, &queries).await?.into_iter().map(|(path, id)| (path, Some(id)));
+
+    let mut old_files = files_at(parent, ids.collect()).await?;
+    Ok(moves.iter().filter_map(|file| Some((file.to.clone(), old_files.remove(&file.from)?))).collect())
+}
+
+/// The ids are known, which saves a call. `None`: the commit has no such file.
+async fn files_at(parent: At<'_>, ids: BTreeMap<String, Option<String>>) -> ForgeResult<Known> {
+    let blobs: Vec<(String, String)> = ids.iter().filter_map(|(path, id)| Some((path.clone(), id.clone()?))).collect();
     let texts = texts(parent, &blobs).await?;
-    let mut known: Known = touched.earlier_ids.keys().map(|path| (path.clone(), None)).collect();
+
+    let mut known: Known = ids.into_keys().map(|path| (path, None)).collect();
     known.extend(blobs.into_iter().zip(texts).map(|((path, id), text)| (path, Some((id, text)))));
     Ok(known)
 }

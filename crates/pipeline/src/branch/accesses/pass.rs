@@ -5,28 +5,24 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{OperationId, Principal, RequestKey, TargetKey};
-use model::request::Request;
+use model::ids::{Principal, TargetKey};
 use places::Places;
-use shared::read::access::recorded::{self, Key, Recorded};
+use shared::read::access::recorded::{self, Recorded};
 use shared::read::partitions::Partition;
-use shared::read::standing::locked_out;
 use shared::read::{spellings, targets};
-use shared::transactions::access::adopt::Present;
 use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::note_comparison::NoteComparison;
-use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::Command;
 use shared::{BoxFuture, StoreError};
 
 use super::pending::Pending;
 use super::touched::Touched;
 use super::{authors, postponed};
-use crate::accesses::{AT_ONCE, Difference, Finding, Origins, Recorder, compare, compare_own_changes};
+use crate::accesses::{AT_ONCE, Difference, Finding, Recorder, compare, compare_own_changes};
 use crate::branch::Moved;
 use crate::forge::{At, ForgeError};
 use crate::relay::{EffectError, Relay};
-use crate::survey::{Known, Selection};
+use crate::survey::Selection;
 
 const ATTEMPTS: usize = 4;
 /// Pause before the next comparison, if the database refuses each attempt. It does so during `forget`, for example.
@@ -42,7 +38,8 @@ pub(super) struct Pass<'p> {
 
 enum Attempt {
     Done,
-    NewerHead(String),
+    /// The newer head may have moved files, which must be carried first.
+    NewerHead,
     /// An access, a target or the noted head has changed.
     Preempted,
 }
@@ -63,25 +60,22 @@ impl<'p> Pass<'p> {
     }
 
     async fn repeat(&self) -> Result<(), EffectError> {
-        let mut head = self.moved.head.to_owned();
-        let mut preempted = 0;
         for _ in 0..ATTEMPTS {
-            match self.attempt(&head).await? {
+            match self.attempt().await? {
                 Attempt::Done => return Ok(()),
-                Attempt::NewerHead(newer) => head = newer,
-                Attempt::Preempted => preempted += 1,
+                Attempt::NewerHead => return Err(self.outrun()),
+                Attempt::Preempted => {}
             }
         }
-        // A later comparison would not know the moves, and a new read has the new settings. Only a `forget` can refuse that read, too.
-        if preempted < ATTEMPTS - 1 || spellings::being_forgotten(&self.relay.store, 1).await?.is_empty() && !self.touched.moves.is_empty()
-        {
+
+        // A new read has the new settings. Only a `forget` can refuse that read, too.
+        let store = &self.relay.store;
+        if spellings::being_forgotten(store, 1).await?.is_empty() {
             return Err(self.outrun());
         }
         tracing::warn!(event = "entries_not_recorded", partition = %self.partition.key, error = "the accesses have changed at each attempt");
-        let targets =
-            self.touched.selected.iter().map(|(target, person)| (target.clone(), self.touched.commit_of(target, person.as_ref())));
-        let targets = targets.collect();
-        Ok(postponed::compare_later(&self.relay.store, self.partition, targets, RETRY_S).await?)
+        let targets = self.touched.selected.iter().map(|(target, _)| target.clone()).collect();
+        Ok(postponed::compare_later(store, self.partition, targets, RETRY_S).await?)
     }
 
     /// The read must begin again.
@@ -92,48 +86,42 @@ impl<'p> Pass<'p> {
         .into()
     }
 
-    async fn attempt(&self, head: &str) -> Result<Attempt, EffectError> {
+    async fn attempt(&self) -> Result<Attempt, EffectError> {
         let Self { relay, moved, partition, places, touched } = self;
         let store = &relay.store;
-        let project = moved.project;
+        let Moved { project, head, .. } = **moved;
         let at = project.at(&*relay.forge, head);
         let compared = ComparedHead { project: project.path.clone(), branch: project.target_branch.clone(), head: head.to_owned() };
         store.run(&NoteComparison::Begun(compared.clone())).await?;
+
         let (recorded, foreign) = self.stored().await?;
         let selection =
             Selection { places, prefixes: &partition.settings.allowed_prefixes, selected: &touched.selected, recorded: &recorded };
-        let nothing = Known::new();
-        let mut part = selection.read(at, if head == moved.head { &touched.known } else { &nothing }).await?;
-        // The file may have moved on. Only a read of both commits can carry its accesses there.
-        if head != moved.head && touched.moves.iter().any(|(new, _)| !part.accesses.contains_key(new)) {
-            return Err(self.outrun());
-        }
+        let mut part = selection.read(at, &touched.known).await?;
         part.accesses = spellings::as_stored(store, part.accesses).await?;
+
         let mut findings = compare(store, places, &part, recorded.clone()).await?;
         findings.retain(|one| !foreign.contains(&one.key.1) && self.is_in_places(one));
         compare_own_changes(at, places, &mut findings).await?;
-        let origins = Origins::read(store, &touched.moves).await?;
-        for finding in &mut findings {
-            finding.by = touched.commit_of(&finding.key.1, Some(&finding.key.0));
-            let ending = finding.recorded.as_ref().filter(|own| finding.difference == Difference::Absent && own.row.expires_at.is_some());
-            finding.lacks_list |= ending.is_some_and(|own| touched.still_names(places, own));
-        }
-        origins.correct(&mut findings);
         findings.retain(|one| one.is_new() || matches!(one.difference, Difference::Absent | Difference::Underway));
+        self.add_commits(&mut findings);
+
         let command = Command::new("adopt", Principal::branch(), format!("found on the target branch at commit {head}"));
         let recorder = Recorder { store, partition, places, command: &command, compared: Some(compared.clone()) };
         let mut pending = Box::pin(Pending::find(&recorder, at, moved, &part, &findings)).await?;
         postponed::take_own_work(store, moved, partition, places, &mut findings).await?;
+
         if !findings.is_empty() || !pending.findings.is_empty() {
-            if head == moved.head && !touched.known.is_empty() {
+            if touched.has_new_commits() {
                 let edited = findings.iter_mut().chain(&mut pending.findings).collect();
-                authors::find(at, moved, touched, &selection, edited).await?;
+                Box::pin(authors::find(at, moved, touched, &selection, edited)).await;
             }
             let newest = relay.forge.target_head(project).await?;
             if newest != head {
-                return Ok(Attempt::NewerHead(newest));
+                return Ok(Attempt::NewerHead);
             }
         }
+
         if !Box::pin(pending.note(&recorder, &compared)).await? {
             return Ok(Attempt::Preempted);
         }
@@ -143,7 +131,21 @@ impl<'p> Pass<'p> {
                 recorder.create_target(target).await?;
             }
         }
-        write(&recorder, at, &findings, &origins).await
+        write(&recorder, at, &findings).await
+    }
+
+    /// Adds what the new commits say about each difference.
+    fn add_commits(&self, findings: &mut [Finding]) {
+        let Self { moved, places, touched, .. } = self;
+        let knows_commits = moved.is_complete && touched.has_new_commits() && !moved.commits.is_empty();
+        let may_be_revert = !knows_commits || moved.commits.iter().any(|commit| is_revert(&commit.message));
+
+        for finding in findings {
+            finding.by = touched.commit_of(&finding.key.1, Some(&finding.key.0));
+            finding.may_be_revert = may_be_revert;
+            let ending = finding.recorded.as_ref().filter(|own| finding.difference == Difference::Absent && own.row.expires_at.is_some());
+            finding.lacks_list |= ending.is_some_and(|own| touched.still_names(places, own));
+        }
     }
 
     /// The stored accesses among the touched ones, and the touched targets that belong to other partitions.
@@ -173,51 +175,35 @@ impl<'p> Pass<'p> {
     }
 }
 
-/// New entries come first. After a crash between both steps, a moved access is then listed twice, and is not missing.
-async fn write(recorder: &Recorder<'_>, at: At<'_>, findings: &[Finding], origins: &Origins) -> Result<Attempt, EffectError> {
+/// Git and the forges write these words. A squash puts a mark before them.
+fn is_revert(message: &str) -> bool {
+    let mut lines = message.lines().map(|line| line.trim_start_matches(['*', '-', ' ']).to_lowercase());
+    lines.any(|line| line.starts_with("revert") || line.starts_with("this reverts"))
+}
+
+/// New entries come first, so that an entry under a linked name finds the expiry of the removed one.
+async fn write(recorder: &Recorder<'_>, at: At<'_>, findings: &[Finding]) -> Result<Attempt, EffectError> {
     let partition = &recorder.partition.key;
     let (new, absent): (Vec<&Finding>, Vec<&Finding>) = findings.iter().partition(|one| one.is_new());
+
     for some in new.chunks(AT_ONCE) {
-        let accesses: Vec<_> = recorder.presents(at, some, origins).await?.into_iter().flatten().collect();
+        let accesses: Vec<_> = recorder.presents(at, some).await?.into_iter().flatten().collect();
         if accesses.len() < some.len() {
             tracing::warn!(event = "entries_not_recorded", %partition, error = "a file is not valid; `muster adopt` names it");
         }
-        let returned: Vec<_> = accesses.iter().filter(|one| one.has_returned()).cloned().collect();
+        let returned: Vec<_> = accesses.iter().filter(|access| access.has_returned()).map(|access| access.operation.clone()).collect();
         if !recorder.store(accesses).await? {
             return Ok(Attempt::Preempted);
         }
-        for Present { subject, target, operation, .. } in returned {
-            let key = (subject, target);
-            if origins.is_being_revoked(&key) && revoke_moved(recorder, key, &operation).await? {
-                continue;
-            }
+        for operation in returned {
             tracing::error!(event = "alarm", alarm = "entry_returned", %partition, %operation);
         }
     }
+
     for some in absent.chunks(AT_ONCE) {
         if recorder.end(some).await?.len() < some.len() {
             return Ok(Attempt::Preempted);
         }
     }
     Ok(Attempt::Done)
-}
-
-/// The revoke of an offboard follows its entry to the new target, unless that access has a newer request. Returns whether it is admitted there.
-async fn revoke_moved(recorder: &Recorder<'_>, key: Key, grant: &OperationId) -> Result<bool, StoreError> {
-    let stored = recorded::of_names(recorder.store, std::slice::from_ref(&key)).await?;
-    let Some(moved) = stored.iter().find(|own| own.row.last_request == *grant) else { return Ok(false) };
-    let (subject, target) = key;
-    if locked_out(recorder.store, &[subject.as_str()]).await?.is_empty() {
-        return Ok(false);
-    }
-    let member = Member {
-        principal: Principal::muster(),
-        key: RequestKey::parse(format!("moved:{grant}"))?,
-        operation: OperationId::new(),
-        request: Request::offboarding(subject, target),
-        is_operator: true,
-        caller: None,
-        read_version: Some(moved.row.version),
-    };
-    Ok(matches!(admit_one(recorder.store, member, Terms::STRICT_TARGETS).await?, AdmitOutcome::Admitted(_)))
 }

@@ -37,7 +37,7 @@ pub(super) async fn take_own_work(
         late = accesses_of(&members_of_failed_batches(store, moved).await?);
     }
     let mut awaiting = Vec::new();
-    let mut later = BTreeMap::new();
+    let mut later = BTreeSet::new();
     for finding in std::mem::take(findings) {
         let target = &finding.key.1;
         let names = folded(&finding.key);
@@ -51,7 +51,7 @@ pub(super) async fn take_own_work(
             let by = if finding.is_edited(places) { finding.by.clone() } else { None };
             awaiting.push(comparison(request.clone(), partition, target.clone(), by));
         } else if late.contains_key(&names) {
-            later.insert(target.clone(), finding.by);
+            later.insert(target.clone());
         } else {
             findings.push(finding);
         }
@@ -69,10 +69,10 @@ fn has_obsolete_failure(finding: &Finding) -> bool {
 pub(super) async fn compare_later(
     store: &Store,
     partition: &Partition,
-    targets: BTreeMap<TargetKey, Option<Committed>>,
+    targets: BTreeSet<TargetKey>,
     delay_s: u32,
 ) -> Result<(), StoreError> {
-    let all: Vec<_> = targets.into_iter().map(|(target, by)| comparison(OperationId::new(), partition, target, by)).collect();
+    let all: Vec<_> = targets.into_iter().map(|target| comparison(OperationId::new(), partition, target, None)).collect();
     note(store, &all, delay_s).await
 }
 

@@ -6,7 +6,9 @@ use model::decide::forgotten::Forgotten;
 use model::ids::{SubjectId, TargetKey};
 use model::paths::is_excluded;
 use places::{Entry, Places};
+use shared::StoreError;
 use shared::read::access::recorded::{self, Key, Recorded};
+use shared::read::moves::{self, FileMove};
 use shared::read::partitions::Partition;
 use shared::transactions::access::by_hand::Committed;
 
@@ -24,8 +26,8 @@ pub(super) struct Touched {
     pub known: Known,
     /// Their ids before their last commit. `None`: that commit has added the file.
     pub earlier_ids: BTreeMap<String, Option<String>>,
-    /// Each access of a moved file, with the one that its entry gave at an earlier path.
-    pub moves: Vec<(Key, Key)>,
+    /// The sure moves that have brought a file to one of these paths.
+    pub arrivals: Vec<FileMove>,
 }
 
 fn key_of(entry: &Entry) -> Option<Key> {
@@ -36,6 +38,16 @@ impl Touched {
     pub fn add(&mut self, (target, person): Selected, by: Committed) {
         self.commits.insert((target.folded(), person.as_ref().map(SubjectId::folded)), by);
         self.selected.insert((target, person));
+    }
+
+    /// The commit that has edited one entry of a selected target.
+    pub fn note_commit(&mut self, target: &TargetKey, person: &SubjectId, by: Committed) {
+        self.commits.insert((target.folded(), Some(person.folded())), by);
+    }
+
+    /// `false`: the targets are compared because they are due.
+    pub fn has_new_commits(&self) -> bool {
+        !self.known.is_empty()
     }
 
     pub fn commit_of(&self, target: &TargetKey, person: Option<&SubjectId>) -> Option<Committed> {
@@ -51,7 +63,7 @@ impl Touched {
         })
     }
 
-    /// `all`: the partitions of the branch. A file may come from any of them.
+    /// `all`: the partitions of the branch. A file may go to any of them.
     pub async fn by_files(
         relay: &Relay,
         moved: &Moved<'_>,
@@ -61,36 +73,35 @@ impl Touched {
     ) -> Result<Self, EffectError> {
         let places = partition.settings.layout().places().into_owned();
         let is_own = |path: &str| places.is_source(path, None) && !is_excluded(path, &partition.settings.allowed_prefixes);
-        let blobs: Vec<_> =
-            files.iter().filter(|file| is_own(&file.path)).filter_map(|file| Some((file.path.clone(), file.blob_id.clone()?))).collect();
+        let mut files: Vec<&ChangedFile> = files.iter().filter(|file| is_own(&file.path)).collect();
+        let outside = moved_out(relay, moved, all, &files).await?;
+        files.retain(|file| !outside.contains(&file.path));
+
+        let blobs: Vec<_> = files.iter().filter_map(|file| Some((file.path.clone(), file.blob_id.clone()?))).collect();
         let at = moved.project.at(&*relay.forge, moved.head);
         let texts = if places.needs_texts() { texts(at, &blobs).await? } else { vec![Ok(String::new()); blobs.len()] };
         let known = blobs.into_iter().zip(texts).map(|((path, blob_id), text)| (path, Some((blob_id, text)))).collect();
-        let mut touched = Self { known, ..Self::default() };
+        let present = files.iter().filter(|file| file.blob_id.is_some()).map(|file| file.path.as_str()).collect();
+        let mut arrivals = moves::to_paths(&relay.store, &moved.project.path, &moved.project.target_branch, &present).await?;
+        arrivals.retain(FileMove::is_sure);
+
+        let mut touched = Self { known, arrivals, ..Self::default() };
         let mut shared_starts = BTreeMap::new();
-        for file in files {
-            // A file that has left all places may still give its accesses. `drift` lists them, and `adopt` asks before they end.
-            if !file.moved_from.is_empty() && !all.iter().any(|one| one.settings.layout().places().is_source(&file.path, None)) {
-                continue;
+        for ChangedFile { path, commit, author, earlier_blob_id, .. } in files {
+            if author.is_some() {
+                touched.earlier_ids.insert(path.clone(), earlier_blob_id.clone());
             }
-            if is_own(&file.path) && file.author.is_some() {
-                touched.earlier_ids.insert(file.path.clone(), file.earlier_blob_id.clone());
+            let by = Committed { commit: commit.clone(), author: None };
+            let text = touched.known.entry(path.clone()).or_default().as_ref().and_then(|(_, text)| text.clone().ok()).unwrap_or_default();
+            for selected in selected_by(&places, path, &text) {
+                touched.add(selected, by.clone());
             }
-            let by = Committed { commit: file.commit.clone(), author: file.author.clone() };
-            let text = touched.known.get(&file.path).and_then(|known| known.as_ref()?.1.clone().ok()).unwrap_or_default();
-            for path in file.moved_from.iter().chain([&file.path]).filter(|path| is_own(path)) {
-                touched.known.entry(path.clone()).or_default();
-                selected_by(&places, path, &text).into_iter().for_each(|selected| touched.add(selected, by.clone()));
-                if places.target_of_path(path).is_none() {
-                    let start = places.fixed_starts().into_iter().filter(|start| path.starts_with(start)).max_by_key(String::len);
-                    shared_starts.insert(start.unwrap_or_default(), by.clone());
-                }
-            }
-            for old_path in file.moved_from.iter().filter(|_| is_own(&file.path)) {
-                let before: Vec<Entry> = all.iter().flat_map(|one| one.settings.layout().places().read(old_path, &text).entries).collect();
-                touched.moves.extend(pairs(&places.read(&file.path, &text).entries, &before));
+            if places.target_of_path(path).is_none() {
+                let start = places.fixed_starts().into_iter().filter(|start| path.starts_with(start)).max_by_key(String::len);
+                shared_starts.insert(start.unwrap_or_default(), by);
             }
         }
+
         // Only the database knows the targets that such a file has lost.
         for (start, by) in shared_starts {
             for target in recorded::targets_with_path(&relay.store, &partition.key, &start).await? {
@@ -111,19 +122,21 @@ fn selected_by(places: &Places, path: &str, text: &str) -> Vec<Selected> {
     names.into_iter().filter_map(|name| Some((TargetKey::parse(name).ok()?, None))).collect()
 }
 
-/// Both lists are read from one text. An entry is the same one if it has the same person and the same position.
-fn pairs(now: &[Entry], before: &[Entry]) -> Vec<(Key, Key)> {
-    let mut by_person: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
-    for entry in before {
-        by_person.entry(&entry.access.subject).or_default().push(entry);
+/// The deleted files that have moved out of all places. They may still give their accesses: `drift` lists those, and `adopt` asks
+/// before they end.
+async fn moved_out(relay: &Relay, moved: &Moved<'_>, all: &[Partition], files: &[&ChangedFile]) -> Result<BTreeSet<String>, StoreError> {
+    let deleted: BTreeMap<&str, &str> =
+        files.iter().filter(|file| file.blob_id.is_none()).map(|file| (file.path.as_str(), file.commit.as_str())).collect();
+    let paths = deleted.keys().copied().collect();
+
+    let mut outside = BTreeSet::new();
+    for departure in moves::from_paths(&relay.store, &moved.project.path, &moved.project.target_branch, &paths).await? {
+        let is_this_deletion = deleted.get(departure.from.as_str()) == Some(&departure.commit_sha.as_str())
+            || moved.commits.iter().any(|commit| commit.id == departure.commit_sha);
+        let is_in_places = all.iter().any(|partition| partition.settings.layout().places().is_source(&departure.to, None));
+        if departure.is_sure() && is_this_deletion && !is_in_places {
+            outside.insert(departure.from);
+        }
     }
-    let position = |entry: &Entry| entry.removal().map(|edit| (edit.document, edit.at));
-    let pair = |new: &Entry| {
-        let mut same = by_person.get(new.access.subject.as_str())?.clone();
-        same.retain(|old| position(old) == position(new));
-        let old = same.first()?;
-        let is_clear = same.iter().all(|other| other.access == old.access);
-        if is_clear && edits::folded(&old.access.target) != edits::folded(&new.access.target) { key_of(new).zip(key_of(old)) } else { None }
-    };
-    now.iter().filter_map(pair).collect()
+    Ok(outside)
 }

@@ -8,6 +8,7 @@ use shared::read::partitions::Partition;
 use shared::transactions::values::move_files::{Carrying, MoveFiles, MoveFilesOutcome};
 
 use super::outrun;
+use crate::accesses::{Renaming, rename_targets};
 use crate::branch::partitions_of;
 use crate::branch::values::first::target_of;
 use crate::forge::ProjectRef;
@@ -37,7 +38,9 @@ pub(in crate::branch) async fn carry(
         }
 
         let group = first_group(open);
-        let name_taken = Vec::new();
+        let renamings = Box::pin(rename_targets(relay, project, &group)).await?;
+        let taken = group.iter().zip(renamings).filter(|(_, renaming)| *renaming == Renaming::NameTaken);
+        let name_taken: Vec<u64> = taken.map(|(moved, _)| moved.id).collect();
         move_files(relay, project, &partitions, group, Carrying::All { merged: merged.clone(), name_taken }).await?;
     }
     Ok(())

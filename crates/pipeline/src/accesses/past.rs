@@ -1,0 +1,50 @@
+//! What the database knows about the persons of some entries.
+
+use std::collections::BTreeMap;
+
+use model::rules::Persons;
+use serde_json::Value;
+use shared::StoreError;
+use shared::read::access::recorded::{self, Key, Recorded};
+use shared::read::persons::{AskedNames, with_lockouts};
+use shared::store::Store;
+
+use super::compare::Finding;
+
+pub(super) struct Past {
+    pub persons: Persons,
+    /// The accesses with an expiry that these persons have under linked names.
+    linked: Vec<Recorded>,
+    /// The temporary roles that Muster has taken away last.
+    pub expired_roles: BTreeMap<Key, Value>,
+}
+
+impl Past {
+    pub async fn read(store: &Store, findings: &[&Finding]) -> Result<Self, StoreError> {
+        let names = AskedNames::of(findings.iter().map(|finding| finding.key.0.as_str()));
+        let persons = with_lockouts(store, &names).await?;
+
+        let mut other_names = Vec::new();
+        let mut expired_roles = BTreeMap::new();
+        for Finding { key, recorded, .. } in findings {
+            other_names.extend(persons.other_names(&key.0).into_iter().map(|name| (name, key.1.clone())));
+            if let Some(own) = recorded
+                && own.row.is_restored
+                && let Some(role) = recorded::attributes_before(store, &own.row).await?.and_then(|mut before| before.remove("role"))
+            {
+                expired_roles.insert(key.clone(), role);
+            }
+        }
+
+        let mut linked = recorded::of_names(store, &other_names).await?;
+        linked.retain(|old| old.row.expires_at.is_some() && (!old.row.status.is_reappliable() || old.row.removed.is_some()));
+        Ok(Self { persons, linked, expired_roles })
+    }
+
+    /// Of several, the one that expires first.
+    pub fn under_linked_name(&self, (subject, target): &Key) -> Option<&Recorded> {
+        let is_same =
+            |old: &&Recorded| old.row.target_key == *target && self.persons.are_one(old.row.subject_id.as_str(), subject.as_str());
+        self.linked.iter().filter(is_same).min_by_key(|old| old.row.expires_at)
+    }
+}

@@ -1,0 +1,292 @@
+//! A person renames the file of a team. Each story ends as it does without the rename, apart from the name.
+
+use std::sync::Arc;
+
+use adapters::rounds::Rounds;
+use local::gitlab::PipelinePlan;
+use local::migrations::Fence;
+use model::rules::FILE;
+use model::state::OwnerVerdict;
+use muster_tests::probes::{At, Pause};
+use muster_tests::{grant, revoke, with_role, withdraw};
+use pipeline::branch::follow_all;
+use pipeline::relay::Relay;
+use shared::transactions::admit::proposals::DecideOutcome;
+use shared::transactions::admit::{Admissions, Terms};
+
+use super::by_hand::{BILLING, admin_for_a_time, adopted, commit, edit, listed, problem, promoted, revert, team};
+use super::*;
+use crate::http::{Api, OLGA};
+use crate::operate::ops::rules::proposals::{decided, proposed};
+use crate::operate::ops::rules::set_fence;
+
+async fn push_move(journey: &Journey, from: &str, to: &str) {
+    let text = file(journey, from);
+    journey.forge.push_as("dora", "main", &[(from, None), (to, Some(text.as_str()))], "Rename").await.expect("a push");
+}
+
+async fn rename(journey: &Journey, from: &str, to: &str) {
+    push_move(journey, from, to).await;
+    follow_all(&journey.relay).await;
+}
+
+async fn set_capacity(journey: &Journey, capacity: u64) {
+    assert_eq!(order(journey, "set_target", json!({ "target_key": "core", "capacity": capacity })).await["outcome"], "done");
+}
+
+#[tokio::test]
+async fn an_access_keeps_its_expiry_its_approval_and_its_seat_and_the_log_shows_no_revoke() {
+    let journey = promoted().await;
+    set_capacity(&journey, 1).await;
+    rename(&journey, CORE, BILLING).await;
+
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1"]);
+    assert_eq!(journey.world.count("target WHERE target_key = 'billing' AND capacity = 1 AND used = 1").await, 1);
+    assert_eq!(journey.world.count("operation").await, 2);
+    let page = order(&journey, "log", json!({ "target_key": "core", "limit": 1, "of_action": "rename" })).await;
+    assert!(page["records"][0]["reason"].as_str().is_some_and(|reason| reason.starts_with("core renamed to billing by dora")), "{page}");
+    assert_agree(&journey).await;
+
+    expire(&journey, "ann").await;
+    assert_eq!((listed(&journey).await, file(&journey, BILLING)), (vec!["ann billing reader".to_owned()], team("ann: reader")));
+}
+
+#[tokio::test]
+async fn an_access_is_the_same_after_each_way_to_a_new_name() {
+    const OUTSIDE: &str = "archive/core.yaml";
+    let journey = promoted().await;
+    for (from, to) in [(CORE, BILLING), (BILLING, CORE), (CORE, OUTSIDE), (OUTSIDE, "teams/pay.yaml")] {
+        rename(&journey, from, to).await;
+    }
+    assert_eq!(listed(&journey).await, ["ann pay admin 2098 T-1"]);
+
+    commit(&journey, &[(BILLING, Some(&file(&journey, "teams/pay.yaml")))]).await;
+    commit(&journey, &[("teams/pay.yaml", None)]).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1"], "a copy and a deletion are a move, too");
+    assert_agree(&journey).await;
+
+    let text = file(&journey, BILLING);
+    commit(&journey, &[(BILLING, None)]).await;
+    commit(&journey, &[("teams/ops.yaml", Some(&text))]).await;
+    adopt(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!(listed(&journey).await, ["ann ops reader"]);
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn only_the_edit_in_a_renamed_file_is_by_hand() {
+    let journey = adopted("ann: reader, ben: reader, cy: reader").await;
+    commit(&journey, &[(CORE, None), (BILLING, Some(&team("ann: reader, ben: reader, cy: reader, eve: admin")))]).await;
+    assert_eq!(listed(&journey).await, ["ann billing reader", "ben billing reader", "cy billing reader", "eve billing admin by dora?"]);
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Waiting,
+    /// The round that claims the requests is the first to read the commit.
+    Unread,
+    InOpenBatch,
+}
+
+/// Ben is revoked, and Cy gets a first grant. Meanwhile, the file moves to this path.
+async fn move_beside_requests(journey: &Journey, stage: Stage, to: &str) {
+    let requests = [journey.world.admitted(revoke("ben", "core")).await, journey.world.admitted(with_role("cy", "core", "admin")).await];
+    if stage == Stage::InOpenBatch {
+        journey.forge.set_pipeline(PipelinePlan::Hang);
+        journey.armed(journey.claimed().await).await;
+    }
+
+    push_move(journey, CORE, to).await;
+    if stage != Stage::Unread {
+        follow_all(&journey.relay).await;
+    }
+    journey.world.assert_invariants().await;
+
+    journey.forge.set_pipeline(PipelinePlan::pass(std::time::Duration::ZERO));
+    finish(journey).await;
+    for request in requests {
+        assert_eq!(end_of(journey, &request).await, "MERGED", "{stage:?}");
+    }
+    assert_eq!(file(journey, to), team("ann: reader, cy: admin"), "{stage:?}");
+    assert_eq!(listed(journey).await, ["ann billing reader", "cy billing admin"], "{stage:?}");
+    assert_agree(journey).await;
+}
+
+#[tokio::test]
+async fn a_revoke_and_a_grant_follow_their_file() {
+    for stage in [Stage::Waiting, Stage::Unread, Stage::InOpenBatch] {
+        move_beside_requests(&adopted("ann: reader, ben: reader").await, stage, BILLING).await;
+    }
+}
+
+#[tokio::test]
+async fn a_revoke_and_a_grant_follow_their_file_into_another_partition() {
+    for stage in [Stage::Waiting, Stage::InOpenBatch] {
+        let journey = adopted("ann: reader, ben: reader").await;
+        let split = order(&journey, "split_partition", json!({ "partition": "groups", "folders": ["groups/"] })).await;
+        assert_eq!(split["outcome"], "done", "{split}");
+        let places = json!([{ "path": "groups/{target_key}.yaml", "at": ["members", "{subject_id}"], "value": "{role}" }]);
+        let set = order(&journey, "set_partition", json!({ "partition": "groups", "places": places })).await;
+        assert_eq!(set["outcome"], "done", "{set}");
+
+        move_beside_requests(&journey, stage, "groups/billing.yaml").await;
+        assert_eq!(journey.world.count("operation WHERE partition_key <> 'groups'").await, 0, "{stage:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_revert_after_a_rename_raises_the_alarm_and_a_new_team_with_the_old_name_does_not() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    ended(&journey, revoke("ben", "core")).await;
+    rename(&journey, CORE, BILLING).await;
+
+    commit(&journey, &[(CORE, Some(&team("ben: admin")))]).await;
+    assert_eq!(problem(&journey, "returned_entries").await, "");
+    revert(&journey, &[(BILLING, Some(&team("ann: reader, ben: reader")))]).await;
+    assert!(problem(&journey, "returned_entries").await.contains("ben on billing"));
+}
+
+#[tokio::test]
+async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
+    let journey = promoted().await;
+    push_move(&journey, CORE, BILLING).await;
+    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let mut api = Api::of(&journey.world);
+    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_unused_targets: true, ..Terms::default() }, None);
+
+    let longer = json!({
+        "action": "grant", "subject_id": "ann", "target_key": "billing", "attributes": { "role": "admin" },
+        "expires_at": "2098-06-01T00:00:00Z", "temporary": true,
+    });
+    let reading = async {
+        muster_tests::deadline::within("the call for a round", asked.recv()).await;
+        follow_all(&journey.relay).await;
+    };
+    let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), reading);
+    assert_eq!(answer.status, 201, "{answer:?}");
+
+    finish(&journey).await;
+    for _ in 0..2 {
+        expire(&journey, "ann").await;
+    }
+    assert_eq!(file(&journey, BILLING), team("ann: reader"));
+}
+
+#[tokio::test]
+async fn a_name_with_an_access_of_the_same_person_is_taken() {
+    let journey = promoted().await;
+    journey.world.admitted(with_role("ann", "billing", "admin")).await;
+    rename(&journey, CORE, BILLING).await;
+
+    assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, 0);
+    assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_name_with_accesses_of_its_own_is_taken() {
+    let journey = promoted().await;
+    commit(&journey, &[(BILLING, Some(&team("")))]).await;
+    ended(&journey, with_role("ben", "billing", "admin")).await;
+    // The revoke keeps the access in force, although its file is gone.
+    journey.world.admitted(revoke("ben", "billing")).await;
+    commit(&journey, &[(BILLING, None)]).await;
+    rename(&journey, CORE, BILLING).await;
+
+    assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, 0);
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn the_rules_of_the_new_name_decide_about_a_waiting_grant_and_a_proposal() {
+    let rules = |target: &str| {
+        format!("rules: [{{name: team, actions: [grant], targets: [{target}], callers: [everyone], roles: [reader], approvers: [bob]}}]\n")
+    };
+    for (ruled_target, end_of_grant, end_of_proposal) in
+        [("billing", "MERGED", "approved"), ("core", "REJECTED renamed_target_refused", "refused")]
+    {
+        let journey = adopted("ann: reader").await;
+        let store = &journey.world.store();
+        set_fence(&journey.world, Fence::On).await;
+        push(&journey, &[(FILE, &rules("core"))]).await;
+        assert_eq!(order(&journey, "set_rules", json!({ "partition": "default", "on": true })).await["outcome"], "done");
+
+        let approved = proposed(store, "ben", with_role("ben", "core", "reader")).await;
+        let DecideOutcome::Approved(waiting) = decided(store, &approved, "bob", OwnerVerdict::Approve, "").await else { panic!("refused") };
+        let open = proposed(store, "cy", with_role("cy", "core", "reader")).await;
+
+        commit(&journey, &[(CORE, None), (BILLING, Some(&file(&journey, CORE))), (FILE, Some(&rules(ruled_target)))]).await;
+        finish(&journey).await;
+        let end = end_of(&journey, &waiting.operation).await;
+        assert!(end.starts_with(end_of_grant), "{end}");
+
+        journey.sweep().await;
+        assert_eq!(decided(store, &open, "bob", OwnerVerdict::Approve, "").await.name(), end_of_proposal);
+        finish(&journey).await;
+        assert_eq!(file(&journey, BILLING).contains("cy: reader"), end_of_proposal == "approved");
+        assert_agree(&journey).await;
+    }
+}
+
+#[tokio::test]
+async fn the_own_file_of_one_person_takes_only_that_access_along() {
+    let journey = Journey::new().await;
+    ended(&journey, grant_with("ann", "db", json!({ "expires_at": "2098-01-01T00:00:00Z" }))).await;
+    ended(&journey, grant("ben", "db")).await;
+    rename(&journey, "access/db/ann.json", "access/wiki/ann.json").await;
+    assert_eq!(listed(&journey).await, ["ann wiki 2098", "ben db"]);
+
+    expire(&journey, "ann").await;
+    assert_eq!(journey.file_on_main("access/wiki/ann.json"), None);
+    assert_agree(&journey).await;
+}
+
+/// Stops the rename before its first write to a request, and lets `meanwhile` run.
+async fn race(journey: &Journey, meanwhile: impl Future<Output = ()>) {
+    push_move(journey, CORE, BILLING).await;
+    let pause = Pause::new("rename_target", At::Named("rename_target.read_reviews"));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let others = async {
+        pause.reached().await;
+        meanwhile.await;
+        pause.release();
+    };
+    tokio::join!(follow_all(&slow), others);
+}
+
+#[tokio::test]
+async fn a_request_that_is_admitted_during_the_rename_goes_along() {
+    for (request, members) in
+        [(revoke("ben", "core"), "ann: reader"), (with_role("cy", "core", "admin"), "ann: reader, ben: reader, cy: admin")]
+    {
+        let journey = adopted("ann: reader, ben: reader").await;
+        race(&journey, async { drop(journey.world.admitted(request).await) }).await;
+        finish(&journey).await;
+        assert_eq!(file(&journey, BILLING), team(members));
+        assert_agree(&journey).await;
+    }
+}
+
+#[tokio::test]
+async fn a_capacity_and_a_withdrawal_during_the_rename_count() {
+    let journey = adopted("ann: reader").await;
+    race(&journey, set_capacity(&journey, 5)).await;
+    assert_eq!(journey.world.count("target WHERE target_key = 'billing' AND capacity = 5 AND used = 1").await, 1);
+
+    let journey = adopted("ann: reader").await;
+    let waiting = journey.world.admitted(admin_for_a_time("ben")).await;
+    race(&journey, async { drop(journey.world.run(&withdraw(&waiting)).await) }).await;
+    assert_eq!(journey.binding_of("ben", "billing").await, "CLOSED");
+    assert_agree(&journey).await;
+}
+
+#[tokio::test]
+async fn an_edit_beside_a_waiting_request_keeps_its_mark() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    journey.world.admitted(revoke("ann", "core")).await;
+    edit(&journey, "ann: admin, ben: reader").await;
+    rename(&journey, CORE, BILLING).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin by dora?", "ben billing reader"]);
+}
