@@ -72,6 +72,7 @@ GRANT INSERT, UPDATE ON muster.branch_position TO 'muster_claim_round'@'%', 'mus
 GRANT UPDATE (path, first_path, partition_key, target_key), DELETE ON muster.value_change TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.file_move TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE (path) ON muster.request_path TO 'muster_claim_round'@'%', 'muster_settle'@'%';
+GRANT INSERT, UPDATE, DELETE ON muster.unread_work TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- They record the entries that persons have edited, and only ops confirms them. admit asks for a comparison before it refuses a revoke.

@@ -11,6 +11,7 @@ pub mod lost_batches;
 mod moved;
 pub mod moves;
 mod notes;
+pub(crate) mod own;
 mod read;
 pub mod rewrites;
 mod secrets;

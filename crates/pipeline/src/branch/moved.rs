@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use shared::read::sweep::branches::RecentBatch;
+use model::ids::BatchId;
 
-use crate::forge::trailer::carries;
 use crate::forge::{Commit, ProjectRef};
 
 pub struct Moved<'m> {
@@ -14,13 +13,25 @@ pub struct Moved<'m> {
     pub head: &'m str,
     /// The new commits, the newest first.
     pub commits: Vec<Commit>,
-    /// Those that surely have only Muster's work.
+    /// The batches that they bring, by the id of the commit.
+    pub batches: BTreeMap<String, BatchId>,
+    /// The commits that surely have only Muster's work.
     pub own: BTreeSet<String>,
     /// The head contains `from`, and all commits between them are listed.
     pub is_complete: bool,
 }
 
-impl Moved<'_> {
+impl<'m> Moved<'m> {
+    /// Without a list of commits.
+    pub(super) fn new(project: &'m ProjectRef, from: Option<&'m str>, head: &'m str) -> Self {
+        Self { project, from, head, commits: Vec::new(), batches: BTreeMap::new(), own: BTreeSet::new(), is_complete: from == Some(head) }
+    }
+
+    /// The batch that a listed commit brings to the branch.
+    pub fn batch_of(&self, commit: &str) -> Option<BatchId> {
+        self.batches.get(commit).copied()
+    }
+
     /// The head and its first parents, as far as they are listed.
     pub fn line(&self) -> Vec<&Commit> {
         let by_id: BTreeMap<&str, &Commit> = self.commits.iter().map(|commit| (commit.id.as_str(), commit)).collect();
@@ -31,19 +42,6 @@ impl Moved<'_> {
     /// Whether the list shows that the head contains this commit.
     pub(super) fn contains(&self, id: &str) -> bool {
         self.head == id || self.commits.iter().any(|commit| commit.parents.iter().any(|parent| parent == id))
-    }
-
-    /// A trailer alone is no proof, because a person can amend a commit.
-    pub(super) fn find_own(&mut self, batches: &[RecentBatch]) {
-        for batch in batches {
-            let Some(head) = &batch.head_sha else { continue };
-            // Others have added a commit to the branch of this batch.
-            if self.commits.iter().any(|commit| commit.id == *head && !carries(&commit.message, &batch.token.hex())) {
-                continue;
-            }
-            let own = self.commits.iter().filter(|commit| commit.id == *head || batch.merge_sha.as_ref() == Some(&commit.id));
-            self.own.extend(own.map(|commit| commit.id.clone()));
-        }
     }
 
     /// The new commits with their parents, the head first.

@@ -1,6 +1,5 @@
 //! One read of a branch: the head, the new commits, the steps that use them, and the move of the position.
 
-use std::collections::BTreeSet;
 use std::time::Instant;
 
 use model::ids::Principal;
@@ -14,7 +13,7 @@ use shared::transactions::sweep::note_branch::BranchNote;
 
 use super::notes::Evidence;
 use super::spans::{Scope, Spans};
-use super::{Moved, changed, lost_batches, note, partitions_of, position, rewrites};
+use super::{Moved, changed, lost_batches, note, own, partitions_of, position, rewrites};
 use crate::forge::{ForgeError, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -101,7 +100,7 @@ impl<'r> Reading<'r> {
         let Self { relay, project, position, .. } = self;
         let answered_at = position.now.plus_us(i64::try_from(self.begun.elapsed().as_micros()).unwrap_or(i64::MAX));
         let from = position.head_sha.as_deref();
-        let mut moved = Moved { project, from, head, commits: Vec::new(), own: BTreeSet::new(), is_complete: from == Some(head) };
+        let mut moved = Moved::new(project, from, head);
         let mut skipped = Skipped { is_allowed: position.failures >= FAILURES_MAX, steps: Vec::new() };
         let start = match from {
             Some(from) => Some(from.to_owned()),
@@ -137,6 +136,7 @@ impl<'r> Reading<'r> {
             head_sha: head.to_owned(),
             read_at: position.now,
             commits: moved.to_store(),
+            batches: moved.batches.clone(),
             is_complete: moved.is_complete,
             has_skipped: !skipped.steps.is_empty(),
             is_sweep: occasion == Occasion::Sweep,
@@ -170,7 +170,7 @@ impl<'r> Reading<'r> {
             return Err(ForgeError::Busy { detail: format!("it gave the old head {}", moved.head) }.into());
         }
         moved.is_complete = moved.from.is_some() && moved.contains(start) && moved.commits.len() < LISTED_COMMITS_MAX;
-        moved.find_own(&self.recent);
+        own::identify(&self.relay.store, moved, &self.recent).await?;
         Ok(())
     }
 

@@ -1,9 +1,13 @@
 //! How far Muster has read each target branch, and what the database expects on it.
 
+use std::collections::BTreeSet;
+
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;
+use model::state::BatchStatus;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::error::StoreError;
 use crate::sql::sql;
@@ -88,6 +92,23 @@ const LIST_RECENT_BATCHES: &str = sql!(
         AND settings.project = ? AND settings.target_branch = ?"
 );
 
+/// 0.4.0 stores a commit without its batch.
+const LIST_UNSETTLED_BATCHES: &str = sql!(
+    "/* branches.list_unsettled_batches */ SELECT batch.id FROM merge_batch batch FORCE INDEX (idx_status_updated) \
+    WHERE batch.status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) \
+        AND (EXISTS (SELECT 1 FROM branch_commit brought FORCE INDEX (idx_commit_batch) \
+                WHERE brought.batch_id = batch.id AND brought.project = ? AND brought.target_branch = ?) \
+            OR EXISTS (SELECT 1 FROM branch_commit seen FORCE INDEX (idx_branch_commit) \
+                WHERE seen.commit_sha = batch.head_sha AND seen.project = ? AND seen.target_branch = ?))"
+);
+
+const FIND_BATCH: &str = "/* branches.find_batch */ \
+    SELECT number FROM branch_commit FORCE INDEX (idx_commit_batch) WHERE batch_id = ? AND project = ? AND target_branch = ? LIMIT 1";
+
+const READ_STATUSES: &str = "/* branches.read_statuses */ SELECT batch.id, batch.status \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = asked.id";
+
 const LIST_MERGES: &str = "/* branches.list_merges */ SELECT id, merge_sha FROM merge_batch FORCE INDEX (idx_partition_created) \
     WHERE partition_key = ? AND merge_sha IS NOT NULL ORDER BY created_at DESC LIMIT ?";
 
@@ -123,6 +144,24 @@ pub async fn commits_after(store: &Store, project: &str, branch: &str, oldest: &
 /// The batches of the branch that are active, or have ended since this time.
 pub async fn recent_batches(store: &Store, project: &str, branch: &str, since: Moment) -> Result<Vec<RecentBatch>, StoreError> {
     store.rows(LIST_RECENT_BATCHES, (since, project, branch)).await
+}
+
+/// The active batches that the stored commits bring to the branch.
+pub async fn unsettled_batches(store: &Store, project: &str, branch: &str) -> Result<Vec<BatchId>, StoreError> {
+    store.rows(LIST_UNSETTLED_BATCHES, (project, branch, project, branch)).await
+}
+
+/// Whether one of the stored commits brings this batch to the branch.
+pub async fn has_batch(store: &Store, project: &str, branch: &str, batch: BatchId) -> Result<bool, StoreError> {
+    Ok(store.first::<u64>(FIND_BATCH, (batch, project, branch)).await?.is_some())
+}
+
+pub async fn statuses(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Vec<(BatchId, BatchStatus)>, StoreError> {
+    if batches.is_empty() {
+        return Ok(Vec::new());
+    }
+    let ids: Vec<_> = batches.iter().map(|batch| batch.0).collect();
+    store.rows(READ_STATUSES, (json!(ids).to_string(),)).await
 }
 
 /// The merged batches of a partition with their commits, the newest first.

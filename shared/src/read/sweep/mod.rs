@@ -4,3 +4,4 @@ pub mod branches;
 pub mod expiry;
 pub mod obsolete_proposals;
 pub mod rules_files;
+pub mod unread;

@@ -3,6 +3,9 @@
 //! Guard: the position has not moved since it was read, and no read of another head has begun to record files.
 //! Outcome: whether that is so. Locks: position, commits.
 
+use std::collections::BTreeMap;
+
+use model::ids::BatchId;
 use model::moment::Moment;
 use serde_json::{Value, json};
 
@@ -22,6 +25,8 @@ pub struct AdvanceBranch {
     pub read_at: Moment,
     /// The new commits with their parents, the head first. Empty only if the branch has not moved.
     pub commits: Vec<(String, Vec<String>)>,
+    /// The batches that some of them bring, by the id of the commit.
+    pub batches: BTreeMap<String, BatchId>,
     /// They follow the stored commits without a gap.
     pub is_complete: bool,
     pub has_skipped: bool,
@@ -37,10 +42,10 @@ const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     WHERE project = ? AND target_branch = ? AND last_number = ? AND begun_heads IN (?, ?)";
 
 const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \
-    INSERT INTO branch_commit (project, target_branch, number, commit_sha, parents) \
-    SELECT ?, ?, listed.number, listed.commit_sha, listed.parents \
+    INSERT INTO branch_commit (project, target_branch, number, commit_sha, parents, batch_id) \
+    SELECT ?, ?, listed.number, listed.commit_sha, listed.parents, NULLIF(listed.batch_id, 0) \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (number BIGINT UNSIGNED PATH '$.number', commit_sha VARCHAR(64) CHARACTER SET ascii PATH '$.id', \
-        parents TEXT CHARACTER SET ascii PATH '$.parents')) AS listed";
+        parents TEXT CHARACTER SET ascii PATH '$.parents', batch_id BIGINT UNSIGNED PATH '$.batch')) AS listed";
 
 const DELETE_OLD_COMMITS: &str =
     "/* advance_branch.delete_old_commits */ DELETE FROM branch_commit WHERE project = ? AND target_branch = ? AND number <= ?";
@@ -63,8 +68,11 @@ impl Guarded for AdvanceBranch {
             let last_deleted = if self.is_complete { last_number.saturating_sub(KEPT_COMMITS) } else { *read_number };
             tx.write(DELETE_OLD_COMMITS, (project, branch, last_deleted)).await?;
             let numbered = self.commits.iter().rev().zip(read_number + 1..);
-            let listed: Value =
-                numbered.map(|((id, parents), number)| json!({ "number": number, "id": id, "parents": parents.join(" ") })).collect();
+            let row = |((id, parents), number): (&(String, Vec<String>), u64)| {
+                let batch = self.batches.get(id).map_or(0, |batch| batch.0);
+                json!({ "number": number, "id": id, "parents": parents.join(" "), "batch": batch })
+            };
+            let listed: Value = numbered.map(row).collect();
             tx.write_exactly(self.commits.len(), INSERT_COMMITS, (project, branch, listed.to_string())).await?;
         }
         commit(true)

@@ -19,6 +19,7 @@ use shared::transactions::sweep::purge::PurgeDated;
 const HOUSE_ORDER: &[&[&str]] = &[
     &["branch_position"],
     &["branch_commit"],
+    &["unread_work"],
     &["merge_partition"],
     &["file_move"],
     &["rule_set"],

@@ -51,7 +51,7 @@ impl Inventory {
         } else {
             (position(&relay.store, project).await?.now, follow(relay, project).await?)
         };
-        let moved = Moved { project, from: Some(&head), head: &head, commits: Vec::new(), own: BTreeSet::new(), is_complete: true };
+        let moved = Moved::new(project, Some(&head), &head);
         let mut files = deploy_files(relay, project.at(&*relay.forge, &head), partition).await?;
         files.retain(|(path, _)| *path > self.after);
         for (number, part) in files.chunks(PART_FILES).enumerate() {

@@ -50,6 +50,7 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V50__what_is_secret.sql"),
     include_str!("../../../../../migrations/V51__edits_beside_a_request.sql"),
     include_str!("../../../../../migrations/V52__the_cause_of_a_pause.sql"),
+    include_str!("../../../../../migrations/V53__unread_work.sql"),
     include_str!("../../../../../migrations/V54__the_moves_of_files.sql"),
     include_str!("../../../../../migrations/V55__targets_with_a_new_name.sql"),
     include_str!("../../../../../migrations/V56__the_time_of_a_lockout.sql"),
