@@ -2,12 +2,12 @@
 
 use model::decide::settlement::{FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided};
 use shared::StoreError;
-use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::convictions::was_dropped_before;
 use shared::transactions::settle::record_render::Expelled;
 
 use super::look::{Observed, ask_target, observe, report};
+use super::moved_files::Moves;
 use super::pause;
 use super::{convictions, head, start};
 use crate::forge::{ForgeError, JobFailure};
@@ -19,8 +19,7 @@ pub(super) struct Decided {
     pub merge_sha: Option<String>,
     /// The members with a change that is not on the target branch as rendered.
     pub missing: Vec<Expelled>,
-    /// The moves of the files into which Git has merged it.
-    pub moves: Vec<FileMove>,
+    pub moves: Moves,
     /// Why its jobs failed, if its content is not the cause; or what is wrong with its head or its start.
     pub said: Option<String>,
     /// The base of a new head of its branch.
@@ -31,7 +30,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
     let mut asked = FetchedFacts::default();
     let mut merge_sha = None;
     let mut missing = Vec::new();
-    let mut moves = Vec::new();
+    let mut moves = Moves::default();
     let mut said = None;
     let mut start_sha = None;
     loop {
@@ -119,5 +118,5 @@ fn unanswered(error: &ForgeError, batch: &Batch) -> Decided {
 
 /// The batch waits, because facts for the decision are missing.
 fn unknown(batch: &Batch) -> Decided {
-    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), moves: Vec::new(), said: None, start_sha: None }
+    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), moves: Moves::default(), said: None, start_sha: None }
 }

@@ -5,13 +5,12 @@ use model::decide::render::{Members, expected_blobs};
 use model::decide::settlement::{MergeRequestState, OnTarget, Pipeline, Stuck};
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::read::moves::FileMove;
 use shared::read::settle::batch::{self, Batch};
 use shared::store::Store;
 use shared::transactions::settle::record_render::Expelled;
 
 use super::head::OUTDATED;
-use super::moved_files::{self, Checked};
+use super::moved_files::{self, Checked, Moves};
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -115,13 +114,12 @@ pub(super) struct Landed {
     pub commit: Option<String>,
     /// As in [`Look`]: some members, or all if the content differs.
     pub missing: Vec<Expelled>,
-    /// The moves of the files into which Git has merged it.
-    pub moves: Vec<FileMove>,
+    pub moves: Moves,
 }
 
 impl Landed {
     fn without_commit(on_target: OnTarget) -> Self {
-        Self { on_target, commit: None, missing: Vec::new(), moves: Vec::new() }
+        Self { on_target, commit: None, missing: Vec::new(), moves: Moves::default() }
     }
 }
 

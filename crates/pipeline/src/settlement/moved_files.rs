@@ -20,8 +20,16 @@ use crate::sources::is_possible;
 pub struct Checked {
     /// The members with a change that the commit lacks.
     pub missing: Vec<Expelled>,
-    /// The moves of their files up to that commit, the oldest first.
-    pub moves: Vec<FileMove>,
+    pub moves: Moves,
+}
+
+/// The moves of the files into which Git has merged a batch.
+#[derive(Debug, Clone, Default)]
+pub struct Moves {
+    /// The oldest first.
+    all: Vec<FileMove>,
+    /// An id. A file may have moved again after the merge.
+    last_before_merge: u64,
 }
 
 /// Looks for each change at its path, or where its file has moved. It reads the branch only if a change and a file are missing.
@@ -41,7 +49,8 @@ pub fn check<'a>(
         let start = batch.start_sha.as_deref().unwrap_or(commit);
         let places = batch.layout.places();
 
-        let at_old_paths = Checked { missing: missing(at, start, &places, members, judged, BaseFiles::new()).await?, moves: Vec::new() };
+        let at_old_paths =
+            Checked { missing: missing(at, start, &places, members, judged, BaseFiles::new()).await?, moves: Moves::default() };
         if at_old_paths.missing.is_empty() {
             return Ok(at_old_paths);
         }
@@ -61,14 +70,14 @@ pub fn check<'a>(
         read_texts(at, &mut new_files, &new_paths).await?;
 
         let mut moved_files = BaseFiles::new();
-        let mut moves = Vec::new();
+        let mut moves = Moves::default();
         for (old_path, chain) in chains {
-            // The file may have moved again after this commit.
-            let Some(file) = chain.iter().find_map(|moved| new_files.get(&moved.to)) else { continue };
-            moved_files.insert(old_path, file.clone());
-            moves.extend(chain);
+            let Some(moved) = chain.iter().find(|moved| new_files.contains_key(&moved.to)) else { continue };
+            moved_files.insert(old_path, new_files[&moved.to].clone());
+            moves.last_before_merge = moves.last_before_merge.max(moved.id);
+            moves.all.extend(chain);
         }
-        moves.sort_by_key(|moved| moved.id);
+        moves.all.sort_by_key(|moved| moved.id);
         Ok(Checked { missing: missing(at, start, &places, members, judged, moved_files).await?, moves })
     })
 }
@@ -90,8 +99,8 @@ async fn files_at(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<BaseFiles
 }
 
 /// The holds, the numbers and the history of the batch follow these moves. Returns whether that is done.
-pub(super) async fn carry(relay: &Relay, batch: &Batch, moves: Vec<FileMove>) -> Result<bool, StoreError> {
-    match Box::pin(branch::moves::carry_batch(relay, &project_of(batch), moves, batch.id)).await {
+pub(super) async fn carry(relay: &Relay, batch: &Batch, moves: Moves) -> Result<bool, StoreError> {
+    match Box::pin(branch::moves::carry_batch(relay, &project_of(batch), moves.all, batch.id, moves.last_before_merge)).await {
         Ok(()) => Ok(true),
         Err(EffectError::Store(error)) => Err(error),
         Err(EffectError::Forge(error)) => {

@@ -51,7 +51,11 @@ pub enum Carrying {
         name_taken: Vec<u64>,
     },
     /// Only the changes of a batch that Git has merged into the moved files. The moves may have been carried before that merge.
-    Batch(BatchId),
+    Batch {
+        batch: BatchId,
+        /// The id of the last move that the merge has followed.
+        last_before_merge: u64,
+    },
 }
 
 outcomes! {
@@ -109,6 +113,10 @@ const MOVE_VALUES: &str = sql!(
         changed.target_key = COALESCE(NULLIF(listed.target_key, ''), changed.target_key)"
 );
 
+/// A rollback reads the file before and after a change, and both commits must have it at the same path.
+const START_AT_MOVE: &str = "/* move_files.start_at_move */ UPDATE value_change FORCE INDEX (PRIMARY) SET first_path = ?, old_sha = ? \
+    WHERE batch_id = ? AND operation_id < 'outside' AND first_path = ?";
+
 impl Guarded for MoveFiles {
     const NAME: &'static str = "move_files";
     type Outcome = MoveFilesOutcome;
@@ -134,9 +142,12 @@ impl Guarded for MoveFiles {
 
         let mut current = read_current(tx, &paths).await?;
         current.retain(|row| row.left_on.is_none() && partitions.contains(&row.partition_key));
-        if let Carrying::Batch(batch) = self.carrying {
+        if let Carrying::Batch { batch, last_before_merge } = self.carrying {
             let rows = current.into_iter().filter(|row| row.batch_id == batch && row.commit_sha.is_none());
             self.move_values(tx, &files, &branch, rows.map(row_of).collect()).await?;
+            for moved in self.moves.iter().filter(|moved| moved.id <= last_before_merge) {
+                tx.write(START_AT_MOVE, (&moved.to, &moved.commit_sha, batch, &moved.from)).await?;
+            }
             return commit(MoveFilesOutcome::Moved);
         }
 
@@ -215,7 +226,7 @@ impl MoveFiles {
         // Without the mark of its landed successor, a replaced value would return.
         let ended: BTreeSet<&OperationId> = returns(&replaced, all).ended.into_iter().map(|(mark, _)| &mark.operation_id).collect();
         let follows = |mark: &Mark| match (&self.carrying, mark.stage()) {
-            (Carrying::Batch(batch), Stage::InBatch | Stage::Landed) => mark.batch_id == Some(*batch),
+            (Carrying::Batch { batch, .. }, Stage::InBatch | Stage::Landed) => mark.batch_id == Some(*batch),
             (Carrying::All { merged, .. }, Stage::InBatch) => mark.batch_id.is_some_and(|batch| merged.contains(&batch)),
             (_, stage) => stage == Stage::Landed || ended.contains(&mark.operation_id),
         };

@@ -47,11 +47,18 @@ pub(in crate::branch) async fn carry(
 }
 
 /// Carries what a batch has changed, after Git has merged it into files that had moved. `moves`: the oldest first.
-pub(crate) async fn carry_batch(relay: &Relay, project: &ProjectRef, mut moves: Vec<FileMove>, batch: BatchId) -> Result<(), EffectError> {
+pub(crate) async fn carry_batch(
+    relay: &Relay,
+    project: &ProjectRef,
+    mut moves: Vec<FileMove>,
+    batch: BatchId,
+    last_before_merge: u64,
+) -> Result<(), EffectError> {
     while !moves.is_empty() {
         let group = first_group(moves.clone());
         moves.drain(..group.len());
-        move_files(relay, project, &partitions_of(&relay.store, project).await?, group, Carrying::Batch(batch)).await?;
+        move_files(relay, project, &partitions_of(&relay.store, project).await?, group, Carrying::Batch { batch, last_before_merge })
+            .await?;
     }
     Ok(())
 }
