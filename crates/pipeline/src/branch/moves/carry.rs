@@ -37,10 +37,11 @@ pub(in crate::branch) async fn carry(
             break;
         }
 
-        let group = first_group(open);
+        let mut group = first_group(open);
         let renamings = Box::pin(rename_targets(relay, project, &group)).await?;
         let taken = group.iter().zip(renamings).filter(|(_, renaming)| *renaming == Renaming::NameTaken);
         let name_taken: Vec<u64> = taken.map(|(moved, _)| moved.id).collect();
+        group.retain(|moved| !name_taken.contains(&moved.id));
         move_files(relay, project, &partitions, group, Carrying::All { merged: merged.clone(), name_taken }).await?;
     }
     Ok(())
