@@ -2101,19 +2101,54 @@
   replacement: "false"
   killers: [values::recording::moved_files::the_next_read_goes_on_with_a_large_commit_and_looks_again_at_what_has_changed]
 
-- id: R-move-position
-  what: "a slow read moves no hold"
-  file: shared/src/transactions/values/move_files.rs
-  text: "!tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await?"
-  replacement: "tx.exists(LOCK_READ_POSITION, (&self.project, &self.branch, &self.read_head)).await.is_err()"
+- id: S-move-sure
+  what: "a move is carried once"
+  statement: move_files.update_sure_moves
+  text: "moved.state = 3"
+  replacement: "TRUE"
   killers: [values::recording::moved_files::a_slow_read_does_not_repeat_a_move_that_was_taken_back]
 
 - id: R-move-once
-  what: "a repeated read leaves the new file at the old path alone"
-  file: shared/src/transactions/values/move_files.rs
-  text: "tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await?"
-  replacement: "tx.exists(READ_RECORDED_COMMAND, (audit_id,)).await.is_err()"
-  killers: [values::recording::moved_files::a_file_whose_path_gets_another_file_moves_once]
+  what: "a comparison is stored once"
+  file: shared/src/transactions/values/record_moves.rs
+  text: "tx.exists(FIND_COMPARISON, (&self.comparison,)).await?"
+  replacement: "tx.exists(FIND_COMPARISON, (&self.comparison,)).await.is_err()"
+  killers: [values::recording::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
+
+- id: R-move-half
+  what: "a half completes one move"
+  file: shared/src/transactions/values/record_moves.rs
+  text: "tx.write_list(DELETE_HALVES, ids).await? != ids.len() as u64"
+  replacement: "tx.write_list(DELETE_HALVES, ids).await.is_err()"
+  killers: [values::recording::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
+
+- id: S-redirect-unrendered
+  what: "a rendered change keeps its paths"
+  statement: redirect_change.lock_unrendered_batch
+  text: " AND start_sha IS NULL"
+  replacement: ""
+  killers: [values::recording::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
+
+- id: S-redirect-old-path
+  what: "a change gets new paths once"
+  statement: redirect_change.find_mark_of_member
+  text: "mark.path = ?"
+  replacement: "? IS NOT NULL"
+  killers: [values::recording::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
+
+- id: R-redirect-rules
+  what: "a waiting change does not follow to a path with other rules"
+  file: crates/pipeline/src/relay/old_paths.rs
+  text: "!set.rules.treat_alike(&mark.path, new)"
+  replacement: "!set.rules.treat_alike(new, new)"
+  killers: [values::recording::old_paths::a_waiting_change_does_not_follow_to_a_path_with_other_rules]
+
+- id: R-redirect-hotfix
+  what: "a waiting change does not replace a value that the move has set"
+  file: crates/pipeline/src/relay/old_paths.rs
+  text: "value(&before) == at_head"
+  replacement: "value(&before).is_some()"
+  killers: [values::recording::old_paths::a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key]
 
 - id: R-move-owner
   what: "a moved hold gets the present owner of its new path"
@@ -2122,18 +2157,11 @@
   replacement: "new_owner(&branch[..1], &mark.path, new)"
   killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
 
-- id: R-move-new-file
-  what: "the holds are read if a push has a new file"
-  file: crates/pipeline/src/branch/values/replaced.rs
-  text: "replaced.is_empty() && unclear_moves::added(spans, files).is_empty()"
-  replacement: "true"
-  killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
-
 - id: R-move-copy
   what: "doctor does not name the hold of a copied file"
-  file: crates/pipeline/src/branch/values/replaced.rs
-  text: "!still_fits(hold, &before, &now)"
-  replacement: "true"
+  file: crates/pipeline/src/branch/moves/reused.rs
+  text: "values(&before) != values(&after)"
+  replacement: "values(&before).len() == values(&after).len()"
   killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
 
 - id: R-move-secret
@@ -2146,9 +2174,9 @@
 - id: R-move-unsettled
   what: "a hold moves although its merge is not settled"
   file: shared/src/transactions/values/move_files.rs
-  text: "self.merged.contains(&batch)"
+  text: "merged.contains(&batch)"
   replacement: "false"
-  killers: [values::recording::moved_files::a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_stays]
+  killers: [values::recording::moved_files::a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_follows]
 
 - id: R-found-once
   what: "two readers record earlier values once"

@@ -253,6 +253,21 @@ async fn a_short_rule_allows_a_new_file_of_its_folder_but_not_its_exception() {
 }
 
 #[tokio::test]
+async fn each_command_names_the_new_path_of_a_moved_file() {
+    let store = "access/apps/store.yaml";
+    let shop = Shop::new("tag: v1\n").await;
+    shop.deploy("tag=v2").await;
+    shop.journey.forge.push_as("dora", "main", &[(SHOP, None), (store, Some("tag: v2\n"))], "Move").await.expect("a push");
+
+    let moved = format!("FILE has moved to {store}");
+    shop.expect("job", "get FILE tag", 4, &moved).await;
+    shop.expect("job", "history FILE", 4, &moved).await;
+    shop.expect("job", &format!("history {store}"), 0, &moved).await;
+    shop.expect("job", "set FILE tag=v3 --wait", 1, &moved).await;
+    shop.expect("job", "set FILE tag=v4 --create --wait", 0, &format!("Warning: {moved}")).await;
+}
+
+#[tokio::test]
 async fn a_map_and_a_secret_return_from_git_and_are_not_shown() {
     let before = "password: 'hunter1' # old\nimage:\n  tag: v1\n  # ours\n  name: shop\nhosts: [a]";
     let shop = Shop::new(&format!("{before}\n")).await;

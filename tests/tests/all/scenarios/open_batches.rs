@@ -49,9 +49,8 @@ async fn a_push_that_moves_the_file_closes_the_merge_request_at_once() {
     let hint = json!({ "v": 1, "project_id": project.unwrap_or(1), "kind": "push", "source_branch": "main" });
     crate::deliveries::hints::deliver(&journey, &[hint]).await;
     assert_eq!(journey.forge.merge_requests()[0].state, MrState::Closed);
-    assert_ends(&journey, &build, "REJECTED").await;
-    assert!(crate::places::end_of(&journey, &build).await.ends_with("with its new path"));
-    assert_eq!(file(&journey, "access/store.yaml"), old);
+    assert_ends(&journey, &build, "MERGED").await;
+    assert_eq!(file(&journey, "access/store.yaml"), text("v41", "one"));
 }
 
 #[tokio::test]

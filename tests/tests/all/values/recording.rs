@@ -1,9 +1,11 @@
 //! The history of values: what it keeps, what it must not keep, and for how long.
 
 mod commits;
+mod doubtful_moves;
 mod first;
 mod moved_files;
 mod moving;
+mod old_paths;
 mod secrets;
 mod slow;
 

@@ -1,35 +1,44 @@
 //! A moved file takes its holds, its numbers and its history along.
 
 use local::gitlab::Fault;
+use model::decide::moves::Pair;
 use model::request::Request;
+use model::state::MoveEvidence;
 use muster_tests::probes::{At, Pause};
 use pipeline::branch::follow_all;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::command::Command;
 use shared::transactions::operate::set_partition::SplitPartition;
+use shared::transactions::values::move_files::{Carrying, MoveFiles, MoveFilesOutcome};
+use shared::transactions::values::record_moves::{NewMove, RecordMoves, RecordMovesOutcome};
 use shared::transactions::values::release_hold::ReleaseHold;
 
 use super::*;
 use crate::places::order;
 
-const STORE: &str = "access/new/store.yaml";
+pub(super) const STORE: &str = "access/new/store.yaml";
 
-async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
+pub(super) async fn commit(journey: &Journey, files: &[(&str, Option<&str>)]) {
     journey.forge.push_as("emil", "main", files, "Move").await.expect("a push");
 }
 
-async fn move_file(journey: &Journey, from: &str, to: &str, tag: &str) {
+pub(super) async fn move_file(journey: &Journey, from: &str, to: &str, tag: &str) {
     commit(journey, &[(from, None), (to, Some(&text(tag, "one")))]).await;
 }
 
-fn build(number: u64, path: &str) -> Request {
+pub(super) fn build(number: u64, path: &str) -> Request {
     let edits = json!([{ "path": path, "at": ["tag"], "set": format!("v{number}") }]);
     let own = request(&json!({ "subject_id": "store", "action": "change", "change": { "edits": edits } }));
     Request { sequence: Some(number), order: job(0, &[("tag", "v")]).order, ..own }
 }
 
+/// Holds the tag of this build.
+pub(super) fn hold_in(path: &str, number: u64) -> Request {
+    Request { sequence: None, order: hold(&[("tag", "v")]).order, ..build(number, path) }
+}
+
 /// After a read of the branch: the partition and the file of each hold.
-async fn held(journey: &Journey) -> String {
+pub(super) async fn held(journey: &Journey) -> String {
     follow_all(&journey.relay).await;
     let holds = shared::read::marks::holds(&journey.relay.store).await.expect("an answer");
     holds.iter().map(|hold| format!("{} {}", hold.partition_key, hold.path)).collect::<Vec<_>>().join(", ")
@@ -51,6 +60,12 @@ async fn holds_numbers_and_history_go_to_another_partition_and_back() {
     assert_eq!(
         json!([page["changes"][0]["by"], page["changes"][1]["by"], page["present"][0]["partition"]]),
         json!(["emil", "dora", "new"])
+    );
+    assert_eq!(json!([page["moves"][0]["from"], page["moves"][0]["to"], page["moves"][0]["by"]]), json!([SHOP, STORE, "emil"]));
+    let log = order(&journey, "log", json!({ "of_action": "file_moved" })).await;
+    assert!(
+        log["records"][0]["reason"].as_str().is_some_and(|reason| reason.starts_with(&format!("{SHOP} has moved to {STORE}"))),
+        "{log}"
     );
 
     // This build is admitted before Muster has seen the move.
@@ -90,7 +105,7 @@ async fn a_move_can_take_two_reads_and_doctor_names_a_hold_without_its_file() {
 }
 
 #[tokio::test]
-async fn a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_stays() {
+async fn a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_follows() {
     let journey = shop().await;
     let operation = sent(&journey, hold(&[("tag", "v41")])).await;
     journey.armed(journey.claimed().await).await;
@@ -99,27 +114,55 @@ async fn a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_stays() {
     move_file(&journey, SHOP, STORE, "v41").await;
     assert_eq!(held(&journey).await, format!("default {STORE}"));
     assert_ends(&journey, &operation, "MERGED").await;
-    assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
+    assert_ends(&journey, &waiting, "MERGED").await;
+    assert_eq!(crate::places::file(&journey, STORE), text("v41", "two"));
 }
 
 #[tokio::test]
 async fn a_slow_read_does_not_repeat_a_move_that_was_taken_back() {
     let journey = shop().await;
     landed(&journey, hold(&[("tag", "v41")])).await;
-    for transaction in [("move_files", "record_commits.lock_read_position"), ("advance_branch", "advance_branch.move_read_position")] {
-        move_file(&journey, SHOP, STORE, "v41").await;
-        let pause = Pause::new(transaction.0, At::Named(transaction.1));
-        let mut slow = journey.runner(|_| {});
-        slow.store = journey.world.store_probed(pause.clone());
-        let meanwhile = async {
-            pause.reached().await;
-            move_file(&journey, STORE, SHOP, "v41").await;
-            follow_all(&journey.relay).await;
-            pause.release();
-        };
-        tokio::join!(follow_all(&slow), meanwhile);
-        assert_eq!(held(&journey).await, format!("default {SHOP}"), "{transaction:?}");
+    for (from, to) in [(SHOP, STORE), (STORE, SHOP)] {
+        move_file(&journey, from, to, "v41").await;
+        follow_all(&journey.relay).await;
     }
+
+    let slow = MoveFiles {
+        project: "acme/access".into(),
+        branch: "main".into(),
+        partition: partition_key("default"),
+        target: target("default"),
+        moves: shared::read::moves::from_paths(&journey.relay.store, "acme/access", "main", &[SHOP].into()).await.expect("an answer"),
+        carrying: Carrying::All { merged: [].into(), name_taken: Vec::new() },
+    };
+    assert_eq!((slow.moves.len(), journey.world.run(&slow).await), (1, MoveFilesOutcome::NotSure));
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+}
+
+#[tokio::test]
+async fn a_comparison_is_stored_once_and_a_half_completes_one_move() {
+    let world = World::new().await;
+    let record = |comparison: &str, to: &str, evidence: MoveEvidence, ended_halves: &[u64]| RecordMoves {
+        project: "acme/access".into(),
+        branch: "main".into(),
+        comparison: comparison.into(),
+        commit_sha: "d".repeat(40),
+        author: None,
+        moves: vec![NewMove {
+            pair: Pair { from: SHOP.into(), to: to.into(), evidence },
+            before_sha: "c".repeat(40),
+            blob_id: "b".repeat(40),
+        }],
+        ended_halves: ended_halves.to_vec(),
+    };
+    let deleted = record("first", "", MoveEvidence::NoPartner, &[]);
+    assert_eq!(world.run(&deleted).await, RecordMovesOutcome::Recorded);
+    assert_eq!(world.run(&deleted).await, RecordMovesOutcome::AlreadyRecorded);
+
+    let half: u64 = world.scalar("SELECT id FROM file_move", ()).await;
+    assert_eq!(world.run(&record("second", STORE, MoveEvidence::TwoCommits, &[half])).await, RecordMovesOutcome::Recorded);
+    assert_eq!(world.run(&record("third", "other.yaml", MoveEvidence::TwoCommits, &[half])).await, RecordMovesOutcome::Preempted);
+    assert_eq!(world.rows::<String>("SELECT new_path FROM file_move", ()).await, [STORE]);
 }
 
 #[tokio::test]
@@ -127,7 +170,7 @@ async fn a_hold_goes_to_a_partition_that_was_split_off_during_the_read() {
     let journey = shop().await;
     landed(&journey, hold(&[("tag", "v41")])).await;
     move_file(&journey, SHOP, STORE, "v41").await;
-    let pause = Pause::new("move_files", At::Named("record_commits.lock_read_position"));
+    let pause = Pause::new("move_files", At::Named("record_moves.lock_position"));
     let mut slow = journey.runner(|_| {});
     slow.store = journey.world.store_probed(pause.clone());
     let split = SplitPartition {
@@ -168,15 +211,6 @@ async fn a_file_whose_path_gets_another_file_moves_once() {
     landed(&journey, hold(&[("tag", "v41")])).await;
     move_file(&journey, SHOP, STORE, "v41").await;
     push(&journey, &[(SHOP, "imageTag: v1\n")]).await;
-    let pause = Pause::new("advance_branch", At::Named("advance_branch.move_read_position"));
-    let mut slow = journey.runner(|_| {});
-    slow.store = journey.world.store_probed(pause.clone());
-    let repeated = async {
-        pause.reached().await;
-        follow_all(&journey.relay).await;
-        pause.release();
-    };
-    tokio::join!(follow_all(&slow), repeated);
     assert_eq!(held(&journey).await, format!("default {STORE}"));
     let paths: Vec<String> = journey.world.rows("SELECT path FROM value_change WHERE key_name = 'imageTag'", ()).await;
     assert_eq!(paths, [SHOP]);
@@ -192,9 +226,8 @@ async fn doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one() {
         push(&journey, &[(new_path, old_text.as_str()), (SHOP, at_old_path.as_str())]).await;
         assert_eq!(held(&journey).await, format!("default {SHOP}"));
         let answer = order(&journey, "doctor", json!({})).await.to_string();
-        assert_eq!(answer.contains("may have moved the file"), is_named, "{answer}");
+        assert_eq!(answer.contains(&format!("may have moved the file {SHOP} to {new_path}")), is_named, "{answer}");
     }
-    assert!(order(&journey, "log", json!({})).await.to_string().contains(STORE));
 }
 
 #[tokio::test]
