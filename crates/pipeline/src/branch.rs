@@ -1,59 +1,134 @@
-//! The one reader of each target branch. A push event, a round or the sweep moves its stored position to the head.
+//! The reader of each target branch. A push event, a round or the sweep moves its stored position to the head.
 //!
-//! A read first does all that the new commits demand, and then moves the position. Each step can be repeated, so a read can stop at any
-//! moment, and several processes can read at once.
+//! The position moves together with rows for the work that is left. A row goes only when its step is done, and each step can be repeated.
+//! So a reader can stop at any moment, and the next one goes on.
 
 mod accesses;
 mod changed;
 mod file;
+mod left;
 mod line;
 pub mod lost_batches;
 mod moved;
 pub mod moves;
+mod next;
 mod notes;
 pub(crate) mod own;
 mod read;
+mod reader;
 pub mod rewrites;
 mod secrets;
-mod spans;
+mod series;
+mod unlisted;
 pub mod values;
 
+use std::collections::BTreeSet;
+
+use model::decide::render::Members;
 use model::ids::PartitionKey;
+use places::{Places, Wish};
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::sweep::branches::{self, Position};
+use shared::read::sweep::unread;
 use shared::store::Store;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::{BoxFuture, StoreError};
 
-use crate::forge::ProjectRef;
+use crate::forge::{ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
+use crate::sources::is_possible;
 pub use file::ChangedFile;
 pub use moved::Moved;
+use next::{Goal, OwnFiles};
 pub use notes::note_heads;
-use read::{Occasion, read};
+pub use read::Occasion;
+pub use reader::Reader;
 
-/// Asks the forge for the head, and returns it when Muster has acted on all commits up to it. One call if the branch has not moved.
+/// Moves the position to the head, and returns it. It looks at no file.
 ///
 /// # Errors
 /// If the database or the forge does not answer. The position then stays.
-pub fn follow<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<String, EffectError>> {
-    Box::pin(read(relay, project, Occasion::Other))
+pub fn head<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<String, EffectError>> {
+    Box::pin(async move { Ok(read::read(relay, project, Occasion::Other).await?.head) })
 }
 
-/// As [`follow`], and stores the time, from which the sweeps of all servers count their pause.
+/// As [`head`], and does the work that is due. It waits for no other process.
 ///
 /// # Errors
-/// As [`follow`].
-pub fn follow_in_sweep<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<String, EffectError>> {
-    Box::pin(read(relay, project, Occasion::Sweep))
+/// As [`head`], or if a row has failed.
+pub fn catch_up<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<(), EffectError>> {
+    Box::pin(async move { Reader::at_head(relay, project, Occasion::Other).await?.catch_up().await })
 }
 
-/// Follows each branch. An error is only logged, because each round and each sweep reads again.
+/// As [`catch_up`], but it calls the forge only if a row is due.
+///
+/// # Errors
+/// As [`catch_up`].
+pub async fn catch_up_if_behind(relay: &Relay, project: &ProjectRef) -> Result<(), EffectError> {
+    let rows = unread::of_branch(&relay.store, &project.path, &project.target_branch).await?;
+    let run = next::Run::new(Goal::Due);
+    let has_work = rows.iter().any(|row| row.is_due && run.may_take(row));
+    if has_work && relay.forge.spare_calls() == SpareCalls::Available { catch_up(relay, project).await } else { Ok(()) }
+}
+
+/// As [`head`], and tries all work that is left. This is for an order about the whole branch.
+///
+/// # Errors
+/// As [`head`], or if a file may have moved in a commit that is still unread.
+pub fn follow<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<String, EffectError>> {
+    reach(relay, project, Goal::Everything)
+}
+
+/// As [`head`], and does the work of these files. Their secret patterns may change by that.
+///
+/// # Errors
+/// As [`head`], or if a commit that is still unread may have moved one of them.
+pub async fn follow_files(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<String>) -> Result<String, EffectError> {
+    reach(relay, project, Goal::Files(OwnFiles { paths, matches: &no_other_file })).await
+}
+
+/// As [`follow_files`], and the history of the files is then up to date.
+///
+/// # Errors
+/// As [`head`], or if one of them is still unread.
+pub async fn follow_history(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<String>) -> Result<String, EffectError> {
+    reach(relay, project, Goal::History(OwnFiles { paths, matches: &no_other_file })).await
+}
+
+/// As [`follow_files`], for the files that these requests may change.
+pub(crate) async fn follow_members(relay: &Relay, project: &ProjectRef, places: &Places, members: &Members) -> Result<String, EffectError> {
+    let mut paths = BTreeSet::new();
+    let mut wishes: Vec<Wish> = Vec::new();
+    for (_, change) in members {
+        paths.extend(change.all_files().map(|file| file.path.clone()));
+        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+        wishes.extend(change.wishes(places));
+    }
+    paths.extend(wishes.iter().flat_map(|wish| places.sources(Some(wish)).paths));
+    paths.retain(|path| is_possible(path));
+
+    let matches = |path: &str| places.is_source(path, None) && wishes.iter().any(|wish| places.is_source(path, Some(wish)));
+    reach(relay, project, Goal::Files(OwnFiles { paths: &paths, matches: &matches })).await
+}
+
+fn no_other_file(_: &str) -> bool {
+    false
+}
+
+fn reach<'a>(relay: &'a Relay, project: &'a ProjectRef, goal: Goal<'a>) -> BoxFuture<'a, Result<String, EffectError>> {
+    Box::pin(async move {
+        let mut reader = Reader::at_head(relay, project, Occasion::Other).await?;
+        reader.reach(goal).await?;
+        Ok(reader.head)
+    })
+}
+
+/// [Catches up](catch_up) with each branch. An error is only logged, because each sweep reads again.
 pub async fn follow_all(relay: &Relay) {
     match followed(&relay.store).await {
         Ok(all) => {
             for project in &all {
-                if let Err(error) = follow(relay, project).await {
+                if let Err(error) = catch_up(relay, project).await {
                     tell_unread(project, &error);
                 }
             }
@@ -77,20 +152,20 @@ pub async fn followed(store: &Store) -> Result<Vec<ProjectRef>, StoreError> {
 /// The stored head. The forge is asked only if there is none, or if a batch was merged after it.
 ///
 /// # Errors
-/// As [`follow`].
+/// As [`head`].
 pub async fn stored_head(relay: &Relay, project: &ProjectRef) -> Result<String, EffectError> {
     let position = position(&relay.store, project).await?;
     let recent = branches::recent_batches(&relay.store, &project.path, &project.target_branch, position.read_at).await?;
     match position.head_sha {
-        Some(head) if recent.iter().all(|batch| batch.merge_sha.is_none() || batch.is_followed) => Ok(head),
-        _ => follow(relay, project).await,
+        Some(stored) if recent.iter().all(|batch| batch.merge_sha.is_none() || batch.is_followed) => Ok(stored),
+        _ => head(relay, project).await,
     }
 }
 
 /// The commits after `oldest` up to the [`stored_head`], with their parents, the head first. All stored ones if `oldest` is unknown.
 ///
 /// # Errors
-/// As [`follow`].
+/// As [`head`].
 pub async fn commits_after(relay: &Relay, project: &ProjectRef, oldest: &str) -> Result<Vec<(String, Vec<String>)>, EffectError> {
     stored_head(relay, project).await?;
     Ok(branches::commits_after(&relay.store, &project.path, &project.target_branch, oldest).await?)

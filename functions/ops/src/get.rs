@@ -49,7 +49,7 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let project = ProjectRef::of(&found.settings);
     let places = layout.places();
     let members = vec![(OperationId::new(), Change::of(Action::Change, Writes::of_edits(vec![file.clone()])))];
-    let read = match pipeline::branch::follow(relay, &project).await {
+    let read = match pipeline::branch::follow_files(relay, &project, &[path.clone()].into()).await {
         Ok(head) => base(project.at(&*relay.forge, &head), &places, &members).await.map(|mut files| (head, files.remove(path))),
         Err(EffectError::Forge(error)) => Err(error),
         Err(EffectError::Store(error)) => return Err(error.into()),
@@ -62,9 +62,12 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
             format!("{path} is {} on the branch {}; name a file", found.kind.name(), project.target_branch),
         ));
     }
+
+    // A secret may just have moved to this file.
+    let secrets = partition(&relay.store, &found.key).await?.map_or_else(|| found.settings.secrets.clone(), |now| now.settings.secrets);
     Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
         // A refusal names the commit, too.
-        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head, &found.settings.secrets).with("commit", head.into()),
+        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head, &secrets).with("commit", head.into()),
         Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
         Ok((_, None)) => match moves::away_from(&relay.store, &project.path, &project.target_branch, path).await? {
             Some(moved) => refused(NoValue::NotFound, moved.in_words(path)),

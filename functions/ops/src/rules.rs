@@ -209,7 +209,7 @@ pub async fn read_on_new_branch(relay: &Relay, key: &PartitionKey) -> Result<Opt
     let Some(stored) = rules_files(&relay.store).await?.into_iter().find(|file| file.partition == *key) else { return Ok(None) };
     let project = ProjectRef::new(&stored.project, stored.project_id, &stored.target_branch);
     let read = async {
-        let head = pipeline::branch::follow(relay, &project).await?;
+        let head = pipeline::branch::head(relay, &project).await?;
         rules_file::refresh(&relay.store, project.at(&*relay.forge, &head), &[stored]).await
     };
     let why = match read.await.map(|mut refreshed| refreshed.pop()) {

@@ -1,5 +1,7 @@
 //! The action `try_rollback`: reads the newest commits into the history, and renders a planned rollback as a round would. It sends nothing.
 
+use std::collections::BTreeSet;
+
 use api::deploys::TriedRollback;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
@@ -12,7 +14,7 @@ use pipeline::contents::first_rendering;
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use serde_json::json;
-use shared::read::partitions::Partition;
+use shared::read::partitions::{self, Partition};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
@@ -58,7 +60,15 @@ async fn trial(
     change: Option<Change>,
 ) -> Result<TriedRollback, EffectError> {
     let project = ProjectRef::of(&partition.settings);
-    let head = pipeline::branch::follow(relay, &project).await?;
+    let mut paths: BTreeSet<String> = file.iter().map(|(path, _)| (*path).to_owned()).collect();
+    if let Some(change) = &change {
+        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+    }
+    let head = pipeline::branch::follow_history(relay, &project, &paths).await?;
+
+    // A secret may just have moved to one of the files.
+    let now = partitions::partition(&relay.store, &partition.key).await?;
+    let partition = now.as_ref().unwrap_or(partition);
     if let Some((path, wanted)) = file {
         Box::pin(earlier::record(relay, partition, &head, path, wanted)).await?;
     }

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use model::ids::PartitionKey;
-use pipeline::branch::{follow, followed, tell_unread};
+use pipeline::branch::{Occasion, Reader, followed, tell_unread};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use pipeline::rules_file::{self, Refreshed};
@@ -34,22 +34,32 @@ pub(crate) async fn after_admission(relay: &Relay, partition: &PartitionKey) -> 
 }
 
 async fn act_on_push(relay: &Relay, project: &ProjectRef, stop_at: Instant) -> Result<bool, EffectError> {
-    let mut is_done = read_with_rules(relay, project).await?;
+    let (mut reader, mut is_done) = read_with_rules(relay, project).await?;
+
     // The forge's auto-merge does not wait for the next sweep.
     for batch in outdated(relay, project).await? {
         is_done &= crate::settle_one(relay, batch, stop_at).await;
     }
-    Ok(is_done)
+
+    match reader.catch_up().await {
+        // The rows stay, and the sweep goes on with them.
+        Ok(()) | Err(EffectError::Forge(_)) => Ok(is_done),
+        Err(error) => Err(error),
+    }
 }
 
-async fn read_with_rules(relay: &Relay, project: &ProjectRef) -> Result<bool, EffectError> {
-    for _ in 0..ATTEMPTS {
+/// Also returns whether the stored rules are those of the head.
+async fn read_with_rules<'r>(relay: &'r Relay, project: &'r ProjectRef) -> Result<(Reader<'r>, bool), EffectError> {
+    let mut attempts = 0;
+    loop {
         let files = rules_files(&relay.store).await?;
-        let head = follow(relay, project).await?;
-        let refreshed = rules_file::refresh(&relay.store, project.at(&*relay.forge, &head), &files).await?;
-        if !refreshed.iter().any(|one| matches!(one, Refreshed::ReadIsOld)) {
-            return Ok(true);
+        let reader = Reader::at_head(relay, project, Occasion::Other).await?;
+        let refreshed = rules_file::refresh(&relay.store, project.at(&*relay.forge, reader.head()), &files).await?;
+
+        attempts += 1;
+        let is_stored = !refreshed.iter().any(|one| matches!(one, Refreshed::ReadIsOld));
+        if is_stored || attempts == ATTEMPTS {
+            return Ok((reader, is_stored));
         }
     }
-    Ok(false)
 }

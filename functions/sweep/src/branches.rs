@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use model::moment::Span;
 use model::state::Trigger;
-use pipeline::branch::{self, rewrites};
+use pipeline::branch::{self, Occasion, Reader, rewrites};
 use pipeline::forge::ProjectRef;
 use pipeline::relay::{EffectError, Relay};
 use pipeline::rules_file::{self, Refreshed};
@@ -74,10 +74,14 @@ pub(super) async fn read_all(relay: &Relay, branches: &[Branch], report: &mut Sw
 async fn read(relay: &Relay, Branch { project, is_due, .. }: &Branch, files: &[RulesFile]) -> Result<Vec<Refreshed>, EffectError> {
     if !is_due {
         branch::note_heads(relay, project).await?;
+        branch::catch_up_if_behind(relay, project).await?;
         return Ok(Vec::new());
     }
-    let head = branch::follow_in_sweep(relay, project).await?;
-    rules_file::refresh(&relay.store, project.at(&*relay.forge, &head), files).await
+
+    let mut reader = Reader::at_head(relay, project, Occasion::Sweep).await?;
+    let refreshed = rules_file::refresh(&relay.store, project.at(&*relay.forge, reader.head()), files).await;
+    reader.catch_up().await?;
+    refreshed
 }
 
 /// Repeats the alarm for the revokes that a force-push has removed, until an operator resumes their partition.

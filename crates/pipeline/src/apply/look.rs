@@ -68,7 +68,7 @@ impl<'l> Look<'l> {
     /// The stored head can be older than a change that an operator has declared merged, so the branch is read first.
     async fn assign_head(&mut self, relay: &Relay) -> Result<(), EffectError> {
         if self.rows.iter().any(|row| row.commit_sha.is_none()) {
-            let head = branch::follow(relay, &self.project).await?;
+            let head = branch::head(relay, &self.project).await?;
             for row in &mut self.rows {
                 row.commit_sha.get_or_insert_with(|| head.clone());
             }

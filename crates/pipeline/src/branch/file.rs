@@ -9,9 +9,8 @@ pub struct ChangedFile {
     pub blob_id: Option<String>,
     /// The same before `commit`, if that has an author.
     pub earlier_blob_id: Option<String>,
-    /// Its earlier paths, the oldest first. The head has no file there, and they are not listed as deleted.
-    pub moved_from: Vec<String>,
     /// The last commit of others that has changed it. Without an author: a commit that has this change.
     pub commit: String,
+    /// Known if only this commit has changed it.
     pub author: Option<String>,
 }

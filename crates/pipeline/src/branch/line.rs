@@ -1,6 +1,8 @@
 //! The new commits of a branch as one chain.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use model::ids::BatchId;
 
 use super::Moved;
 use crate::forge::Commit;
@@ -10,7 +12,7 @@ pub(super) struct Line<'m> {
     start: &'m str,
     /// The oldest first.
     commits: Vec<&'m Commit>,
-    own: &'m BTreeSet<String>,
+    moved: &'m Moved<'m>,
 }
 
 /// A file differs between the commits with these numbers.
@@ -25,10 +27,10 @@ impl<'m> Line<'m> {
         if let Some(start) = moved.from
             && let Some(commits) = chain(moved, start)
         {
-            return Self { start, commits, own: &moved.own };
+            return Self { start, commits, moved };
         }
         let commits: Vec<&Commit> = moved.line().into_iter().rev().filter(|commit| !commit.parents.is_empty()).collect();
-        Self { start: commits.first().map_or(moved.head, |&oldest| oldest.parents[0].as_str()), commits, own: &moved.own }
+        Self { start: commits.first().map_or(moved.head, |&oldest| oldest.parents[0].as_str()), commits, moved }
     }
 
     pub fn commit(&self, number: usize) -> Option<&'m Commit> {
@@ -41,6 +43,21 @@ impl<'m> Line<'m> {
 
     pub fn head(&self) -> &'m str {
         self.id(self.commits.len())
+    }
+
+    pub fn last_number(&self) -> usize {
+        self.commits.len()
+    }
+
+    pub fn batch_of(&self, commit: &Commit) -> Option<BatchId> {
+        self.moved.batch_of(&commit.id)
+    }
+
+    /// Known if only one commit leads from `before` to `after`.
+    pub fn author_between(&self, before: &str, after: &str) -> Option<&'m str> {
+        let number = self.number_of(after)?;
+        let commit = self.commit(number)?;
+        (self.id(number - 1) == before).then_some(commit.author.as_str())
     }
 
     pub fn number_of(&self, id: &str) -> Option<usize> {
@@ -61,7 +78,7 @@ impl<'m> Line<'m> {
         let mut ranges = Vec::new();
         let mut start = 0;
         for (before, commit) in self.commits.iter().enumerate() {
-            if self.own.contains(&commit.id) {
+            if self.moved.own.contains(&commit.id) {
                 ranges.push((start, before));
                 start = before + 1;
             } else if has_row(commit) {

@@ -14,7 +14,7 @@ use shared::read::sweep::branches::{self, RecentBatch, Unnoted};
 use shared::transactions::sweep::note_branch::BranchNote;
 use shared::transactions::values::note_head::NoteHead;
 
-use super::{Moved, follow, note, position};
+use super::{Moved, catch_up, note, position};
 use crate::forge::{Commit, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -23,22 +23,31 @@ const PROMPT_US: i64 = 5_000_000;
 /// After this time, a process leaves further changes to the next admission or sweep, and does its own work.
 const READING_FOR_OTHERS: Duration = Duration::from_secs(10);
 
-/// Follows the branch while it [is awaited](is_awaited). If another process does that already, it returns at once: that process
-/// looks for new changes after its read. If the forge does not answer, a later read notes the head.
+/// Reads the head while a change has none, and then makes the comparisons that are due. If another process does that already, it returns at
+/// once: that process looks for new changes after its read. If the forge does not answer, a later read notes the head.
 ///
 /// # Errors
 /// Only if the database did not answer.
 pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), StoreError> {
     let store = &relay.store;
     let begun = Instant::now();
-    while begun.elapsed() < READING_FOR_OTHERS && is_awaited(relay, project).await? {
+    let mut has_compared = false;
+    while begun.elapsed() < READING_FOR_OTHERS {
+        let ProjectRef { path, target_branch, .. } = project;
+        let is_unnoted = !branches::unnoted(store, path, target_branch).await?.is_empty();
+        let must_compare = !is_unnoted && !has_compared && !comparisons::due(store, path, target_branch, None).await?.is_empty();
+        if !is_unnoted && !must_compare {
+            break;
+        }
+
         if position(store, project).await?.is_leased || !note(store, project, BranchNote::Leased).await? {
             break;
         }
-        let followed = follow(relay, project).await;
+        let followed = if must_compare { catch_up(relay, project).await } else { super::head(relay, project).await.map(drop) };
+        has_compared |= must_compare;
         note(store, project, BranchNote::Released).await?;
         match followed {
-            Ok(_) => {}
+            Ok(()) => {}
             Err(EffectError::Store(error)) => return Err(error),
             Err(EffectError::Forge(error)) => {
                 tracing::warn!(event = "head_not_noted", project = project.path, branch = project.target_branch, %error);
@@ -47,13 +56,6 @@ pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), Store
         }
     }
     Ok(())
-}
-
-/// Whether the branch has a change without a noted head, or a comparison that is due.
-async fn is_awaited(relay: &Relay, ProjectRef { path, target_branch, .. }: &ProjectRef) -> Result<bool, StoreError> {
-    let store = &relay.store;
-    Ok(!branches::unnoted(store, path, target_branch).await?.is_empty()
-        || !comparisons::due(store, path, target_branch, None).await?.is_empty())
 }
 
 /// What a read knows about the times of the new commits.

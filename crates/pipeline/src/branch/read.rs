@@ -1,33 +1,73 @@
-//! One read of a branch: the head, the new commits, the steps that use them, and the move of the position.
+//! Moves the position of a branch to its head. It lists the new commits, but looks at no file: that work becomes rows.
 
 use std::time::Instant;
 
 use model::ids::Principal;
+use model::moment::Moment;
 use serde_json::json;
 use shared::StoreError;
 use shared::read::sweep::branches::{self, Position, RecentBatch, Unnoted};
+use shared::store::Store;
 use shared::transactions::command::{Change, Command, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::BranchNote;
 
+use super::left::Found;
 use super::notes::Evidence;
-use super::spans::{Scope, Spans};
-use super::{Moved, changed, lost_batches, note, own, partitions_of, position, rewrites};
-use crate::forge::{ForgeError, LISTED_COMMITS_MAX, ProjectRef};
+use super::{Moved, lost_batches, note, own, position, rewrites, values};
+use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
 /// A read begins again if another process has moved the position to another head.
 const ATTEMPTS: usize = 3;
-/// After so many failed reads, the next one skips each step that fails.
+/// After so many failed reads, the position moves without the list of commits, or without the search for lost merges.
 const FAILURES_MAX: u32 = 2;
 /// A transaction stores its time before it commits, so a batch can become visible this much later.
 const COMMIT_DELAY_US: i64 = 10_000_000;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Occasion {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Occasion {
+    /// Stores the time, from which the sweeps of all servers count their pause.
     Sweep,
     Other,
+}
+
+pub(super) struct Read {
+    pub head: String,
+    /// Just before the forge was asked for it.
+    pub asked_at: Moment,
+    /// The new commits.
+    pub list: Option<CommitList>,
+}
+
+/// The commits after `start` up to `head`, the newest first. Empty if the forge has not given them.
+pub(super) struct CommitList {
+    pub start: String,
+    pub head: String,
+    commits: Vec<Commit>,
+}
+
+impl CommitList {
+    pub async fn read(relay: &Relay, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Self> {
+        let forge = &relay.forge;
+        let commits = match forge.commits_between(project, start, head).await {
+            // A replica of the forge can answer with an old head. That is no force-push.
+            Ok(commits) if commits.is_empty() && forge.is_on_target(project, start).await? => {
+                return Err(ForgeError::Busy { detail: format!("it gave the old head {head}") });
+            }
+            Ok(commits) => commits,
+            // A force-push has removed the start. Some forges answer that with a server error.
+            Err(_) if !forge.is_on_target(project, start).await? => Vec::new(),
+            Err(error) => return Err(error),
+        };
+        Ok(Self { start: start.to_owned(), head: head.to_owned(), commits })
+    }
+
+    pub fn fill(&self, moved: &mut Moved<'_>) {
+        moved.commits.clone_from(&self.commits);
+        moved.is_complete = moved.from.is_some() && moved.contains(&self.start) && self.commits.len() < LISTED_COMMITS_MAX;
+    }
 }
 
 /// Its fields are read before the forge is asked, so the head is newer than all of them.
@@ -38,27 +78,34 @@ struct Reading<'r> {
     begun: Instant,
     recent: Vec<RecentBatch>,
     unnoted: Vec<Unnoted>,
+    list: Option<CommitList>,
+    /// What the position moves without, in words.
+    omitted: Vec<String>,
 }
 
-pub(super) async fn read(relay: &Relay, project: &ProjectRef, occasion: Occasion) -> Result<String, EffectError> {
+pub(super) async fn read(relay: &Relay, project: &ProjectRef, occasion: Occasion) -> Result<Read, EffectError> {
     let store = &relay.store;
     for _ in 0..ATTEMPTS {
-        let reading = Reading::begin(relay, project).await?;
+        let mut reading = Reading::begin(relay, project).await?;
         let head = relay.forge.target_head(project).await?;
-        match Box::pin(reading.advance(&head, occasion)).await {
-            Ok(has_advanced) => {
-                if has_advanced || position(store, project).await?.head_sha.as_ref() == Some(&head) {
-                    return Ok(head);
-                }
-            }
+
+        let has_advanced = match Box::pin(reading.advance(&head, occasion)).await {
             Err(EffectError::Forge(error)) if may_last(&error) => {
                 note(store, project, BranchNote::Failed { read_failures: reading.position.failures }).await?;
                 return Err(error.into());
             }
-            Err(error) => return Err(error),
+            result => result?,
+        };
+        if has_advanced || position(store, project).await?.head_sha.as_ref() == Some(&head) {
+            return Ok(Read { head, asked_at: reading.position.now, list: reading.list });
         }
     }
     Err(ForgeError::Busy { detail: format!("the branch {} has moved during each read", project.target_branch) }.into())
+}
+
+/// The batches whose commits can follow a position that was read at this time.
+pub(super) async fn recent_batches(store: &Store, project: &ProjectRef, read_at: Moment) -> Result<Vec<RecentBatch>, StoreError> {
+    branches::recent_batches(store, &project.path, &project.target_branch, read_at.plus_us(-COMMIT_DELAY_US)).await
 }
 
 /// Whether the commits themselves may cause this error, so that it never ends.
@@ -66,122 +113,107 @@ fn may_last(error: &ForgeError) -> bool {
     !matches!(error, ForgeError::RateLimited { .. } | ForgeError::Unauthorized { .. } | ForgeError::Busy { .. })
 }
 
-/// What a read has left out, in words.
-struct Skipped {
-    is_allowed: bool,
-    steps: Vec<String>,
-}
-
-impl Skipped {
-    fn if_failed<T>(&mut self, step: &str, result: Result<T, EffectError>) -> Result<Option<T>, EffectError> {
-        match result {
-            Err(EffectError::Forge(error)) if self.is_allowed && may_last(&error) => {
-                self.steps.push(format!("{step} ({error})"));
-                Ok(None)
-            }
-            result => result.map(Some),
-        }
-    }
-}
-
 impl<'r> Reading<'r> {
     async fn begin(relay: &'r Relay, project: &'r ProjectRef) -> Result<Self, StoreError> {
         let store = &relay.store;
         let position = position(store, project).await?;
         let begun = Instant::now();
-        let since = position.read_at.plus_us(-COMMIT_DELAY_US);
-        let recent = branches::recent_batches(store, &project.path, &project.target_branch, since).await?;
+        let recent = recent_batches(store, project, position.read_at).await?;
         let unnoted = branches::unnoted(store, &project.path, &project.target_branch).await?;
-        Ok(Self { relay, project, position, begun, recent, unnoted })
+        Ok(Self { relay, project, position, begun, recent, unnoted, list: None, omitted: Vec::new() })
     }
 
     /// Returns whether this read has moved or confirmed the position.
-    async fn advance(&self, head: &str, occasion: Occasion) -> Result<bool, EffectError> {
-        let Self { relay, project, position, .. } = self;
+    async fn advance(&mut self, head: &str, occasion: Occasion) -> Result<bool, EffectError> {
+        let Self { relay, project, .. } = *self;
+        let position = self.position.clone();
         let answered_at = position.now.plus_us(i64::try_from(self.begun.elapsed().as_micros()).unwrap_or(i64::MAX));
         let from = position.head_sha.as_deref();
+
         let mut moved = Moved::new(project, from, head);
-        let mut skipped = Skipped { is_allowed: position.failures >= FAILURES_MAX, steps: Vec::new() };
         let start = match from {
             Some(from) => Some(from.to_owned()),
             None => lost_batches::first_start(&relay.store, project).await?,
         };
         if let Some(start) = start.as_deref().filter(|start| *start != head) {
-            skipped.if_failed("the list of commits", self.list(&mut moved, start).await)?;
+            self.list_commits(&mut moved, start).await?;
         }
-        if from.is_some() && moved.commits.len() >= LISTED_COMMITS_MAX {
-            skipped.steps.push(format!("all but the newest {} commits", moved.commits.len()));
-        }
+
         Evidence { moved: &moved, recent: &self.recent, answered_at }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
-        let searched = rewrites::check(relay, &moved, &self.recent, &mut skipped.steps).await;
-        let has_search_failed = searched.is_err();
-        skipped.if_failed("the search for lost merges", searched)?;
-        if has_search_failed {
-            tracing::error!(event = "alarm", alarm = "merges_not_checked", project = project.path, branch = project.target_branch, head);
-        }
-        Box::pin(self.follow_files(&moved, &mut skipped)).await?;
-        skipped.if_failed("the postponed entries", super::accesses::record_due(relay, &moved, position.now).await)?;
-        self.tell_of(&skipped.steps, head).await?;
+        self.search_lost_merges(&moved).await?;
+        self.tell_of_omitted(head).await?;
+        Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
+
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
-        if from == Some(head) && occasion == Occasion::Other && position.failures == 0 && !has_new_merge && position.begun_heads.is_empty()
-        {
+        let is_at_rest = from == Some(head) && position.failures == 0 && !has_new_merge && !position.has_skipped_files;
+        if is_at_rest && occasion == Occasion::Other {
             return Ok(true);
         }
+
+        let commits = moved.to_store();
+        let number = position.last_number + commits.len() as u64;
+        let work = Found { moved: &moved, position: &position, recent: &self.recent, number }.work(&relay.store).await?;
         let transaction = AdvanceBranch {
             project: project.path.clone(),
             branch: project.target_branch.clone(),
             read_number: position.last_number,
-            read_begun: position.begun_heads.clone(),
             head_sha: head.to_owned(),
             read_at: position.now,
-            commits: moved.to_store(),
+            commits,
             batches: moved.batches.clone(),
             is_complete: moved.is_complete,
-            has_skipped: !skipped.steps.is_empty(),
+            has_skipped: !self.omitted.is_empty(),
             is_sweep: occasion == Occasion::Sweep,
             lost_after: if has_lost { start } else { None },
+            work,
         };
         Ok(relay.store.run(&transaction).await?)
     }
 
-    async fn follow_files(&self, moved: &Moved<'_>, skipped: &mut Skipped) -> Result<(), EffectError> {
-        let partitions = partitions_of(&self.relay.store, self.project).await?;
-        let scope = Scope { relay: self.relay, moved, position: &self.position, recent: &self.recent, partitions: &partitions };
-        let spans = skipped.if_failed("the list of changed files", scope.spans().await)?;
-        let spans = spans.unwrap_or(Spans { has_gap: true, ..Spans::default() });
-        if skipped.if_failed("the changed files", changed::follow(scope, &spans).await)?.is_some() {
-            return Ok(());
-        }
-        skipped.if_failed("the new targets", super::accesses::record_all(self.relay, moved, &partitions).await)?;
-        Ok(())
+    fn may_go_past(&self, error: &ForgeError) -> bool {
+        self.position.failures >= FAILURES_MAX && may_last(error)
     }
 
-    async fn list(&self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {
-        let forge = &self.relay.forge;
-        match forge.commits_between(self.project, start, moved.head).await {
-            Ok(commits) => moved.commits = commits,
-            // A force-push has removed the start. Some forges answer that with a server error.
-            Err(_) if !forge.is_on_target(self.project, start).await? => return Ok(()),
-            Err(error) => return Err(error.into()),
+    async fn list_commits(&mut self, moved: &mut Moved<'_>, start: &str) -> Result<(), EffectError> {
+        let list = match CommitList::read(self.relay, self.project, start, moved.head).await {
+            Err(error) if self.may_go_past(&error) => {
+                self.omitted.push(format!("the list of commits ({error})"));
+                CommitList { start: start.to_owned(), head: moved.head.to_owned(), commits: Vec::new() }
+            }
+            list => list?,
+        };
+        if moved.from.is_some() && list.commits.len() >= LISTED_COMMITS_MAX {
+            self.omitted.push(format!("all but the newest {} commits", list.commits.len()));
         }
-        // A replica of the forge can answer with an old head. That is no force-push.
-        if moved.commits.is_empty() && forge.is_on_target(self.project, start).await? {
-            return Err(ForgeError::Busy { detail: format!("it gave the old head {}", moved.head) }.into());
-        }
-        moved.is_complete = moved.from.is_some() && moved.contains(start) && moved.commits.len() < LISTED_COMMITS_MAX;
-        own::identify(&self.relay.store, moved, &self.recent).await?;
-        Ok(())
+
+        list.fill(moved);
+        self.list = Some(list);
+        Ok(own::identify(&self.relay.store, moved, &self.recent).await?)
     }
 
-    async fn tell_of(&self, skipped: &[String], head: &str) -> Result<(), StoreError> {
-        if skipped.is_empty() {
+    async fn search_lost_merges(&mut self, moved: &Moved<'_>) -> Result<(), EffectError> {
+        let searched = rewrites::check(self.relay, moved, &self.recent, &mut self.omitted).await;
+        match searched {
+            Err(EffectError::Forge(error)) if self.may_go_past(&error) => {
+                let ProjectRef { path, target_branch, .. } = self.project;
+                tracing::error!(event = "alarm", alarm = "merges_not_checked", project = path, branch = target_branch, head = moved.head);
+                self.omitted.push(format!("the search for lost merges ({error})"));
+                Ok(())
+            }
+            searched => searched,
+        }
+    }
+
+    async fn tell_of_omitted(&self, head: &str) -> Result<(), StoreError> {
+        if self.omitted.is_empty() {
             return Ok(());
         }
         let ProjectRef { path, target_branch, .. } = self.project;
         let from = self.position.head_sha.as_deref();
-        let skipped = skipped.join("; ");
+        let skipped = self.omitted.join("; ");
         tracing::warn!(event = "commits_skipped", project = path, branch = target_branch, from, head, skipped);
+
         let command = Command::new("commits_skipped", Principal::muster(), format!("Muster could not read all that happened up to {head}"));
         let after = json!({ "project": path, "target_branch": target_branch, "head": head, "skipped": skipped });
         let change = Change { before: json!({ "head": from }), after };

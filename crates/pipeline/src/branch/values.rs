@@ -1,4 +1,4 @@
-//! Keeps the history of values equal to the branch: the commits of others, moved files, and keys that Muster has never set.
+//! Keeps the history of values equal to the branch: the commits of others, and keys that Muster has never set.
 
 mod contents;
 pub mod earlier;
@@ -14,7 +14,7 @@ use model::moment::Moment;
 use model::paths::is_allowed;
 use shared::StoreError;
 use shared::read::partitions::Partition;
-use shared::read::sweep::branches;
+use shared::read::sweep::unread::Work;
 use shared::read::values::current::{self, CurrentRow, RowId};
 use shared::read::values::{Branches, Present, keys};
 use shared::store::Store;
@@ -23,9 +23,7 @@ use shared::transactions::values::record_commits::{FileCommit, RecordCommits, Re
 use self::contents::Contents;
 use self::file::KnownFile;
 use super::line::Line;
-use super::spans::{Scope, Spans};
-use super::{ChangedFile, Moved, partitions_of};
-use crate::forge::trailer::carries;
+use super::{ChangedFile, Moved, Reader, own, partitions_of};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -35,60 +33,50 @@ const ATTEMPTS: usize = 3;
 type Files<'f> = BTreeMap<&'f str, KnownFile<'f>>;
 
 /// The files of the branch that have a history.
-pub(super) async fn known_files(relay: &Relay, project: &ProjectRef) -> Result<BTreeSet<String>, StoreError> {
-    let Some(partition) = partitions_of(&relay.store, project).await?.pop() else { return Ok(BTreeSet::new()) };
-    let branches = Branches::read(&relay.store).await?;
-    let known = keys(&relay.store).await?;
+pub(super) async fn known_files(store: &Store, project: &ProjectRef) -> Result<BTreeSet<String>, StoreError> {
+    let Some(partition) = partitions_of(store, project).await?.pop() else { return Ok(BTreeSet::new()) };
+    let branches = Branches::read(store).await?;
+    let known = keys(store).await?;
     Ok(known.into_iter().filter(|key| branches.of(&key.partition_key) == branches.of(&partition.key)).map(|key| key.path).collect())
 }
 
-/// A second call for the same commits records nothing.
-pub(super) async fn record(scope: Scope<'_>, spans: &Spans, files: &[ChangedFile]) -> Result<(), EffectError> {
-    let Scope { relay, moved, .. } = scope;
-    let left: BTreeSet<&str> = files.iter().flat_map(|file| &file.moved_from).map(String::as_str).collect();
-    let present: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
-    let mut contents = Contents::new(&*relay.forge, moved.project);
-    files.iter().for_each(|file| contents.know(moved.head, &file.path, file.blob_id.as_ref()));
-    left.iter().for_each(|path| contents.know(moved.head, path, None));
-    for span in &spans.of_line {
-        for file in span.files.iter().filter(|file| present.contains(file.path.as_str()) || left.contains(file.path.as_str())) {
-            contents.know(&span.before, &file.path, file.before.as_ref());
-            contents.know(&span.after, &file.path, file.after.as_ref());
+/// A second call for the same commits records nothing. `compared`: the rows of the files, which know some of their ids.
+pub(super) async fn record(
+    reader: &Reader<'_>,
+    moved: &Moved<'_>,
+    partitions: &[Partition],
+    compared: &[&Work],
+    files: &[ChangedFile],
+) -> Result<(), EffectError> {
+    let mut recorder = Recorder::of(reader, moved).await?;
+    for file in files {
+        recorder.contents.know(moved.head, &file.path, file.blob_id.as_ref());
+    }
+    for work in compared {
+        for file in work.files.iter().flatten() {
+            if let Some([before, after]) = &file.ids {
+                recorder.contents.know(&work.before_sha, &file.path, before.as_ref());
+                recorder.contents.know(&work.after_sha, &file.path, after.as_ref());
+            }
         }
     }
-    let merged = merged_unsettled(scope).await?;
-    let mut recorder = Recorder { relay, moved, begun_at: scope.position.now, merged, contents };
-    for partition in scope.partitions {
-        recorder.record(Pass::CommitsBeforeMove, partition, &left).await?;
-    }
-    let mut open = shared::read::moves::to_carry(&relay.store, &moved.project.path, &moved.project.target_branch).await?;
-    let mut paths: BTreeSet<String> = present.iter().chain(&left).map(ToString::to_string).collect();
-    for later in open.iter().rev() {
-        if paths.contains(&later.from) || paths.contains(&later.to) {
-            paths.extend([later.from.clone(), later.to.clone()]);
-        }
-    }
-    open.retain(|open| paths.contains(&open.from));
-    super::moves::carry(relay, moved.project, &open, &recorder.merged).await?;
-    for partition in scope.partitions {
-        recorder.record(Pass::Commits, partition, &present).await?;
-        recorder.record(Pass::Head, partition, &present).await?;
+
+    let paths: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
+    for partition in partitions {
+        recorder.record(Pass::Commits, partition, &paths).await?;
+        recorder.record(Pass::Head, partition, &paths).await?;
         recorder.record_first_values(partition, files).await?;
     }
-    Ok(())
+    if recorder.has_position_moved { Err(outrun(moved.project)) } else { Ok(()) }
 }
 
-/// The batches that the forge has merged, and that Muster has not settled yet.
-async fn merged_unsettled(Scope { relay, moved, recent, .. }: Scope<'_>) -> Result<BTreeSet<BatchId>, StoreError> {
-    let mut merged = BTreeSet::new();
-    for batch in recent {
-        let (Some(head), None) = (&batch.head_sha, batch.ended_at) else { continue };
-        let is_listed = moved.commits.iter().any(|commit| carries(&commit.message, &batch.token.hex()));
-        if is_listed || branches::has_commit(&relay.store, &moved.project.path, &moved.project.target_branch, head).await? {
-            merged.insert(batch.id);
-        }
+/// Records the commits at paths that files have left. `moved` ends just before the move.
+pub(super) async fn record_before_move(reader: &Reader<'_>, moved: &Moved<'_>, left: &BTreeSet<&str>) -> Result<(), EffectError> {
+    let mut recorder = Recorder::of(reader, moved).await?;
+    for partition in partitions_of(&reader.relay.store, moved.project).await? {
+        recorder.record(Pass::CommitsBeforeMove, &partition, left).await?;
     }
-    Ok(merged)
+    Ok(())
 }
 
 /// What the history has of some files on the branch of a partition.
@@ -126,13 +114,24 @@ enum Pass {
 struct Recorder<'r> {
     relay: &'r Relay,
     moved: &'r Moved<'r>,
-    /// Before the forge was asked for the head.
+    /// The position of the branch.
+    read_head: &'r str,
+    /// Before the forge was asked for that head.
     begun_at: Moment,
     merged: BTreeSet<BatchId>,
     contents: Contents<'r>,
+    /// A transaction has refused its rows for that reason.
+    has_position_moved: bool,
 }
 
-impl Recorder<'_> {
+impl<'r> Recorder<'r> {
+    async fn of(reader: &'r Reader<'r>, moved: &'r Moved<'r>) -> Result<Self, StoreError> {
+        let relay = reader.relay;
+        let merged = own::landed(&relay.store, moved).await?.unsettled;
+        let contents = Contents::new(&*relay.forge, moved.project);
+        Ok(Self { relay, moved, read_head: &reader.head, begun_at: reader.read_at, merged, contents, has_position_moved: false })
+    }
+
     async fn record(&mut self, pass: Pass, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
         let Self { relay, moved, .. } = *self;
         let paths: BTreeSet<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
@@ -161,14 +160,18 @@ impl Recorder<'_> {
                 return Ok(());
             }
             let may_be_outrun = pass == Pass::Head || files.values().any(|file| file.may_be_outrun);
-            if may_be_outrun && relay.forge.target_head(moved.project).await? != moved.head {
+            if may_be_outrun && relay.forge.target_head(moved.project).await? != self.read_head {
                 break;
             }
             let project = moved.project.path.clone();
             let branch = moved.project.target_branch.clone();
-            let read_head = moved.from.map(str::to_owned);
+            let read_head = Some(self.read_head.to_owned());
             match relay.store.run(&RecordCommits { project, branch, read_head, read_rows, commits }).await? {
-                RecordCommitsOutcome::Recorded | RecordCommitsOutcome::PositionMoved => return Ok(()),
+                RecordCommitsOutcome::Recorded => return Ok(()),
+                RecordCommitsOutcome::PositionMoved => {
+                    self.has_position_moved = true;
+                    return Ok(());
+                }
                 RecordCommitsOutcome::Preempted => {}
             }
         }
@@ -178,7 +181,7 @@ impl Recorder<'_> {
     async fn follow(&mut self, pass: Pass, line: &Line<'_>, files: &mut Files<'_>) -> ForgeResult<Vec<FileCommit>> {
         let contents = &mut self.contents;
         let paths = files.keys().map(ToString::to_string).collect();
-        let ranges = line.ranges(|commit| files.values().any(|file| file.has_row_of(commit)));
+        let ranges = line.ranges(|commit| files.values().any(|file| file.has_row_of(commit, line)));
         let mut steps = contents.steps(line, ranges, paths).await?;
         // A file that has come back, here or at another path, has not lost its values.
         let has_file = |commit: &str, path: &str| contents.at(commit).contains_key(path);
@@ -191,6 +194,10 @@ impl Recorder<'_> {
         let paths: Vec<String> = files.values().filter(|file| file.has_values()).map(|file| file.path.to_owned()).collect();
         contents.read_texts(line.head(), &paths).await?;
         files.retain(|_, file| file.has_values() && !file.differences(line.head(), contents).is_empty());
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+
         let paths = files.keys().map(ToString::to_string).collect();
         let ranges = line.ranges(|_| false);
         let steps = contents.steps(line, ranges, paths).await?;

@@ -10,6 +10,7 @@ use model::decide::values::secrets::SecretFiles;
 use model::decide::words::words;
 use model::ids::ClaimToken;
 use model::state::{FailCause, TARGET_MOVED};
+use shared::read::partitions::partition;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::requesters::{Requested, requested};
 use shared::transactions::deliveries::{Delivery, LeaseToken};
@@ -45,12 +46,12 @@ enum Start {
 }
 
 impl Relay {
-    pub(super) async fn open(&self, batch: Batch, delivery: &Delivery, token: LeaseToken) -> Effected {
+    pub(super) async fn open(&self, mut batch: Batch, delivery: &Delivery, token: LeaseToken) -> Effected {
         if !batch.may_proceed() {
             return Ok(Performed::Done);
         }
         let project = project_of(&batch);
-        let (start_sha, members, base, rendered) = match self.rendered(&batch, &project).await? {
+        let (start_sha, members, base, rendered) = match self.rendered(&mut batch, &project).await? {
             Start::Rendered(start_sha, members, base, rendered) => (start_sha, members, base, rendered),
             Start::Ended => return Ok(Performed::Done),
             // The other runner may have died since, so this effect stays until a merge request is recorded.
@@ -147,8 +148,8 @@ impl Relay {
         Ok(Performed::Done)
     }
 
-    /// Renders the batch on its start commit, which is stored first.
-    async fn rendered(&self, batch: &Batch, project: &ProjectRef) -> Result<Start, EffectError> {
+    /// Renders the batch on its start commit, which is stored first. It also updates the secret patterns of the batch.
+    async fn rendered(&self, batch: &mut Batch, project: &ProjectRef) -> Result<Start, EffectError> {
         let mut members = batch::contents(&self.store, batch.id).await?;
         let places = batch.layout.places();
         let (start_sha, base) = match &batch.start_sha {
@@ -157,7 +158,10 @@ impl Relay {
                 (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?)
             }
             None => {
-                let head = branch::follow(self, project).await?;
+                let head = branch::follow_members(self, project, &places, &members).await?;
+                if let Some(now) = partition(&self.store, &batch.partition).await? {
+                    batch.secrets = now.settings.secrets;
+                }
                 if let Some(code) = branch::stopping_code(&self.store, &batch.partition).await? {
                     self.give_up_commit(batch, code, format!("{code}: `muster doctor` lists them")).await?;
                     return Ok(Start::Ended);

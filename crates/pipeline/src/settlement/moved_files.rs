@@ -63,7 +63,7 @@ pub fn check<'a>(
             return Ok(at_old_paths);
         }
 
-        branch::follow(relay, &project).await?;
+        branch::follow_files(relay, &project, &paths).await?;
         let chains = moves::onwards(&relay.store, &project.path, &project.target_branch, &gone).await?;
         let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
         let mut new_files = files_at(at, &new_paths).await?;

@@ -6,7 +6,6 @@ use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;
 use model::state::BatchStatus;
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::error::StoreError;
@@ -28,20 +27,10 @@ pub struct Position {
     pub failures: u32,
     pub skipped_at: Option<Moment>,
     pub lost_after: Option<String>,
-    /// The heads of unfinished reads that may have recorded files. A space follows each.
-    pub begun_heads: String,
-    #[mysql(json)]
-    pub done_part: Option<DonePart>,
+    /// 0.4.0 has skipped files, or has left a read unfinished. No row of `unread_work` stands for them yet.
+    pub has_skipped_files: bool,
     /// The database's clock.
     pub now: Moment,
-}
-
-/// The last file that an unfinished read has followed. A read takes the files by path, the deleted ones last.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct DonePart {
-    pub head: String,
-    pub is_deleted: bool,
-    pub path: String,
 }
 
 /// A batch that is active, or has ended lately.
@@ -70,8 +59,7 @@ const LIST_FOLLOWED: &str = "/* branches.list_followed */ SELECT project, MAX(pr
 
 const READ_POSITION: &str = "/* branches.read_position */ \
     SELECT head_sha, last_number, read_at, swept_at, COALESCE(leased_until > CURRENT_TIMESTAMP(6), 0) AS is_leased, failures, skipped_at, \
-        lost_after, begun_heads, COALESCE(done_part, 'null') AS done_part, \
-        CURRENT_TIMESTAMP(6) AS now \
+        lost_after, (NOT (skipped_at <=> covered_skip_at) OR begun_heads <> '') AS has_skipped_files, CURRENT_TIMESTAMP(6) AS now \
     FROM branch_position WHERE project = ? AND target_branch = ?";
 
 const FIND_COMMIT: &str = "/* branches.find_commit */ \

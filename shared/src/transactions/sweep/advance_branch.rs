@@ -1,7 +1,6 @@
-//! Moves the position of a target branch to a head, or confirms it, and stores the new commits.
+//! Moves the position of a target branch to a head, or confirms it. Stores the new commits, and the work that they leave.
 //!
-//! Guard: the position has not moved since it was read, and no read of another head has begun to record files.
-//! Outcome: whether that is so. Locks: position, commits.
+//! Guard: the position has not moved since it was read. Outcome: whether that is so. Locks: position, commits, unread work.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +8,9 @@ use model::ids::BatchId;
 use model::moment::Moment;
 use serde_json::{Value, json};
 
+use super::note_work;
 use crate::read::sweep::branches::KEPT_COMMITS;
+use crate::read::sweep::unread::Work;
 use crate::tx::{Guarded, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone, Default)]
@@ -18,8 +19,6 @@ pub struct AdvanceBranch {
     pub branch: String,
     /// `last_number` of the position that was read.
     pub read_number: u64,
-    /// Its `begun_heads`.
-    pub read_begun: String,
     pub head_sha: String,
     /// Just before the forge was asked for the head.
     pub read_at: Moment,
@@ -33,13 +32,15 @@ pub struct AdvanceBranch {
     pub is_sweep: bool,
     /// Batches that the database has lost follow this commit.
     pub lost_after: Option<String>,
+    pub work: Vec<Work>,
 }
 
+/// An UPDATE assigns from left to right, so `covered_skip_at` gets the new `skipped_at`. 0.4.0 reads `begun_heads` and `done_part`.
 const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     UPDATE branch_position SET head_sha = ?, last_number = ?, read_at = ?, failures = 0, swept_at = COALESCE(?, swept_at), \
-        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), lost_after = COALESCE(?, lost_after), \
+        skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), covered_skip_at = skipped_at, lost_after = COALESCE(?, lost_after), \
         begun_heads = '', done_part = NULL, version = version + 1 \
-    WHERE project = ? AND target_branch = ? AND last_number = ? AND begun_heads IN (?, ?)";
+    WHERE project = ? AND target_branch = ? AND last_number = ?";
 
 const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \
     INSERT INTO branch_commit (project, target_branch, number, commit_sha, parents, batch_id) \
@@ -58,9 +59,7 @@ impl Guarded for AdvanceBranch {
         let Self { project, branch, read_number, head_sha, read_at, has_skipped, lost_after, .. } = self;
         let last_number = read_number + self.commits.len() as u64;
         let swept_at = self.is_sweep.then_some(*read_at);
-        let begun = &self.read_begun;
-        let with_own = format!("{begun}{head_sha} ");
-        let row = (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, project, branch, read_number, begun, with_own);
+        let row = (head_sha, last_number, *read_at, swept_at, has_skipped, lost_after, project, branch, read_number);
         if tx.write(MOVE_READ_POSITION, row).await? == 0 {
             return refuse(false);
         }
@@ -75,6 +74,7 @@ impl Guarded for AdvanceBranch {
             let listed: Value = numbered.map(row).collect();
             tx.write_exactly(self.commits.len(), INSERT_COMMITS, (project, branch, listed.to_string())).await?;
         }
+        note_work::insert(tx, project, branch, &self.work).await?;
         commit(true)
     }
 

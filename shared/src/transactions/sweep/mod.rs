@@ -7,5 +7,6 @@ pub mod announce_overdue;
 pub mod note_branch;
 pub mod note_forge;
 pub mod note_targets;
+pub mod note_work;
 pub mod purge;
 pub mod tally_merges;

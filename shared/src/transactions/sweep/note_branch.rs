@@ -2,9 +2,6 @@
 //!
 //! Guards: see [`BranchNote`]. Outcome: whether the guard held. Lock: position.
 
-use serde_json::json;
-
-use crate::read::sweep::branches::DonePart;
 use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, refuse};
 
 #[derive(Debug, Clone)]
@@ -17,16 +14,6 @@ pub enum BranchNote {
     /// A read has got the head, and has then failed. Reads that began with the same count are counted once.
     Failed {
         read_failures: u32,
-    },
-    /// A read is going to record files as this head has them, if the position has not moved.
-    Begun {
-        read_number: u64,
-        head: String,
-    },
-    /// It has followed a part of them, and the position has not moved.
-    PartDone {
-        read_number: u64,
-        part: DonePart,
     },
 }
 
@@ -51,15 +38,6 @@ const RELEASE_BRANCH: &str = "/* note_branch.release_branch */ \
 const RAISE_READ_FAILURES: &str = "/* note_branch.raise_read_failures */ \
     UPDATE branch_position SET failures = failures + 1, version = version + 1 WHERE project = ? AND target_branch = ? AND failures = ?";
 
-/// It keeps the newest hundred heads.
-const BEGIN_AT_READ_POSITION: &str = "/* note_branch.begin_at_read_position */ \
-    UPDATE branch_position SET begun_heads = IF(LOCATE(?, begun_heads), begun_heads, RIGHT(CONCAT(begun_heads, ?, ' '), 4100)), \
-        version = version + 1 \
-    WHERE project = ? AND target_branch = ? AND last_number = ?";
-
-const STORE_PART_AT_READ_POSITION: &str = "/* note_branch.store_part_at_read_position */ \
-    UPDATE branch_position SET done_part = ?, failures = 0, version = version + 1 WHERE project = ? AND target_branch = ? AND last_number = ?";
-
 impl Guarded for NoteBranch {
     const NAME: &'static str = "note_branch";
     type Outcome = bool;
@@ -71,12 +49,6 @@ impl Guarded for NoteBranch {
             BranchNote::Leased => tx.write(LEASE_FREE_BRANCH, (project, branch)).await? == 1,
             BranchNote::Released => tx.write(RELEASE_BRANCH, (project, branch)).await? == 1,
             BranchNote::Failed { read_failures } => tx.write(RAISE_READ_FAILURES, (project, branch, read_failures)).await? == 1,
-            BranchNote::Begun { read_number, head } => {
-                tx.write(BEGIN_AT_READ_POSITION, (head, head, project, branch, read_number)).await? == 1
-            }
-            BranchNote::PartDone { read_number, part } => {
-                tx.write(STORE_PART_AT_READ_POSITION, (json!(part).to_string(), project, branch, read_number)).await? == 1
-            }
         };
         if is_noted { commit(true) } else { refuse(false) }
     }

@@ -6,10 +6,15 @@ use model::decide::render::{BaseFile, BaseFiles, Kind};
 
 use crate::branch::line::{Line, Step, parts};
 use crate::contents::{exist, read_texts};
-use crate::forge::{Forge, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{Forge, ForgeResult, PathQuery, ProjectRef, SpareCalls};
 
 /// After so many halvings, a range counts as one commit without an author.
 const HALVINGS_MAX: usize = 40;
+/// The same holds if the texts in memory could grow beyond this size.
+const TEXT_BYTES_MAX: usize = 32 * 1024 * 1024;
+
+/// The numbers of two commits, and the paths that differ between them.
+type ChangedRange = (usize, usize, Vec<String>);
 
 /// Files by commit. Each is asked for once.
 pub(super) struct Contents<'c> {
@@ -48,8 +53,10 @@ impl<'c> Contents<'c> {
 
     async fn read_ids(&mut self, commit: &str, paths: &[String]) -> ForgeResult<&mut BaseFiles> {
         let mut queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-        queries.retain(|query| self.asked.insert((commit.to_owned(), query.path.clone())));
+        queries.retain(|query| !self.asked.contains(&(commit.to_owned(), query.path.clone())));
         let found = exist(self.project.at(self.forge, commit), &queries).await?;
+        self.asked.extend(queries.into_iter().map(|query| (commit.to_owned(), query.path)));
+
         let files = self.files.entry(commit.to_owned()).or_default();
         files.extend(found);
         Ok(files)
@@ -57,9 +64,9 @@ impl<'c> Contents<'c> {
 
     pub async fn read_texts(&mut self, commit: &str, paths: &[String]) -> ForgeResult<()> {
         let at = self.project.at(self.forge, commit);
-        let wanted = paths.iter().cloned().collect();
+        let wanted: BTreeSet<String> = paths.iter().cloned().collect();
         let mut files = std::mem::take(self.read_ids(commit, paths).await?);
-        for (path, file) in files.iter_mut().filter(|(_, file)| file.text.is_none()) {
+        for (path, file) in files.iter_mut().filter(|(path, file)| file.text.is_none() && wanted.contains(*path)) {
             let equal = self.files.values().filter_map(|others| others.get(path)).filter(|other| other.blob_id == file.blob_id);
             file.text = equal.filter_map(|other| other.text.as_ref()).next().cloned();
         }
@@ -73,25 +80,65 @@ impl<'c> Contents<'c> {
     }
 
     /// The steps within the ranges, the oldest first. It reads the texts before and after each.
+    ///
+    /// The newest range comes first, and needs only its two ends. All else is left out if it is too costly: a range then stays whole, or
+    /// there are no steps, and the caller only compares the head.
     pub async fn steps(&mut self, line: &Line<'_>, ranges: Vec<(usize, usize)>, paths: Vec<String>) -> ForgeResult<Vec<Step>> {
-        let mut open: Vec<_> = ranges.into_iter().map(|(before, after)| (before, after, paths.clone())).collect();
+        let mut open = Vec::new();
+        for (number, (before, after)) in ranges.into_iter().rev().enumerate() {
+            if number > 0 && !self.can_afford(0) {
+                return Ok(Vec::new());
+            }
+            let changed = self.read_ends(line.id(before), line.id(after), &paths).await?;
+            open.push((before, after, changed));
+        }
+        open.reverse();
+
         let mut halvings = 0;
         let mut steps = Vec::new();
-        // The newest range comes first, so the present values get their authors.
-        while let Some((before, after, mut paths)) = open.pop() {
-            self.read_ids(line.id(before), &paths).await?;
-            self.read_ids(line.id(after), &paths).await?;
-            paths.retain(|path| self.blob(line.id(before), path) != self.blob(line.id(after), path));
-            if !paths.is_empty() && before + 1 < after && halvings < HALVINGS_MAX {
-                halvings += 1;
-                open.extend(parts(before, after, 1).into_iter().map(|(start, end)| (start, end, paths.clone())));
-                continue;
+        while let Some((before, after, changed)) = open.pop() {
+            let has_several_commits = !changed.is_empty() && before + 1 < after;
+            if has_several_commits && halvings < HALVINGS_MAX && self.can_afford(self.bytes_of(line.id(after), &changed)) {
+                if let Ok(halves) = self.halve(line, before, after, &changed).await {
+                    halvings += 1;
+                    open.extend(halves);
+                    continue;
+                }
+                // A present value must not wait for its author.
+                halvings = HALVINGS_MAX;
             }
-            self.read_texts(line.id(before), &paths).await?;
-            self.read_texts(line.id(after), &paths).await?;
-            steps.extend(paths.into_iter().map(|path| Step { path, before, after }));
+            steps.extend(changed.into_iter().map(|path| Step { path, before, after }));
         }
         steps.reverse();
         Ok(steps)
+    }
+
+    async fn halve(&mut self, line: &Line<'_>, before: usize, after: usize, paths: &[String]) -> ForgeResult<Vec<ChangedRange>> {
+        let mut halves = Vec::new();
+        for (start, end) in parts(before, after, 1) {
+            halves.push((start, end, self.read_ends(line.id(start), line.id(end), paths).await?));
+        }
+        Ok(halves)
+    }
+
+    /// Returns the paths that differ between the two commits, and reads their texts.
+    async fn read_ends(&mut self, before: &str, after: &str, paths: &[String]) -> ForgeResult<Vec<String>> {
+        self.read_ids(before, paths).await?;
+        self.read_ids(after, paths).await?;
+        let changed: Vec<String> = paths.iter().filter(|path| self.blob(before, path) != self.blob(after, path)).cloned().collect();
+
+        self.read_texts(before, &changed).await?;
+        self.read_texts(after, &changed).await?;
+        Ok(changed)
+    }
+
+    fn can_afford(&self, more_bytes: usize) -> bool {
+        let texts = self.files.values().flat_map(BaseFiles::values).filter_map(|file| file.text.as_ref()?.as_ref().ok());
+        let bytes: usize = texts.map(String::len).sum();
+        bytes + more_bytes <= TEXT_BYTES_MAX && self.forge.spare_calls() == SpareCalls::Available
+    }
+
+    fn bytes_of(&self, commit: &str, paths: &[String]) -> usize {
+        paths.iter().filter_map(|path| self.text(commit, path)).map(str::len).sum()
     }
 }

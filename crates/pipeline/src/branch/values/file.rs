@@ -15,7 +15,6 @@ use shared::transactions::values::record_commits::{ChangedKey, FileCommit};
 use super::contents::Contents;
 use crate::branch::line::{Line, Step};
 use crate::forge::Commit;
-use crate::forge::trailer::carries;
 
 pub(super) struct KnownFile<'f> {
     pub path: &'f str,
@@ -28,6 +27,7 @@ pub(super) struct KnownFile<'f> {
     /// For each key, a commit that has this value.
     shas: Vec<Option<String>>,
     rows: Vec<&'f CurrentRow>,
+    rows_by_key: BTreeMap<&'f str, Vec<&'f CurrentRow>>,
     /// The batch that the last step follows.
     after: BatchId,
     /// A change undoes the newest row, or does not continue it. So that row may be newer than the head that was read.
@@ -42,16 +42,21 @@ impl<'f> KnownFile<'f> {
         }
         let values = keys.iter().map(|key| key.new.clone()).collect();
         let shas = keys.iter().map(|key| key.merge_sha.clone().or(key.old_sha.clone())).collect();
-        let rows = rows.iter().filter(|row| row.path == path).collect();
-        Self { path, places, patterns, keys, values, shas, rows, after: BatchId(0), may_be_outrun: false }
+
+        let rows: Vec<&'f CurrentRow> = rows.iter().filter(|row| row.path == path).collect();
+        let mut rows_by_key = BTreeMap::<&'f str, Vec<&'f CurrentRow>>::new();
+        for &row in &rows {
+            rows_by_key.entry(row.key_name.as_str()).or_default().push(row);
+        }
+        Self { path, places, patterns, keys, values, shas, rows, rows_by_key, after: BatchId(0), may_be_outrun: false }
     }
 
     pub fn has_values(&self) -> bool {
         self.values.iter().any(|value| *value != Kept::Unknown)
     }
 
-    pub fn has_row_of(&self, commit: &Commit) -> bool {
-        self.rows.iter().any(|row| is_merged_by(row, commit) || row.commit_sha.as_ref() == Some(&commit.id))
+    pub fn has_row_of(&self, commit: &Commit, line: &Line<'_>) -> bool {
+        self.rows.iter().any(|row| is_merged_by(row, commit, line) || row.commit_sha.as_ref() == Some(&commit.id))
     }
 
     /// One value for each key.
@@ -73,7 +78,7 @@ impl<'f> KnownFile<'f> {
 
     /// The newest row of the key that counts, and those of later batches.
     fn rows_of(&self, key: &Landed) -> Vec<&'f CurrentRow> {
-        self.rows.iter().copied().filter(|row| row.key_name == key.key && row.position() >= key.position()).collect()
+        self.rows_by_key.get(key.key.as_str()).into_iter().flatten().copied().filter(|row| row.position() >= key.position()).collect()
     }
 
     pub fn follow(&mut self, step: &Step, line: &Line<'_>, contents: &Contents<'_>) -> Option<FileCommit> {
@@ -90,7 +95,7 @@ impl<'f> KnownFile<'f> {
         let mut keys = Vec::new();
         let sides: Vec<(Kept, Kept)> = self.read(old_sha, contents).into_iter().zip(self.read(&commit.id, contents)).collect();
         for (number, (old, new)) in sides.iter().cloned().enumerate() {
-            if self.is_explained(number, &sides, commit) {
+            if self.is_explained(number, &sides, commit, line) {
                 continue;
             }
             let key = self.keys[number];
@@ -107,7 +112,7 @@ impl<'f> KnownFile<'f> {
             }
             let last = std::mem::replace(&mut self.values[number], new.clone());
             let last_sha = self.shas[number].replace(commit.id.clone());
-            if rows.iter().any(|row| row.new_value == new && is_merged_by(row, commit)) {
+            if rows.iter().any(|row| row.new_value == new && is_merged_by(row, commit, line)) {
                 continue;
             }
             self.may_be_outrun |= last != old || key.old == new;
@@ -120,7 +125,7 @@ impl<'f> KnownFile<'f> {
             return None;
         }
         let is_merged_before =
-            |row: &CurrentRow| (1..step.after).filter_map(|number| line.commit(number)).any(|one| is_merged_by(row, one));
+            |row: &CurrentRow| (1..step.after).filter_map(|number| line.commit(number)).any(|one| is_merged_by(row, one, line));
         let earlier = self.rows.iter().filter(|row| if row.counts { !is_later(row) } else { is_merged_before(row) });
         self.after = earlier.map(|row| row.batch_id).fold(self.after, BatchId::max);
         Some(FileCommit { path: self.path.to_owned(), sha: commit.id.clone(), author: line.author(step), after: self.after, keys })
@@ -137,9 +142,9 @@ impl<'f> KnownFile<'f> {
     }
 
     /// Whether a list or a map needs no row, because the history has its change under another key.
-    fn is_explained(&self, number: usize, sides: &[(Kept, Kept)], commit: &Commit) -> bool {
+    fn is_explained(&self, number: usize, sides: &[(Kept, Kept)], commit: &Commit, line: &Line<'_>) -> bool {
         matches!(sides[number], (Kept::Digest(_), Kept::Digest(_)))
-            && (self.rows.iter().any(|row| is_merged_by(row, commit))
+            && (self.rows.iter().any(|row| is_merged_by(row, commit, line))
                 || self.inner_keys(number).any(|inner| sides[inner].0 != sides[inner].1))
     }
 
@@ -192,8 +197,6 @@ fn changed(key: &Landed, old_sha: Option<String>, old: Kept, new: Kept) -> Chang
 }
 
 /// Whether the commit brings the batch of this row to the branch.
-fn is_merged_by(row: &CurrentRow, commit: &Commit) -> bool {
-    row.merge_sha.as_ref() == Some(&commit.id)
-        || commit.parents.iter().skip(1).any(|parent| row.head_sha.as_ref() == Some(parent))
-        || row.claim_token.as_ref().is_some_and(|token| carries(&commit.message, &token.hex()))
+fn is_merged_by(row: &CurrentRow, commit: &Commit, line: &Line<'_>) -> bool {
+    row.commit_sha.is_none() && line.batch_of(commit) == Some(row.batch_id)
 }

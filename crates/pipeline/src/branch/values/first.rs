@@ -13,6 +13,7 @@ use model::ids::TargetKey;
 use model::paths::{included, is_allowed};
 use shared::StoreError;
 use shared::read::partitions::Partition;
+use shared::read::sweep::branches::RecentBatch;
 use shared::read::values::current::{self, RowId};
 use shared::read::values::{HISTORY_MAX, Present, rollbacks};
 use shared::read::{siblings, targets};
@@ -22,9 +23,8 @@ use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
 use super::contents::Contents;
 use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, outrun};
-use crate::branch::changed::PART_FILES;
-use crate::branch::spans::Scope;
-use crate::branch::{ChangedFile, Moved, follow, position};
+use crate::branch::next::PART_FILES;
+use crate::branch::{ChangedFile, Moved, follow, partitions_of, position};
 use crate::forge::{At, Depth, Kind, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -60,7 +60,8 @@ impl Inventory {
             }
             let mut contents = Contents::new(&*relay.forge, project);
             part.iter().filter(|(_, id)| id.is_some()).for_each(|(path, id)| contents.know(&head, path, id.as_ref()));
-            let mut recorder = Recorder { relay, moved: &moved, begun_at, merged: BTreeSet::new(), contents };
+            let mut recorder =
+                Recorder { relay, moved: &moved, read_head: &head, begun_at, merged: BTreeSet::new(), contents, has_position_moved: false };
             let paths = part.iter().map(|(path, _)| path.as_str()).collect();
             if self.is_dry_run {
                 self.values += recorder.first_values(partition, &paths).await?.map_or(0, |found| count(&found));
@@ -80,9 +81,13 @@ impl Inventory {
 }
 
 /// The files with a history, and those that may get one, by path. A file has its id if a list of a folder has given that.
-async fn deploy_files(relay: &Relay, head: At<'_>, partition: &Partition) -> Result<Vec<(String, Option<String>)>, EffectError> {
+pub(in crate::branch) async fn deploy_files(
+    relay: &Relay,
+    head: At<'_>,
+    partition: &Partition,
+) -> Result<Vec<(String, Option<String>)>, EffectError> {
     let prefixes = &partition.settings.allowed_prefixes;
-    let known = known_files(relay, head.project).await?;
+    let known = known_files(&relay.store, head.project).await?;
     let mut files: BTreeMap<String, Option<String>> = known.iter().map(|path| (path.clone(), None)).collect();
     let own: Vec<&str> = included(prefixes).collect();
     for prefix in own {
@@ -119,12 +124,15 @@ impl Recorder<'_> {
         for _ in 0..ATTEMPTS {
             let Some(mut found) = self.first_values(partition, paths).await? else { return Ok(0) };
             for commit in &mut found.commits {
-                let file = changed.iter().find(|file| file.path == commit.path && file.moved_from.is_empty());
+                let file = changed.iter().find(|file| file.path == commit.path);
                 commit.author = file.filter(|file| self.contents.was_absent(&file.path)).and_then(|file| file.author.clone());
             }
             match self.relay.store.run(&found).await? {
                 RecordCommitsOutcome::Recorded => return Ok(count(&found)),
-                RecordCommitsOutcome::PositionMoved => return Ok(0),
+                RecordCommitsOutcome::PositionMoved => {
+                    self.has_position_moved = true;
+                    return Ok(0);
+                }
                 RecordCommitsOutcome::Preempted => {}
             }
         }
@@ -151,7 +159,16 @@ impl Recorder<'_> {
             for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
                 keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));
             }
-            keys.retain(|key| has_short_name(key) && !present.iter().any(|known| known.path == path && is_same_value(known, key)));
+
+            // Most keys are known by their name, and a file can have thousands.
+            let known: Vec<&Landed> = present.iter().filter(|known| known.path == path).collect();
+            let names: BTreeSet<&str> = known.iter().map(|known| known.key.as_str()).collect();
+            keys.retain(|key| has_short_name(key) && !names.contains(ChangedPlace(Some(key)).key().as_str()));
+            keys.retain(|key| !known.iter().any(|known| overlaps(known, key)));
+            if keys.is_empty() {
+                continue;
+            }
+
             let values = found(&places, &path, Some(text), &Vec::from_iter(&keys), &partition.settings.secrets);
             let shown = keys.into_iter().zip(values).filter(|(_, value)| matches!(value, Kept::Value(_)));
             let keys = shown.map(|(key, value)| (key, value.clone(), value)).collect();
@@ -161,7 +178,7 @@ impl Recorder<'_> {
         if commits.is_empty() {
             return Ok(None);
         }
-        Ok(Some(RecordFound { read_rows, commits, ..transaction(store, partition, self.moved.from).await? }))
+        Ok(Some(RecordFound { read_rows, commits, ..transaction(store, partition, Some(self.read_head)).await? }))
     }
 }
 
@@ -171,8 +188,11 @@ pub(super) fn has_short_name(key: &Edit) -> bool {
 
 /// Whether the history has this key, perhaps under another name: `image` for `image.|tag`.
 pub(super) fn is_same_value(known: &Landed, key: &Edit) -> bool {
-    known.key == ChangedPlace(Some(key)).key()
-        || matches!(known.new, Kept::Value(_)) && ChangedPlace(known.place.as_ref()).touches(ChangedPlace(Some(key)))
+    known.key == ChangedPlace(Some(key)).key() || overlaps(known, key)
+}
+
+fn overlaps(known: &Landed, key: &Edit) -> bool {
+    matches!(known.new, Kept::Value(_)) && ChangedPlace(known.place.as_ref()).touches(ChangedPlace(Some(key)))
 }
 
 /// The rows of a key that no request has changed. `None`: one has.
@@ -201,28 +221,37 @@ pub(crate) async fn without_renamed(store: &Store, present: Vec<Landed>, changes
 }
 
 /// A job can name a found key in another way. After its merge, its name replaces the found one, so that one value has one history.
-pub(in crate::branch) async fn drop_renamed(scope: Scope<'_>) -> Result<(), StoreError> {
-    let store = &scope.relay.store;
-    let Some(partition) = scope.partitions.first() else { return Ok(()) };
+pub(in crate::branch) async fn drop_renamed(
+    store: &Store,
+    project: &ProjectRef,
+    read_head: Option<&str>,
+    recent: &[RecentBatch],
+) -> Result<(), StoreError> {
     let mut files = Vec::new();
-    for batch in scope.recent {
+    for batch in recent {
         if batch.ended_at.is_some() {
             files.extend(current::files_of_batch(store, batch.id).await?);
         }
     }
+    if files.is_empty() {
+        return Ok(());
+    }
+
+    let partitions = partitions_of(store, project).await?;
+    let Some(partition) = partitions.first() else { return Ok(()) };
     let paths: BTreeSet<&str> = files.iter().map(String::as_str).collect();
     let present = Present::in_files(store, &partition.key, &paths).await?;
+    let requested: Vec<&Landed> = present.iter().filter(|key| key.operation_id.is_some()).collect();
     let mut replaced = BTreeSet::new();
     for known in &present {
-        let has_other_name =
-            present.iter().any(|one| one.operation_id.is_some() && is_renamed(known, &one.path, &one.key, one.place.as_ref(), &one.old));
+        let has_other_name = requested.iter().any(|key| is_renamed(known, &key.path, &key.key, key.place.as_ref(), &key.old));
         if has_other_name {
             replaced.extend(rows_of_commits(store, known).await?.unwrap_or_default());
         }
     }
     if !replaced.is_empty() {
         // If the position has moved, another read does the same.
-        let _ = store.run(&RecordFound { replaced, ..transaction(store, partition, scope.moved.from).await? }).await?;
+        let _ = store.run(&RecordFound { replaced, ..transaction(store, partition, read_head).await? }).await?;
     }
     Ok(())
 }

@@ -1,0 +1,123 @@
+//! Lists the work that a move of the position leaves. It asks the forge nothing.
+
+use std::collections::BTreeSet;
+
+use shared::StoreError;
+use shared::read::admit::rewritten::{FOUND, is_recorded};
+use shared::read::sweep::branches::{Position, RecentBatch};
+use shared::read::sweep::unread::{UnreadFile, Work, WorkKind};
+use shared::read::values::current;
+use shared::store::Store;
+
+use super::line::Line;
+use super::{Moved, values};
+use crate::forge::Commit;
+
+/// More series of commits count as one.
+const SERIES_MAX: usize = 24;
+/// So many merges that the head has left behind are compared with it.
+const PASSED_MERGES_MAX: usize = 4;
+
+/// What a read has found. `position` is the one before.
+pub(super) struct Found<'f> {
+    pub moved: &'f Moved<'f>,
+    pub position: &'f Position,
+    pub recent: &'f [RecentBatch],
+    /// Of the new position.
+    pub number: u64,
+}
+
+impl Found<'_> {
+    pub async fn work(&self, store: &Store) -> Result<Vec<Work>, StoreError> {
+        let Self { moved, position, .. } = *self;
+        let Some(from) = moved.from else {
+            return Ok(self.files(values::known_files(store, moved.project).await?));
+        };
+
+        let line = Line::of(moved);
+        let series = self.series(&line);
+        let mut needs_all_files = position.has_skipped_files;
+        let mut work = Vec::new();
+        if moved.is_complete && series.len() <= SERIES_MAX {
+            work.extend(series.into_iter().map(|(before, after)| self.row(WorkKind::Commits, after, line.id(before), line.id(after))));
+        } else {
+            work.push(self.row(WorkKind::Commits, line.last_number(), from, moved.head));
+            // A comparison of the two heads would miss a person who undoes a batch.
+            let may_hide_a_batch = moved.commits.is_empty() && self.recent.iter().any(|batch| !batch.is_followed);
+            needs_all_files |= may_hide_a_batch || !moved.batches.is_empty();
+        }
+
+        let behind_line = line.last_number() + 1;
+        let passed = self.passed_merges(store, &line).await?;
+        work.extend(passed.iter().take(PASSED_MERGES_MAX).map(|merge| self.row(WorkKind::Commits, behind_line, merge, moved.head)));
+        if needs_all_files || passed.len() > PASSED_MERGES_MAX {
+            work.push(self.row(WorkKind::AllFiles, behind_line, moved.head, moved.head));
+        }
+
+        work.extend(self.files(self.files_out_of_order(store).await?));
+        Ok(work)
+    }
+
+    fn row(&self, kind: WorkKind, step: usize, before: &str, after: &str) -> Work {
+        Work {
+            kind,
+            number: self.number,
+            step: step as u32,
+            since_sha: self.moved.from.unwrap_or(self.moved.head).to_owned(),
+            since_at: self.position.read_at,
+            before_sha: before.to_owned(),
+            after_sha: after.to_owned(),
+            files: None,
+            found_at: self.position.now,
+        }
+    }
+
+    fn files(&self, paths: BTreeSet<String>) -> Vec<Work> {
+        let row = self.row(WorkKind::File, 0, self.moved.head, self.moved.head);
+        paths.into_iter().map(|path| Work { files: Some(vec![UnreadFile::at(path)]), ..row.clone() }).collect()
+    }
+
+    /// The series of commits of others. A commit that brings a batch stands alone, because the next commit may undo it.
+    fn series(&self, line: &Line<'_>) -> Vec<(usize, usize)> {
+        let mut series = line.ranges(|commit| line.batch_of(commit).is_some());
+        series.retain(|&(before, after)| !line.commit(after).is_some_and(|commit| self.is_plain_merge(line, before, commit)));
+        series
+    }
+
+    /// Whether the commit only merges one of Muster's commits into the line. Until the settlement, the database does not know its id.
+    fn is_plain_merge(&self, line: &Line<'_>, before: usize, commit: &Commit) -> bool {
+        let [first, second] = &commit.parents[..] else { return false };
+        let listed = |id: &String| self.moved.commits.iter().find(|listed| listed.id == *id);
+        let is_unsettled = self.recent.iter().any(|batch| batch.ended_at.is_none() && batch.head_sha.as_ref() == Some(second));
+        let starts_on_line = |own: &Commit| own.parents.iter().all(|start| listed(start).is_none() || line.number_of(start).is_some());
+        first == line.id(before) && is_unsettled && self.moved.own.contains(second) && listed(second).is_some_and(starts_on_line)
+    }
+
+    /// The merges that a force-push has removed, or that a `git pull` has put on a side branch.
+    async fn passed_merges(&self, store: &Store, line: &Line<'_>) -> Result<Vec<String>, StoreError> {
+        let mut passed = Vec::new();
+        for batch in self.recent.iter().filter(|batch| !batch.is_followed) {
+            let Some(merge) = &batch.merge_sha else { continue };
+            let is_on_line = self.moved.is_complete && line.number_of(merge).is_some();
+            if is_on_line || merge == self.moved.head {
+                continue;
+            }
+            if self.moved.contains(merge) || is_recorded(store, FOUND, batch.id).await? {
+                passed.push(merge.clone());
+            }
+        }
+        Ok(passed)
+    }
+
+    /// A commit that was found before the merge of a batch can follow that batch in the history.
+    async fn files_out_of_order(&self, store: &Store) -> Result<BTreeSet<String>, StoreError> {
+        let mut files = BTreeSet::new();
+        for batch in self.recent {
+            if let (Some(merge), Some(ended_at)) = (&batch.merge_sha, batch.ended_at) {
+                let found_by = if self.moved.own.contains(merge) { self.position.now } else { ended_at };
+                files.extend(current::files_after_batch(store, batch.id, found_by).await?);
+            }
+        }
+        Ok(files)
+    }
+}

@@ -1,0 +1,346 @@
+//! Takes the rows of `unread_work`, does their steps, and stores how each attempt has ended.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use model::moment::Moment;
+use shared::StoreError;
+use shared::read::sweep::branches::Position;
+use shared::read::sweep::unread::{self, Unread, Work, WorkKind};
+use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
+
+use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
+use super::read::{self, CommitList, Occasion};
+use super::series::Compared;
+use super::{Moved, accesses, own, position};
+use crate::forge::{ForgeError, ProjectRef, SpareCalls};
+use crate::relay::{EffectError, Relay};
+
+/// A run ends after so many failures in a row, because the forge is then probably down.
+const FAILURES_MAX: usize = 3;
+/// So long, a run waits for rows that it needs and that another process has taken.
+const WAIT_MAX: Duration = Duration::from_secs(8);
+const WAIT_STEP: Duration = Duration::from_millis(100);
+
+/// Has moved the position of a branch to the head, and can do the work that is left.
+pub struct Reader<'r> {
+    pub(super) relay: &'r Relay,
+    pub(super) project: &'r ProjectRef,
+    /// The stored head. All steps work at this commit.
+    pub(super) head: String,
+    /// Just before the forge was asked for it.
+    pub(super) read_at: Moment,
+    /// Just before this reader has asked the forge for a head.
+    asked_at: Moment,
+    /// The last answers of the forge. The next row often needs the same ones.
+    list: Option<CommitList>,
+    pub(super) compared: Option<Compared>,
+    pub(super) comparisons: usize,
+    /// In a row.
+    failures: usize,
+    error: Option<ForgeError>,
+}
+
+/// How an attempt has ended.
+#[derive(PartialEq, Eq)]
+enum Attempt {
+    Done,
+    /// It has failed, or another process was quicker. The rows that were read are out of date.
+    NotDone,
+}
+
+/// What keeps a run from its goal.
+enum Obstacle {
+    None,
+    /// Commits without a list have turned out to concern the own files.
+    NewDoubt,
+    /// Another process has taken a row that may be needed.
+    Taken(Option<ForgeError>),
+    Lasting(ForgeError),
+}
+
+impl<'r> Reader<'r> {
+    /// Asks the forge for the head, and moves the position there. One call if the branch has not moved.
+    ///
+    /// # Errors
+    /// If the database or the forge does not answer. The position then stays.
+    pub async fn at_head(relay: &'r Relay, project: &'r ProjectRef, occasion: Occasion) -> Result<Self, EffectError> {
+        let read::Read { head, asked_at, list } = Box::pin(read::read(relay, project, occasion)).await?;
+        Ok(Self { relay, project, head, read_at: asked_at, asked_at, list, compared: None, comparisons: 0, failures: 0, error: None })
+    }
+
+    pub fn head(&self) -> &str {
+        &self.head
+    }
+
+    /// Does the rows that are due, while the forge has calls to spare.
+    ///
+    /// # Errors
+    /// If the database does not answer, or a row has failed. That row stays.
+    pub async fn catch_up(&mut self) -> Result<(), EffectError> {
+        let rows = Box::pin(self.work(&mut Run::new(Goal::Due))).await?;
+        if self.has_spare_calls() {
+            Box::pin(self.compare_due_targets(&rows)).await?;
+        }
+
+        let has_failed_row = rows.iter().any(|row| row.last_error.is_some());
+        match self.error.take() {
+            Some(error) if has_failed_row => Err(error.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Does the rows that the goal needs, or says why the caller must wait.
+    pub(super) async fn reach(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
+        let mut run = Run::new(goal);
+        let mut harmless = BTreeSet::new();
+        let mut wait_until = None;
+        let rows = loop {
+            let rows = Box::pin(self.work(&mut run)).await?;
+            match self.obstacle(&mut run, &rows, &mut harmless).await? {
+                Obstacle::None => break rows,
+                Obstacle::NewDoubt => {}
+                Obstacle::Taken(_) if Instant::now() < *wait_until.get_or_insert_with(|| Instant::now() + WAIT_MAX) => {
+                    tokio::time::sleep(WAIT_STEP).await;
+                }
+                Obstacle::Taken(None) => break rows,
+                Obstacle::Taken(Some(error)) | Obstacle::Lasting(error) => return Err(error.into()),
+            }
+        };
+
+        if matches!(goal, Goal::Everything) {
+            Box::pin(self.compare_due_targets(&rows)).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn has_spare_calls(&self) -> bool {
+        self.relay.forge.spare_calls() == SpareCalls::Available
+    }
+
+    /// Returns the rows that are left.
+    async fn work(&mut self, run: &mut Run<'_>) -> Result<Vec<Unread>, EffectError> {
+        loop {
+            let rows = self.read_rows().await?;
+            if !self.may_go_on(run) {
+                return Ok(rows);
+            }
+
+            if let Some(row) = run.commits(&rows) {
+                self.attempt_commits(run, row, &rows).await?;
+                continue;
+            }
+
+            let files = self.without_unlisted(run.files(&rows), &rows).await;
+            if files.is_empty() {
+                return Ok(rows);
+            }
+            for part in next::parts(files) {
+                if !self.may_go_on(run) || self.attempt_files(run, &part).await? == Attempt::NotDone {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn may_go_on(&self, run: &Run<'_>) -> bool {
+        let can_wait = matches!(run.goal, Goal::Due);
+        if can_wait && !self.has_spare_calls() {
+            return false;
+        }
+        self.failures < FAILURES_MAX
+    }
+
+    /// Also takes the position to which they belong. Another process may have moved it.
+    async fn read_rows(&mut self) -> Result<Vec<Unread>, StoreError> {
+        let store = &self.relay.store;
+        loop {
+            let Position { head_sha, last_number, read_at, .. } = position(store, self.project).await?;
+            let rows = unread::of_branch(store, &self.project.path, &self.project.target_branch).await?;
+
+            let is_ahead = rows.iter().any(|row| row.work.number > last_number);
+            if is_ahead && position(store, self.project).await?.last_number != last_number {
+                continue;
+            }
+            if let Some(head) = head_sha {
+                self.head = head;
+                self.read_at = read_at;
+            }
+            return Ok(rows);
+        }
+    }
+
+    /// Leaves out the files that commits without a list have changed, because they may have moved.
+    async fn without_unlisted<'u>(&mut self, mut files: Vec<FileRows<'u>>, rows: &[Unread]) -> Vec<FileRows<'u>> {
+        for row in rows.iter().filter(|row| is_unlisted(row)) {
+            // The process that lists them goes on with the files.
+            if row.last_error.is_none() {
+                return Vec::new();
+            }
+            files.truncate(next::PART_FILES);
+            let paths: BTreeSet<String> = files.iter().map(|file| file.path.clone()).collect();
+            match self.differing(row, &paths).await {
+                Ok(differing) => files.retain(|file| !differing.contains(file.path)),
+                Err(error) => {
+                    self.error = Some(error);
+                    return Vec::new();
+                }
+            }
+        }
+        files
+    }
+
+    async fn attempt_commits(&mut self, run: &mut Run<'_>, row: &Unread, rows: &[Unread]) -> Result<(), EffectError> {
+        if !self.take(&[row]).await? {
+            return Ok(());
+        }
+        let result = match row.work.kind {
+            WorkKind::Commits => Box::pin(self.list_files(row)).await,
+            WorkKind::Comparison => Box::pin(self.find_moves(row, rows)).await,
+            WorkKind::Moves => Box::pin(self.carry_moves(row, rows)).await,
+            WorkKind::AllFiles => Box::pin(self.list_all_files(row)).await,
+            WorkKind::File => Err(StoreError::corrupt("the row of a file was taken as one of commits".to_owned()).into()),
+        };
+        if self.finish(&[row], result).await? == Attempt::NotDone {
+            run.given_up.insert(row.id);
+        }
+        Ok(())
+    }
+
+    async fn attempt_files(&mut self, run: &mut Run<'_>, part: &[FileRows<'_>]) -> Result<Attempt, EffectError> {
+        let rows: Vec<&Unread> = part.iter().flat_map(|file| file.rows.iter().copied()).collect();
+        if !self.take(&rows).await? {
+            return Ok(Attempt::NotDone);
+        }
+        let result = Box::pin(self.record_files(part)).await;
+        let is_outrun = matches!(result, Err(EffectError::Forge(ForgeError::Busy { .. })));
+        let attempt = self.finish(&rows, result.map(|()| Vec::new())).await?;
+
+        if is_outrun {
+            let read = Box::pin(read::read(self.relay, self.project, Occasion::Other)).await?;
+            self.asked_at = read.asked_at;
+            self.list = read.list;
+        } else if attempt == Attempt::NotDone && part.len() == 1 {
+            run.given_up.extend(rows.iter().map(|row| row.id));
+        }
+        Ok(attempt)
+    }
+
+    async fn take(&self, rows: &[&Unread]) -> Result<bool, StoreError> {
+        let versions = rows.iter().map(|row| (row.id, row.version)).collect();
+        self.note(versions, WorkNote::Taken { pause_s: next::pause_s(attempts(rows)) }).await
+    }
+
+    async fn finish(&mut self, rows: &[&Unread], result: Result<Vec<Work>, EffectError>) -> Result<Attempt, EffectError> {
+        let versions = rows.iter().map(|row| (row.id, row.version + 1)).collect();
+        let error = match result {
+            Ok(next) => {
+                self.failures = 0;
+                let is_noted = self.note(versions, WorkNote::Done { next }).await?;
+                return Ok(if is_noted { Attempt::Done } else { Attempt::NotDone });
+            }
+            Err(error) => error,
+        };
+
+        // A lost race says nothing about the row, and a part is tried again as smaller ones.
+        let is_race = matches!(error, EffectError::Forge(ForgeError::Busy { .. }));
+        let is_part = rows.iter().any(|row| row.work.paths().next() != rows[0].work.paths().next());
+        let pause_s = if is_race || is_part { 0 } else { next::pause_s(attempts(rows)) };
+        self.note(versions, WorkNote::Failed { pause_s, error: error.to_string() }).await?;
+
+        let EffectError::Forge(error) = error else { return Err(error) };
+        super::tell_unread(self.project, &error.clone().into());
+        self.failures = if matches!(error, ForgeError::RateLimited { .. }) { FAILURES_MAX } else { self.failures + 1 };
+        self.error = Some(error);
+        Ok(Attempt::NotDone)
+    }
+
+    async fn note(&self, rows: Vec<(u64, u64)>, note: WorkNote) -> Result<bool, StoreError> {
+        let transaction = NoteWork { project: self.project.path.clone(), branch: self.project.target_branch.clone(), rows, note };
+        self.relay.store.run(&transaction).await
+    }
+
+    /// `harmless`: the rows without a list that have not moved the own files.
+    async fn obstacle(&self, run: &mut Run<'_>, rows: &[Unread], harmless: &mut BTreeSet<u64>) -> Result<Obstacle, EffectError> {
+        if let Some(own) = run.goal.own_files() {
+            for row in rows.iter().filter(|row| is_unlisted(row)) {
+                if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
+                    continue;
+                }
+                let is_doubtful = match self.may_have_moved(row, own.paths).await {
+                    Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
+                    answer => answer?,
+                };
+                if is_doubtful {
+                    run.doubtful.insert(row.id);
+                    return Ok(Obstacle::NewDoubt);
+                }
+                harmless.insert(row.id);
+            }
+        }
+
+        let is_own = |row: &&Unread| run.goal.is_named_by(row) || run.doubtful.contains(&row.id);
+        let own: Vec<&Unread> = rows.iter().filter(is_own).collect();
+        let is_taken = |row: &Unread| row.taken_for_s.is_some();
+        if let Some(row) = own.iter().find(|row| may_move(row)) {
+            let error = self.must_wait(row, "may have moved a file, with its holds, secrets and accesses");
+            let is_underway = rows.iter().any(|row| may_move(row) && is_taken(row));
+            return Ok(if is_underway { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) });
+        }
+
+        Ok(match (run.goal, own.first()) {
+            (Goal::History(_), Some(row)) => {
+                let error = self.must_wait(row, "has changed a file whose history is needed");
+                if rows.iter().any(is_taken) { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) }
+            }
+            (Goal::Everything, _) if rows.iter().any(is_taken) => Obstacle::Taken(None),
+            _ => Obstacle::None,
+        })
+    }
+
+    fn must_wait(&self, row: &Unread, why: &str) -> ForgeError {
+        let own_error = self.error.as_ref().map(ToString::to_string);
+        let cause = row.last_error.clone().or(own_error).map(|error| format!("; last error: {error}")).unwrap_or_default();
+        let detail = format!("Muster has not read the commits up to {:.8} yet, and one of them {why}{cause}", row.work.after_sha);
+        ForgeError::Busy { detail }
+    }
+
+    /// A comparison of a target whose file has moved would end its accesses. The row of a file knows the authors, so it goes first.
+    async fn compare_due_targets(&self, rows: &[Unread]) -> Result<(), EffectError> {
+        if rows.iter().any(|row| may_move(row) || row.taken_for_s.is_some()) {
+            return Ok(());
+        }
+        accesses::record_due(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), self.asked_at).await
+    }
+
+    /// The commits from the start of a row up to `head`. They only give authors, so a second attempt goes on without them.
+    pub(super) async fn commits_since<'m>(&mut self, row: &'m Unread, head: &'m str) -> Result<Moved<'m>, EffectError>
+    where
+        'r: 'm,
+    {
+        let since = row.work.since_sha.as_str();
+        let mut moved = Moved::new(self.project, Some(since), head);
+        if since == head {
+            return Ok(moved);
+        }
+
+        let list = match self.list.take().filter(|list| list.start == since && list.head == head) {
+            Some(list) => list,
+            None => match CommitList::read(self.relay, self.project, since, head).await {
+                Err(_) if row.attempts > 0 => return Ok(moved),
+                list => list?,
+            },
+        };
+        list.fill(&mut moved);
+        self.list = Some(list);
+
+        let recent = read::recent_batches(&self.relay.store, self.project, row.work.since_at).await?;
+        own::identify(&self.relay.store, &mut moved, &recent).await?;
+        Ok(moved)
+    }
+}
+
+/// With the present one.
+fn attempts(rows: &[&Unread]) -> u32 {
+    rows.iter().map(|row| row.attempts).max().unwrap_or(0) + 1
+}

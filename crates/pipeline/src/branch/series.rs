@@ -1,0 +1,203 @@
+//! The steps for a series of commits: list its files, find its moves, and carry them. Each returns the work that follows from it.
+
+use std::collections::BTreeSet;
+
+use model::paths::is_allowed;
+use shared::read::moves::to_carry;
+use shared::read::partitions::Partition;
+use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
+
+use super::line::{Line, parts};
+use super::moves::{self, Comparison};
+use super::next::{PART_FILES, is_unlisted};
+use super::reader::Reader;
+use super::{Moved, accesses, own, partitions_of, values};
+use crate::forge::{FileDifference, ForgeError, ForgeResult};
+use crate::relay::EffectError;
+
+/// After so many comparisons, a reader divides no more series. A comparison counts once more for each part of its files.
+const COMPARISONS_MAX: usize = 24;
+/// A longer series is halved. A shorter one is divided into its commits.
+const SHORT_SERIES: usize = 4;
+/// The columns for a path have this size.
+const PATH_BYTES_MAX: usize = 1_024;
+
+/// The files that differ between two commits.
+pub(super) struct Compared {
+    before: String,
+    after: String,
+    files: Vec<FileDifference>,
+}
+
+enum Change {
+    /// No partition has one of the files.
+    Elsewhere,
+    /// All files have kept their paths.
+    Edits,
+    /// A file was added or deleted, so it may have moved.
+    Paths,
+}
+
+fn classify(files: &[FileDifference], partitions: &[Partition]) -> Change {
+    if !files.iter().any(|file| is_owned(&file.path, partitions)) {
+        Change::Elsewhere
+    } else if files.iter().all(|file| file.before.is_some() && file.after.is_some()) {
+        Change::Edits
+    } else {
+        Change::Paths
+    }
+}
+
+impl Reader<'_> {
+    pub(super) async fn list_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
+        let work = &row.work;
+        let Some(files) = self.compare(work).await? else { return Ok(all_files(work)) };
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+
+        match classify(&files, &partitions) {
+            Change::Elsewhere => Ok(Vec::new()),
+            Change::Edits => Ok(file_rows(work, files.iter().map(with_ids), &partitions)),
+            Change::Paths => {
+                let owned = files.iter().filter(|file| is_owned(&file.path, &partitions));
+                let listed = Work { files: Some(owned.map(|file| UnreadFile::at(file.path.clone())).collect()), ..work.clone() };
+                let smaller = self.divide(row, &listed).await?;
+                Ok(if smaller.is_empty() { vec![Work { kind: WorkKind::Comparison, ..listed }] } else { smaller })
+            }
+        }
+    }
+
+    /// Single commits show a move more clearly. Returns nothing if the series stays whole.
+    async fn divide(&mut self, row: &Unread, listed: &Work) -> Result<Vec<Work>, EffectError> {
+        if self.comparisons >= COMPARISONS_MAX || !self.has_spare_calls() {
+            return Ok(Vec::new());
+        }
+        let head = self.head.clone();
+        let moved = self.commits_since(row, &head).await?;
+        let line = Line::of(&moved);
+        let (Some(first), Some(last)) = (line.number_of(&listed.before_sha), line.number_of(&listed.after_sha)) else {
+            return Ok(Vec::new());
+        };
+        if !moved.is_complete || last <= first + 1 {
+            return Ok(Vec::new());
+        }
+
+        let part = |(before, after): (usize, usize)| Work {
+            step: listed.step.saturating_sub((last - after) as u32),
+            before_sha: line.id(before).to_owned(),
+            after_sha: line.id(after).to_owned(),
+            ..listed.clone()
+        };
+        Ok(parts(first, last, SHORT_SERIES).into_iter().map(part).collect())
+    }
+
+    pub(super) async fn find_moves(&mut self, row: &Unread, rows: &[Unread]) -> Result<Vec<Work>, EffectError> {
+        let work = &row.work;
+        let paths: BTreeSet<String> = work.paths().cloned().collect();
+        for earlier in rows.iter().take_while(|earlier| earlier.id != row.id) {
+            if is_unlisted(earlier) && self.may_continue(earlier, &paths).await? {
+                let detail = format!("the commits up to {:.8} must be read first", earlier.work.after_sha);
+                return Err(ForgeError::Busy { detail }.into());
+            }
+        }
+
+        let Some(files) = self.compare(work).await? else { return Ok(all_files(work)) };
+        let head = self.head.clone();
+        let moved = self.commits_since(row, &head).await?;
+        let author = Line::of(&moved).author_between(&work.before_sha, &work.after_sha);
+        let comparison = Comparison { number: row.id, before: &work.before_sha, after: &work.after_sha, author, files: &files };
+        let found = moves::find(self.relay, self.project, &comparison).await?;
+
+        // An earlier commit may have made the first half of a move.
+        let moving: BTreeSet<&String> = found.iter().flat_map(|found| [&found.from, &found.to]).collect();
+        let listed: BTreeSet<&String> = files.iter().map(|file| &file.path).collect();
+        let halves = moving.difference(&listed).map(|path| UnreadFile::at((*path).clone()));
+        let changed: Vec<UnreadFile> = files.iter().map(with_ids).chain(halves).collect();
+
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        let mut next = file_rows(work, changed, &partitions);
+        if !moving.is_empty() {
+            let files = moving.into_iter().cloned().map(UnreadFile::at).collect();
+            next.push(Work { kind: WorkKind::Moves, files: Some(files), ..work.clone() });
+        }
+        Ok(next)
+    }
+
+    pub(super) async fn carry_moves(&mut self, row: &Unread, rows: &[Unread]) -> Result<Vec<Work>, EffectError> {
+        let mut open = to_carry(&self.relay.store, &self.project.path, &self.project.target_branch).await?;
+        open.retain(|found| found.commit_sha == row.work.after_sha);
+
+        for part in open.chunks(PART_FILES) {
+            let left: BTreeSet<&str> = part.iter().map(|found| found.from.as_str()).collect();
+            match self.record_before_move(row, rows, &left).await {
+                // The new path gets the present values, and its holds must not wait for earlier ones.
+                Ok(()) | Err(EffectError::Forge(_)) => {}
+                Err(error) => return Err(error),
+            }
+            let landed = own::landed(&self.relay.store, &Moved::new(self.project, Some(&self.head), &self.head)).await?;
+            moves::carry(self.relay, self.project, part, &landed.unsettled).await?;
+        }
+        Ok(Vec::new())
+    }
+
+    /// Records the unread commits at the old paths.
+    async fn record_before_move(&mut self, row: &Unread, rows: &[Unread], left: &BTreeSet<&str>) -> Result<(), EffectError> {
+        let is_left = |other: &&Unread| other.work.paths().any(|path| left.contains(path.as_str()));
+        let oldest = rows.iter().find(is_left).unwrap_or(row);
+        let before = row.work.before_sha.as_str();
+        if oldest.work.since_sha == before {
+            return Ok(());
+        }
+
+        let head = self.head.clone();
+        let mut moved = self.commits_since(oldest, &head).await?;
+        if Line::of(&moved).number_of(before).is_none() {
+            return Ok(());
+        }
+        moved.head = before;
+        values::record_before_move(self, &moved, left).await
+    }
+
+    pub(super) async fn list_all_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        let mut paths = BTreeSet::new();
+        for partition in &partitions {
+            let files = values::first::deploy_files(self.relay, self.project.at(&*self.relay.forge, &self.head), partition).await?;
+            paths.extend(files.into_iter().map(|(path, _)| path));
+        }
+
+        accesses::record_all(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), &partitions).await?;
+        Ok(file_rows(&row.work, paths.into_iter().map(UnreadFile::at), &partitions))
+    }
+
+    /// `None`: the forge has lost one of the two commits.
+    async fn compare(&mut self, work: &Work) -> ForgeResult<Option<Vec<FileDifference>>> {
+        if let Some(last) = self.compared.as_ref().filter(|last| last.before == work.before_sha && last.after == work.after_sha) {
+            return Ok(Some(last.files.clone()));
+        }
+        let files = match self.relay.forge.changed_files(self.project, &work.before_sha, &work.after_sha).await {
+            Err(ForgeError::NotFound { .. }) => return Ok(None),
+            files => files?,
+        };
+        self.comparisons += 1 + files.len() / PART_FILES;
+        self.compared = Some(Compared { before: work.before_sha.clone(), after: work.after_sha.clone(), files: files.clone() });
+        Ok(Some(files))
+    }
+}
+
+fn is_owned(path: &str, partitions: &[Partition]) -> bool {
+    path.len() <= PATH_BYTES_MAX && partitions.iter().any(|partition| is_allowed(path, &partition.settings.allowed_prefixes))
+}
+
+fn with_ids(file: &FileDifference) -> UnreadFile {
+    UnreadFile { path: file.path.clone(), ids: Some([file.before.clone(), file.after.clone()]) }
+}
+
+fn all_files(work: &Work) -> Vec<Work> {
+    vec![Work { kind: WorkKind::AllFiles, files: None, ..work.clone() }]
+}
+
+/// One row for each file that a partition has.
+fn file_rows(work: &Work, files: impl IntoIterator<Item = UnreadFile>, partitions: &[Partition]) -> Vec<Work> {
+    let row = Work { kind: WorkKind::File, files: None, ..work.clone() };
+    files.into_iter().filter(|file| is_owned(&file.path, partitions)).map(|file| Work { files: Some(vec![file]), ..row.clone() }).collect()
+}

@@ -1,0 +1,72 @@
+//! Asks whether commits without a list of files may have moved some files. That takes two small calls, however large the commits are.
+
+use std::collections::BTreeSet;
+
+use shared::read::marks;
+use shared::read::sweep::unread::Unread;
+
+use super::partitions_of;
+use super::reader::Reader;
+use crate::contents::file_ids;
+use crate::forge::{ForgeResult, PathQuery};
+use crate::relay::EffectError;
+
+/// The files that differ between two commits, among those that were asked for.
+#[derive(Default)]
+pub(super) struct Differing {
+    added_or_deleted: BTreeSet<String>,
+    edited: BTreeSet<String>,
+}
+
+impl Differing {
+    pub fn contains(&self, path: &str) -> bool {
+        self.added_or_deleted.contains(path) || self.edited.contains(path)
+    }
+}
+
+impl Reader<'_> {
+    pub(super) async fn differing(&self, row: &Unread, paths: &BTreeSet<String>) -> ForgeResult<Differing> {
+        let forge = &*self.relay.forge;
+        let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
+        let before = file_ids(self.project.at(forge, &row.work.before_sha), &queries).await?;
+        let after = file_ids(self.project.at(forge, &row.work.after_sha), &queries).await?;
+
+        let mut differing = Differing::default();
+        for path in paths {
+            match (before.get(path), after.get(path)) {
+                (old, new) if old == new => continue,
+                (Some(_), Some(_)) => differing.edited.insert(path.clone()),
+                _ => differing.added_or_deleted.insert(path.clone()),
+            };
+        }
+        Ok(differing)
+    }
+
+    /// Whether a request for these paths must wait for the row.
+    pub(super) async fn may_have_moved(&self, row: &Unread, paths: &BTreeSet<String>) -> Result<bool, EffectError> {
+        let held = self.held_files().await?;
+        let differing = self.differing(row, &(paths | &held)).await?;
+        if !differing.added_or_deleted.is_disjoint(paths) {
+            return Ok(true);
+        }
+
+        // Another file may have replaced an edited one.
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        let has_secrets = partitions.iter().any(|partition| !partition.settings.secrets.secret.is_empty());
+        let may_have_got_a_hold = |path: &String| held.iter().any(|other| other != path && differing.contains(other));
+        Ok(differing.edited.intersection(paths).any(|path| has_secrets || may_have_got_a_hold(path)))
+    }
+
+    /// Whether a move among these paths may continue one of the row.
+    pub(super) async fn may_continue(&self, row: &Unread, paths: &BTreeSet<String>) -> Result<bool, EffectError> {
+        let differing = self.differing(row, &(paths | &self.held_files().await?)).await?;
+        Ok(!differing.added_or_deleted.is_empty())
+    }
+
+    async fn held_files(&self) -> Result<BTreeSet<String>, EffectError> {
+        let partitions = partitions_of(&self.relay.store, self.project).await?;
+        let mut holds = marks::holds(&self.relay.store).await?;
+        holds.retain(|hold| partitions.iter().any(|partition| partition.key == hold.partition_key));
+        Ok(holds.into_iter().map(|hold| hold.path).collect())
+    }
+}
