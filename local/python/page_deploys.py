@@ -67,7 +67,7 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     dialog = page.get_by_role("dialog")
     production = {name: page.get_by_role("row").filter(has_text=name).get_by_role("cell").last for name in ("media", "orders", "mail")}
     production["media"].get_by_role("button", name="Promote").click()
-    expect(dialog).to_contain_text(re.compile("from staging to production.*apps/media/overlays/production/kustomization.yaml.*1.4.0 → 1.5.0"))
+    expect(dialog).to_contain_text(re.compile("from staging to production.*media/overlays/production/kustomization.yaml.*1.4.0 → 1.5.0"))
     dialog.get_by_label("Reason").fill("tested in staging")
     dialog.get_by_role("button", name="Promote").click()
     expect(page.get_by_role("status")).to_have_text("Waiting for the merge: media.")

@@ -64,7 +64,8 @@ def reads_who_must_act(page: Page) -> None:
     behind = {"partition": "apps", "since": "2027-01-01T09:50:00Z", "file_count": 31, "files": ["apps/shop.yaml"], "has_unlisted": False}
     answer(page, r"/status\?", {**status, "behind": [behind]})
     read_again(page)
-    expect(page.locator("main > section > .notice")).to_have_text(re.compile("partition apps since .*09:50.*31 files: apps/shop.yaml, and more"))
+    notice = page.locator("main > section > .notice")
+    expect(notice).to_have_text(re.compile("partition apps since .*09:50.*31 files: apps/shop.yaml, and more"))
     # Release 0.3.0 has no lanes.
     answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": None})
     read_again(page)

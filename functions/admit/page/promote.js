@@ -92,7 +92,8 @@ async function confirmPlan(wanted) {
   if (isLate()) return;
 
   const offers = services.flatMap(offersOf);
-  const parts = services.map((planned) => servicePart(planned, wanted.from, offers.find(({ service }) => service === planned.service)?.box));
+  const boxes = new Map(offers.map(({ service, box }) => [service, box]));
+  const parts = services.map((planned) => servicePart(planned, wanted.from, boxes.get(planned.service)));
   const overruling = Object.entries(OVERRULE).filter(([name]) => services.some(({ state }) => state === name)).map(([name, text]) =>
     element("div", {}, button(text, { class: "danger" }, () => {
       document.querySelector("dialog")?.close();

@@ -97,7 +97,8 @@ function historyRow(entry, present, changes) {
   return row(element("a", { href: `#/request/${entry.operation_id}` }, title), [
     ago(entry.at), `by ${entry.by}`, entry.sequence !== null && `build ${entry.sequence}`,
     entry.merge_sha && shortCommit(entry.merge_sha), linked(entry.reason),
-  ], entry.apply && applyInWords(entry.apply).label, entry.is_hold && state(isRollback(entry, changes) ? "rollback" : "with a hold", "none"), back);
+  ], entry.apply && applyInWords(entry.apply).label,
+  entry.is_hold && state(isRollback(entry, changes) ? "rollback" : "with a hold", "none"), back);
 }
 
 /** @param {URLSearchParams} query */
