@@ -12,9 +12,10 @@ use std::time::Instant;
 
 use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
-use api::ops::texts;
+use api::ops::{Refusal, texts};
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
-use pipeline::forge::ForgeError;
+use model::state::ForgeState;
+use pipeline::forge::{ForgeCondition, ForgeError};
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use pipeline::survey::{BranchAccess, Unreadable};
@@ -26,7 +27,7 @@ use shared::read::sweep::obsolete_proposals::{Obsolete, obsolete_proposals};
 use shared::transactions::command::{Change, CommandOutcome, Concerns};
 use shared::transactions::operate::record_command::RecordCommand;
 
-use crate::answer::{Answered, OpsAnswer, Shown};
+use crate::answer::{Answered, Halt, OpsAnswer, Shown};
 use crate::branch::{self, Branch, Cursor, Scope};
 use crate::clashes::Owners;
 use crate::fields::Fields;
@@ -35,6 +36,9 @@ use crate::persons::lock_out;
 use crate::rules;
 use entries::read_branch;
 use revokes::revoke_all;
+
+/// The command waits for a rate limit that ends within this time, and then continues where it was.
+const LIMIT_WAIT_MAX_S: u64 = 60;
 
 /// Where the next order continues.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -94,6 +98,9 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let other_persons: BTreeSet<String> = fields.texts("other_persons").iter().flatten().map(|name| edits::folded(name)).collect();
     let from = branch::after::<Position>(&mut fields);
     let (command, subject) = fields.checked(command.zip(subject))?;
+    if !from.partition.is_empty() {
+        refuse_during_limit(&relay.forge.condition())?;
+    }
     let store = &relay.store;
     let person = Person::read(store, &subject, &other_persons).await?;
     // A name that may be a typing error is locked out only when Muster finds something of it.
@@ -188,6 +195,23 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     found.next = branch::next(next.map(|position| Position { obstacles: so_far, similar, ..position }));
     found.judge(counted + Obstacles::of_whole_lists(&found));
     Ok(OpsAnswer::of_record(outcome).and(&found))
+}
+
+/// A later part is refused as a whole, so the caller keeps its position and sends it again.
+fn refuse_during_limit(forge: &ForgeCondition) -> Answered<()> {
+    if forge.state != ForgeState::Limited || !(1..=LIMIT_WAIT_MAX_S).contains(&forge.hold_s) {
+        return Ok(());
+    }
+    let reason = ForgeError::RateLimited { retry_after_s: forge.hold_s }.to_string();
+    Err(Halt::Refused(OpsAnswer::of_refusal(&Refusal { reason, is_transient: Some(true), ..Refusal::default() }, Value::Null)))
+}
+
+/// Whether the next order can begin with the call that has failed. Only for an order that has done some work.
+fn leaves_call_to_next_order(error: &ForgeError, stop_at: Instant) -> bool {
+    let is_short_limit = matches!(error, ForgeError::RateLimited { retry_after_s } if *retry_after_s <= LIMIT_WAIT_MAX_S);
+    // The work before may have taken the time for this call.
+    let is_out_of_time = error.is_transient() && Instant::now() > stop_at;
+    is_short_limit || is_out_of_time
 }
 
 /// Adds what each part of the answer repeats.

@@ -12,11 +12,11 @@ use shared::StoreError;
 use shared::read::access::logins;
 use shared::transactions::command::Command;
 
-use super::{Report, entries_of, listed_revoke};
+use super::{Report, entries_of, leaves_call_to_next_order, listed_revoke};
 use crate::adoption::Adoption;
 use crate::branch::{Branch, Cursor, Scope};
 
-/// Finds and adopts the entries of all names of the person. Returns where to continue, if the time is over.
+/// Finds and adopts the entries of all names of the person. Returns where to continue, if the time or the rate limit is used up.
 pub(super) async fn read_branch(
     relay: &Relay,
     scope: &Scope,
@@ -58,8 +58,7 @@ pub(super) async fn read_branch(
     match result {
         Ok(()) => {}
         Err(EffectError::Store(error)) => return Err(error),
-        // The work before may have taken the time for this call. The next order begins with it.
-        Err(EffectError::Forge(error)) if error.is_transient() && reader.has_progressed && Instant::now() > stop_at => {}
+        Err(EffectError::Forge(error)) if reader.has_progressed && leaves_call_to_next_order(&error, stop_at) => {}
         // The recorded accesses are revoked nevertheless.
         Err(EffectError::Forge(error)) => {
             report.refuse_branch(key, &error);

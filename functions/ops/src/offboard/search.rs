@@ -12,7 +12,7 @@ use shared::StoreError;
 use shared::read::partitions::Partition;
 use shared::read::spellings;
 
-use super::{Position, Report};
+use super::{Position, Report, leaves_call_to_next_order};
 use crate::answer::Shown;
 use crate::branch::TIME_FOR_PART;
 
@@ -52,7 +52,8 @@ impl Mentions {
     }
 }
 
-/// Searches for all `names` of one person. The first partition of a branch stands for it. Returns where to continue, if the time is over.
+/// Searches for all `names` of one person. The first partition of a branch stands for it. Returns where to continue, if the time or the
+/// rate limit is used up.
 pub(super) async fn all_branches(
     relay: &Relay,
     open: &[Partition],
@@ -84,8 +85,7 @@ pub(super) async fn all_branches(
         match pass.run(relay, &names, report).await {
             Ok(Progress::Finished) => continue,
             Ok(Progress::OutOfTime) => {}
-            // The work before may have taken the time for this call. The next order begins with it.
-            Err(error) if error.is_transient() && report.has_progressed && Instant::now() > stop_at => {}
+            Err(error) if report.has_progressed && leaves_call_to_next_order(&error, stop_at) => {}
             Err(error) => {
                 report.refuse_branch(key, &error);
                 continue;

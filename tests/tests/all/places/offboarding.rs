@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use local::gitlab::PipelinePlan;
+use local::gitlab::{Fault, PipelinePlan};
+use muster_tests::journey::{self, stop_at};
 use muster_tests::{grant, request, revoke};
 use serde_json::json;
 
-use super::{CORE, assert_agree, ended, file, finish, order, organization, with_places};
+use super::{CORE, assert_agree, ended, file, finish, order, organization, teams, with_places};
 
 #[tokio::test]
 async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
@@ -75,4 +76,20 @@ async fn offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read() {
     let typed = request(&json!({ "subject_id": "ben", "target_key": "org", "action": "revoke", "reason": " muster offboard " }));
     let end = ended(&journey, typed).await;
     assert!(end.starts_with("REJECTED edit_refused"), "{end}");
+}
+
+#[tokio::test]
+async fn offboard_continues_its_search_after_a_rate_limit() {
+    let team = with_places(teams(), &[(CORE, "reader: [ben]\n"), ("deploy.yaml", "push: [kim]\n")]).await;
+    // Only the search lists the root folder.
+    team.forge.inject(Fault::rate_limited("GET", "&path=&recursive=true", Some(60)));
+    let first = order(&team, "offboard", json!({ "subject_id": "kim", "dry_run": true })).await;
+    assert!(first["next"].is_string() && first["refused"] == json!([]), "{first}");
+
+    let rest = json!({ "subject_id": "kim", "dry_run": true, "after": first["next"] });
+    let early = order(&team, "offboard", rest.clone()).await;
+    assert_eq!((&early["outcome"], &early["is_transient"]), (&json!("refused"), &json!(true)), "{early}");
+
+    let last = ops::handle(&team.runner_in(120).await, journey::order("offboard", rest), stop_at()).await.expect("the database answers");
+    assert_eq!(json!([last["next"], last["refused"], last["mentions"][0]["path"]]), json!([null, [], "deploy.yaml"]), "{last}");
 }

@@ -34,6 +34,15 @@ async fn forced_squash_and_a_token_without_api_scope_are_refused() {
 }
 
 #[tokio::test]
+async fn a_fine_grained_token_gets_only_a_warning() {
+    let world = World::new().await;
+    world.standin.set_knobs(|knobs| knobs.project.token_scopes = vec!["granular".to_owned()]);
+    assert_eq!(problems(&world).await, Vec::<String>::new());
+    let warnings = world.gitlab.preflight(&world.project).await.unwrap().warnings;
+    assert!(warnings.iter().any(|warning| warning.contains("fine-grained")), "{warnings:?}");
+}
+
+#[tokio::test]
 async fn each_setting_that_prevents_merging_is_reported() {
     let world = World::new().await;
     let body = r#"{"id":7,"archived":true,"squash_option":"always","merge_requests_access_level":"disabled",

@@ -37,11 +37,13 @@ impl Repository<'_> {
             }
             None => refusals.push(format!("The project has no branch {}; create it or name another target branch.", project.target_branch)),
         }
-        problems.extend(token::problems(client).await?);
+        let of_token = token::examine(client).await?;
+        problems.extend(of_token.problems);
         problems.extend(too_old(client).await?);
         problems.extend(self.push_rule_problems().await?);
         problems.extend(self.hook_problems().await?);
         let mut warnings = self.approval_warnings().await?;
+        warnings.extend(of_token.warning);
         if settings.has_pipelines() {
             warnings.extend(self.protection_warning().await?);
             warnings.extend(self.configuration_warning().await?);

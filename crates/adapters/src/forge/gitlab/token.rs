@@ -14,6 +14,11 @@ use crate::forge::{ForgeError, TokenTerm};
 const EXPIRES_SOON_DAYS: i64 = 30;
 const DAY_S: i64 = 86_400;
 
+/// The only scope of a fine-grained token.
+const FINE_GRAINED: &str = "granular";
+const FINE_GRAINED_NEEDS: &str = "Muster's token is fine-grained, so Muster cannot check its permissions. It must read its user and the project, \
+    and read and write the repository, branches, commits, merge requests, pipelines and jobs. `muster doctor --trial` tries most of that.";
+
 #[derive(Debug, Deserialize)]
 struct Token {
     #[serde(default)]
@@ -22,6 +27,12 @@ struct Token {
     #[serde(default)]
     revoked: bool,
     expires_at: Option<String>,
+}
+
+impl Token {
+    fn has_scope(&self, wanted: &str) -> bool {
+        self.scopes.iter().any(|scope| scope == wanted)
+    }
 }
 
 /// Works for personal, project and group access tokens.
@@ -37,25 +48,35 @@ pub(super) async fn term(client: &Client) -> Result<TokenTerm, ForgeError> {
     Ok(TokenTerm { expires_at, days_left })
 }
 
-/// The problems of our token, in full sentences.
-pub(super) async fn problems(client: &Client) -> Result<Vec<String>, ForgeError> {
-    let unreadable = |detail: String| {
-        vec![format!("Muster's token cannot be read ({detail}), so its scope and expiry are unknown; check that it has the scope `api`.")]
+/// What is wrong with our token, or may be, in full sentences.
+pub(super) struct Findings {
+    pub problems: Vec<String>,
+    pub warning: Option<String>,
+}
+
+pub(super) async fn examine(client: &Client) -> Result<Findings, ForgeError> {
+    let unreadable = |detail: String| Findings {
+        problems: vec![format!(
+            "Muster's token cannot be read ({detail}), so its scope and expiry are unknown; check that it has the scope `api`."
+        )],
+        warning: None,
     };
     let reply = match read(client).await {
         Ok(reply) => reply,
         Err(ForgeError::Unauthorized { detail, .. }) => return Ok(unreadable(detail)),
         Err(error) => return Err(error),
     };
-    match reply.status {
-        200 => Ok(of_facts(&reply.parse()?, reply.clock)),
-        _ => Ok(unreadable(reply.text())),
+    if reply.status != 200 {
+        return Ok(unreadable(reply.text()));
     }
+    let token: Token = reply.parse()?;
+    let warning = token.has_scope(FINE_GRAINED).then(|| FINE_GRAINED_NEEDS.to_owned());
+    Ok(Findings { problems: of_facts(&token, reply.clock), warning })
 }
 
 fn of_facts(token: &Token, now: Option<SystemTime>) -> Vec<String> {
     let mut problems = Vec::new();
-    if !token.scopes.iter().any(|scope| scope == "api") {
+    if !token.has_scope("api") && !token.has_scope(FINE_GRAINED) {
         problems.push(format!("Muster's token has the scopes {:?} and not `api`; create a token with this scope.", token.scopes));
     }
     let until = token.expires_at.as_deref();
