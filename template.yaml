@@ -2105,6 +2105,18 @@ Resources:
       Period: 300
       EvaluationPeriods: 3
       Threshold: 10800
+  BranchBehindAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      <<: [*to-topic, *from-threshold-at-last-sweep]
+      AlarmName: !Sub ${AWS::StackName}-branch-behind
+      AlarmDescription: "A commit has been unread for ten minutes, so lists may be out of date. See docs/RUNBOOK.md#branch-behind"
+      Namespace: !Sub Muster/${AWS::StackName}
+      MetricName: BehindSeconds
+      Statistic: Maximum
+      Period: 300
+      EvaluationPeriods: 1
+      Threshold: 600
   TokenExpiresAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
@@ -2503,7 +2515,7 @@ Resources:
       DashboardBody: !Sub |
           {"widgets": [
             {"type": "metric", "x": 0, "y": 0, "width": 12, "height": 6, "properties": {"title": "Requests admitted, batches by their end", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "RequestsAdmitted"], ["Muster/${AWS::StackName}", "BatchesClaimed"], ["Muster/${AWS::StackName}", "BatchesSucceeded"], ["Muster/${AWS::StackName}", "BatchesFailed"], ["Muster/${AWS::StackName}", "BatchesBlocked"]]}},
-            {"type": "metric", "x": 12, "y": 0, "width": 12, "height": 6, "properties": {"title": "What waits: the oldest request, batch and effect, in seconds", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "OldestWaitingSeconds"], ["Muster/${AWS::StackName}", "OldestActiveSeconds"], ["Muster/${AWS::StackName}", "OutboxLagSeconds"]]}},
+            {"type": "metric", "x": 12, "y": 0, "width": 12, "height": 6, "properties": {"title": "What waits: the oldest request, batch, effect and unread commit, in seconds", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "OldestWaitingSeconds"], ["Muster/${AWS::StackName}", "OldestActiveSeconds"], ["Muster/${AWS::StackName}", "OutboxLagSeconds"], ["Muster/${AWS::StackName}", "BehindSeconds"]]}},
             {"type": "metric", "x": 0, "y": 6, "width": 12, "height": 6, "properties": {"title": "Trouble", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "LoggedAlarms"], ["Muster/${AWS::StackName}", "DatabaseFaults"], ["Muster/${AWS::StackName}", "Deadlocks"], ["Muster/${AWS::StackName}", "LockWaits"], ["Muster/${AWS::StackName}", "ForgeUnreachable"], ["Muster/${AWS::StackName}", "EffectsGivenUp"]]}},
             {"type": "metric", "x": 12, "y": 6, "width": 12, "height": 6, "properties": {"title": "Requests that wait", "region": "${AWS::Region}", "stat": "Maximum", "period": 300, "view": "timeSeries", "metrics": [["Muster/${AWS::StackName}", "RequestsWaiting"]]}},
             {"type": "metric", "x": 0, "y": 12, "width": 12, "height": 6, "properties": {"title": "API", "region": "${AWS::Region}", "stat": "Sum", "period": 300, "view": "timeSeries", "metrics": [["AWS/ApiGateway", "Count", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "4xx", "ApiId", "${HttpApi}"], ["AWS/ApiGateway", "5xx", "ApiId", "${HttpApi}"]]}},

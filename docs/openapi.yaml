@@ -755,6 +755,7 @@ paths:
 
         With `Accept: text/csv` or `format=csv` the answer is a table for spreadsheets, with up to 10,000 accesses. If there are
         more, the last line says so and contains the `cursor` of the rest. `muster accesses --csv` gets all.
+        For each item of `behind`, a line below the accesses begins with `NOT UP TO DATE`.
       parameters:
         - name: subject
           in: query
@@ -806,6 +807,10 @@ paths:
                     type: array
                     items: { $ref: "#/components/schemas/Access" }
                   next_cursor: { type: [string, "null"] }
+                  behind:
+                    description: The partitions in which unread commits may have changed accesses. Omitted if there is none.
+                    type: array
+                    items: { $ref: "#/components/schemas/Behind" }
             text/csv:
               schema: { type: string }
         "400": { $ref: "#/components/responses/InvalidRequest" }
@@ -2681,6 +2686,29 @@ components:
                       limit: { type: integer }
                   - type: "null"
               noted_at: { type: string, format: date-time }
+        behind:
+          description: The partitions with commits that Muster has not read yet. Omitted if there is none.
+          type: array
+          items: { $ref: "#/components/schemas/Behind" }
+    Behind:
+      description: >-
+        Commits that Muster has failed to read, or found at least ten seconds ago. Its lists of values and accesses may be out of
+        date for their files. Muster reads them by itself.
+      type: object
+      required: [partition, since, age_s, file_count, files, has_unlisted, error]
+      properties:
+        partition: { $ref: "#/components/schemas/PartitionKey" }
+        since: { $ref: "#/components/schemas/Time", description: When Muster found the oldest of these commits. }
+        age_s: { type: integer }
+        file_count: { type: integer }
+        files:
+          description: The first 20 paths. Empty unless the caller is an operator or a reader of the partition.
+          type: array
+          items: { type: string }
+        has_unlisted: { type: boolean, description: More files may have changed. }
+        error:
+          description: Why the last attempt failed. Null if none has failed, and for a caller who gets no paths.
+          $ref: "#/components/schemas/TextOrNull"
     Problem:
       description: RFC 9457.
       type: object

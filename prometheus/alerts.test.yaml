@@ -95,6 +95,22 @@ tests:
       - expr: *firing
         eval_time: 11m
         exp_samples: []
+  - name: a commit is unread for ten minutes, and is then read
+    interval: 1m
+    input_series:
+      - { series: 'up{job="muster",instance="a"}', values: 1x30 }
+      - { series: 'muster_behind_seconds{job="muster",instance="a",partition="apps"}', values: 0+60x12 0x10 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="MusterBranchBehind",partition="apps"}', value: 1 }
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
   - name: errors count only as a share of all answers
     interval: 1m
     input_series:

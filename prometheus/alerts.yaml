@@ -60,6 +60,12 @@ groups:
         annotations:
           summary: "The batch of {{ $labels.partition }} has been active for more than three hours."
           runbook: docs/RUNBOOK.md#oldest-active
+      - alert: MusterBranchBehind
+        expr: max by (job, partition) (muster_behind_seconds) >= 600
+        labels: { severity: warning }
+        annotations:
+          summary: "A commit of {{ $labels.partition }} has been unread for ten minutes, so its lists may be out of date."
+          runbook: docs/RUNBOOK.md#branch-behind
       - alert: MusterTokenExpires
         expr: min by (job) (muster_token_left_seconds) / 86400 < 14
         labels: { severity: warning }

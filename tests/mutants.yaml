@@ -852,6 +852,13 @@
   replacement: "false"
   killers: [places::by_hand::a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it]
 
+- id: R-behind-paths
+  what: "only operators and readers see the paths of unread files"
+  file: functions/admit/src/redact.rs
+  text: "!sight.reads_all_of(&behind.partition)"
+  replacement: "sight.reads_all_of(&behind.partition) && false"
+  killers: [places::behind::all_callers_see_that_muster_is_behind_but_only_operators_see_the_paths]
+
 - id: R-return-closed-target
   what: "a closed target does not turn a return into a revoke"
   file: shared/src/transactions/admit/checks/grant.rs

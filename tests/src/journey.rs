@@ -154,6 +154,16 @@ impl Journey {
         serde_json::to_value(report).expect("a report is JSON")
     }
 
+    /// Stores work of the reader that has failed, and whose next attempt is not due. The branch must have been read.
+    pub async fn leave_unread(&self, files: Value, age_s: u64) {
+        let insert = "INSERT INTO unread_work (project, target_branch, kind, number, step, since_sha, since_at, before_sha, after_sha, files, \
+                found_at, due_at, attempts, last_error) \
+            SELECT project, target_branch, ?, last_number, 0, head_sha, read_at, head_sha, head_sha, ?, \
+                CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND, CURRENT_TIMESTAMP(6) + INTERVAL 1 DAY, 1, 'the forge answered 502' FROM branch_position";
+        let kind = if files.is_null() { "commits" } else { "file" };
+        self.world.sql(insert, (kind, files.to_string(), age_s)).await;
+    }
+
     pub async fn status_of(&self, operation: &OperationId) -> String {
         let code: i64 = self.world.scalar("SELECT status FROM operation WHERE operation_id = ?", (operation,)).await;
         model::state::OperationStatus::from_code(code).expect("a known state").name().to_owned()

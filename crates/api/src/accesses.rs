@@ -4,14 +4,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::requests::Origin;
-use crate::MergeRequestView;
 use crate::lists::Listed;
+use crate::{Behind, MergeRequestView};
 
 /// One page. `Entry` is [`Value`] for a reader that also keeps the members that it does not know.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AccessPage<Entry = Access> {
     pub accesses: Vec<Entry>,
     pub next_cursor: Option<String>,
+    /// The partitions in which unread commits may have changed accesses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<Behind>,
 }
 
 impl<Entry> From<AccessPage<Entry>> for Listed<Entry> {

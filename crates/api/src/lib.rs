@@ -7,6 +7,7 @@ pub mod accesses;
 pub mod admissions;
 pub mod apply;
 pub mod batches;
+mod behind;
 pub mod caller;
 pub mod deploys;
 pub mod holds;
@@ -34,6 +35,7 @@ use model::ids::BatchId;
 use model::state::BatchStatus;
 use serde::{Deserialize, Serialize};
 
+pub use behind::Behind;
 pub use model::decide::job_output::FailedJob;
 pub use older::pauses::{AUDIT_REASON, reports_fault};
 pub use pauses::PauseCause;
@@ -47,6 +49,9 @@ pub struct StatusView {
     pub outbox: OutboxStatus,
     /// By base URL. A forge is listed after it limited us, was down, or sent its rate limit.
     pub forges: Vec<ForgeView>,
+    /// The partitions with commits that Muster has not read yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<Behind>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use adapters::Request;
 use adapters::problem::Problem;
+use api::Behind;
 use api::accesses::{Access, AccessPage};
 use api::lists::Listed;
 use http::header::ACCEPT;
@@ -12,6 +13,7 @@ use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
 use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
+use shared::read::operate::behind;
 use shared::read::partitions::partitions;
 use shared::read::view::Page;
 
@@ -52,11 +54,14 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         let says = ": the time is in the future; expires_before lists the accesses that end before a time";
         return Err(problems::invalid(vec![problems::of_parameter("at", says)]));
     }
+    // This comes before the list, so the list has all that is not reported here.
+    let mut behind = redact::behind(&sight, behind::of_accesses(&state.store).await.map_err(problems::store)?);
+    behind.retain(|behind| filter.partition.as_ref().is_none_or(|partition| partition.as_str() == behind.partition));
     if is_table {
-        return table(state, &sight, &filter, after, limit).await;
+        return table(state, &sight, &filter, &behind, after, limit).await;
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
-    answer::ok(&AccessPage { accesses: items, next_cursor })
+    answer::ok(&AccessPage { accesses: items, next_cursor, behind })
 }
 
 async fn page(
@@ -103,20 +108,28 @@ fn is_about_another_person(filter: &AccessFilter) -> bool {
 }
 
 /// As many rows as fit into one answer. If there are more, the last line says so.
-async fn table(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter, mut after: Option<AccessCursor>, mut rows: u32) -> Answered {
+async fn table(
+    state: &AdmitState,
+    sight: &Sight<'_>,
+    filter: &AccessFilter,
+    behind: &[Behind],
+    mut after: Option<AccessCursor>,
+    mut rows: u32,
+) -> Answered {
     let begun = Instant::now();
     let mut table = csv::start();
-    loop {
+    let rest = loop {
         let listed = page(state, sight, filter, after, rows.min(TABLE_PAGE)).await?;
         table.extend(listed.items.iter().map(|access| csv::row(&json!(access))));
         rows = rows.saturating_sub(TABLE_PAGE);
-        let Some(next) = listed.next_cursor else { break };
+        let Some(next) = listed.next_cursor else { break None };
         if rows == 0 || table.len() > TABLE_BYTES_MAX || begun.elapsed() > state.call_limit / 2 {
-            table += &csv::unfinished(&next, "accesses");
-            break;
+            break Some(next);
         }
         after = Some(AccessCursor::parse(&next).map_err(|why| problems::internal(&why))?);
-    }
+    };
+    table.extend(behind.iter().map(csv::not_up_to_date));
+    table.extend(rest.map(|next| csv::unfinished(&next, "accesses")));
     Ok(answer::table("accesses.csv", table))
 }
 

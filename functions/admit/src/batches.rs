@@ -65,7 +65,7 @@ pub(crate) async fn status(state: &AdmitState, caller: &Caller, request: &Reques
     let has_lanes = Query::of(request, &["view"]).one_of("view", &["queue"]).is_some();
     let status = shared::read::operate::status::status(&state.store).await.map_err(problems::store)?;
     let sight = Sight::of(state, caller).await?;
-    let status = redact::pauses(&sight, status);
+    let status = redact::status(&sight, status);
     if !has_lanes {
         return answer::ok(&status);
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use api::Behind;
 use model::invisible::is_direction_mark;
 use serde_json::Value;
 
@@ -83,6 +84,11 @@ pub fn cells(columns: &[Column], entry: &Value) -> String {
             _ => words(value),
         }
     }))
+}
+
+/// A line below the accesses, which says that they may differ from the branch.
+pub fn not_up_to_date(behind: &Behind) -> String {
+    line([format!("NOT UP TO DATE: {behind}")].into_iter())
 }
 
 /// The last line of an incomplete table, which says how to get the rest.

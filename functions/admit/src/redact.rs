@@ -5,7 +5,7 @@ use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::proposals::ProposalAnswer;
 use api::requests::{Details, RequestAnswer};
-use api::{FailedJob, Paused, StatusView};
+use api::{Behind, FailedJob, Paused, StatusView};
 use model::ids::TargetKey;
 use model::request::Change;
 use model::state::{AccessStatus, Action};
@@ -54,14 +54,24 @@ pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
 
 /// The reason that an operator gave for a pause may also contain the name of a person. Other callers read it only in a request or a
 /// proposal that the pause stops.
-pub(crate) fn pauses(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
+pub(crate) fn status(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
     let hidden = status.partitions.iter_mut().filter(|partition| !sight.reads_all_of(&partition.partition));
     for Paused { reason, by, cause, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
         *reason = "an operator paused this partition; operators can read why".to_owned();
         *by = Paused::UNNAMED.to_owned();
         *cause = None;
     }
+    status.behind = behind(sight, status.behind);
     status
+}
+
+/// A path can contain the name of a person or a target, and an error can contain a path.
+pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
+    for behind in all.iter_mut().filter(|behind| !sight.reads_all_of(&behind.partition)) {
+        behind.files.clear();
+        behind.error = None;
+    }
+    all
 }
 
 /// A grant that changes an access keeps the attributes that it leaves out. A revoke undoes the changes of a grant. So both contain data

@@ -1,8 +1,8 @@
-//! The checks of `doctor` for work that does not continue without an operator.
+//! The checks of `doctor` for work that does not continue without an operator, or is late.
 
 use api::ops::checks::Check;
 use api::waits::Wait;
-use api::{ActiveBatch, PartitionStatus};
+use api::{ActiveBatch, Behind, PartitionStatus};
 use model::codes;
 use shared::read::operate::status::status;
 use shared::read::operate::why;
@@ -10,8 +10,9 @@ use shared::{Store, StoreError, outbox};
 
 /// One passed check for each partition without a problem, else one failed check for each problem.
 pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
-    let mut checks = Vec::new();
-    for partition in status(store).await?.partitions {
+    let status = status(store).await?;
+    let mut checks: Vec<Check> = status.behind.iter().map(of_reading).collect();
+    for partition in status.partitions {
         let name = format!("work.{}", partition.partition);
         let mut problems = Vec::new();
         if let Some(batch) = &partition.active_batch {
@@ -24,6 +25,18 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         checks.extend(problems.into_iter().map(|(problem, todo)| Check::failed(&name, problem, todo)));
     }
     Ok(checks)
+}
+
+fn of_reading(behind: &Behind) -> Check {
+    let name = format!("reading.{}", behind.partition);
+    if behind.age_s < Behind::LATE_S {
+        return Check::warning(name, behind.to_string(), "wait; Muster reads the rest by itself");
+    }
+    Check::failed(
+        name,
+        behind.to_string(),
+        "remove the cause on the forge, and Muster reads the rest by itself; see docs/RUNBOOK.md#branch-behind",
+    )
 }
 
 /// The problem, and what to do.

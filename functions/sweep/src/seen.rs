@@ -18,6 +18,7 @@ const FORGE_LIMIT: Duration = Duration::from_secs(5);
 pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
     let seen = status(store).await?;
     for partition in &seen.partitions {
+        let behind = seen.behind.iter().find(|behind| behind.partition == partition.partition);
         tracing::info!(
             event = "partition_seen",
             partition = partition.partition,
@@ -27,6 +28,7 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
             blocked = u64::from(partition.active_batch.as_ref().is_some_and(ActiveBatch::is_blocked)),
             not_applied = partition.not_applied.map_or(0, |backlog| backlog.failed + backlog.not_confirmed),
             oldest_not_applied_s = partition.not_applied.map_or(0, |backlog| backlog.oldest_age_s),
+            behind_s = behind.map_or(0, |behind| behind.age_s),
             paused = partition.paused.is_some(),
             frozen = partition.frozen.is_some(),
         );

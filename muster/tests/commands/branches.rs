@@ -98,6 +98,22 @@ async fn with_places_nothing_is_skipped_silently_and_an_offboard_leaves_no_entry
 }
 
 #[tokio::test]
+async fn status_and_the_export_of_accesses_say_that_a_file_is_unread() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    push(&journey, "access/db/ann.json", Some("{}\n")).await;
+    expect(server.run(&["adopt", "-m", "given by hand"]).await, 0, "");
+    journey.leave_unread(json!([{ "path": "access/db/ben.json" }]), 60).await;
+
+    let words = "Its lists may be out of date for 1 file: access/db/ben.json. The last attempt failed: the forge answered 502";
+    expect(server.run(&["status"]).await, 0, words);
+    let list = server.run(&["accesses"]).await;
+    assert!(list.err.contains(words) && list.out.lines().count() == 1, "{list:?}");
+    let table = server.run(&["accesses", "--csv"]).await;
+    assert!(table.out.lines().last().is_some_and(|line| line.contains("NOT UP TO DATE") && line.contains(words)), "{table:?}");
+}
+
+#[tokio::test]
 async fn offboard_fails_while_the_persons_record_has_other_members() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

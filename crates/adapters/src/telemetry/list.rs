@@ -141,6 +141,9 @@ pub const METRICS: &[Metric] = &[
     seen("OldestNotAppliedSeconds", Unit::Seconds, PARTITION, "oldest_not_applied_s")
         .series("muster_oldest_not_applied_seconds", "Time since the merge of the oldest request that waits for its check, or 0.")
         .labels(&["partition"]),
+    seen("BehindSeconds", Unit::Seconds, PARTITION, "behind_s")
+        .series("muster_behind_seconds", "Time since Muster found the oldest commit that it has not read to the end, or 0.")
+        .labels(&["partition"]),
     seen("BatchStepSeconds", Unit::Seconds, &[("event", &["batch_seen"])], "step_age_s")
         .dimension("step")
         .series("muster_batch_step_seconds", "Time that the active batch has spent at its step.")

@@ -54,11 +54,15 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         ("at", wanted.at),
         ("expires_before", end),
     ];
+    let all = all_pages(client, &filters).await?;
+    for behind in &all.behind {
+        screen.progress(&behind.to_string());
+    }
     if wanted.csv {
-        put(&access_table(client, &filters).await?);
+        put(&access_table(&all));
         return Ok(());
     }
-    let mut found = all_pages(client, &filters).await?;
+    let mut found = all.accesses;
     let served = Served::for_labels(client).await;
     found.iter_mut().for_each(|access| served.add_label(access));
     screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {

@@ -11,17 +11,19 @@ use crate::client::{Call, Client};
 /// The API's largest page.
 const PAGE: &str = "100";
 
-/// All accesses that fit the filters, as CSV.
+pub fn access_table(all: &AccessPage<Value>) -> String {
+    let mut table = csv::start();
+    table.extend(all.accesses.iter().map(csv::row));
+    table.extend(all.behind.iter().map(csv::not_up_to_date));
+    table
+}
+
+/// All accesses that fit the filters, as the server wrote them. A partition is behind if any page says so.
 ///
 /// # Errors
 /// If a call fails.
-pub async fn access_table(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<String, Failure> {
-    Ok(all_pages(client, filters).await?.iter().fold(csv::start(), |table, access| table + &csv::row(access)))
-}
-
-/// The accesses as the server wrote them.
-pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<Vec<Value>, Failure> {
-    let mut found = Vec::new();
+pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<AccessPage<Value>, Failure> {
+    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new() };
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
@@ -31,10 +33,15 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
             client.call(Call { query, ..Call::get("/accesses") }).await.map_err(|failure| options::named(&failure, options::OF_LIST))?;
         let page: AccessPage<Value> = serde_json::from_value(answer)
             .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
-        found.extend(page.accesses);
+        all.accesses.extend(page.accesses);
+        for behind in page.behind {
+            if all.behind.iter().all(|known| known.partition != behind.partition) {
+                all.behind.push(behind);
+            }
+        }
         cursor = page.next_cursor;
         if cursor.is_none() {
-            return Ok(found);
+            return Ok(all);
         }
     }
 }

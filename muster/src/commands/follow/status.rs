@@ -19,7 +19,7 @@ pub async fn status(client: &Client, screen: &Screen) -> Result<(), Failure> {
     screen.typed_answer(&client.call(Call::get("/status")).await?, show)
 }
 
-fn show(StatusView { partitions, outbox, forges }: StatusView, screen: &Screen) {
+fn show(StatusView { partitions, outbox, forges, behind }: StatusView, screen: &Screen) {
     screen.table(
         &["PARTITION", "WAITING", "SINCE", "BATCH", "STEP", "SINCE", "LANDS ON", ""],
         partitions.iter().map(|one| partition_row(one, screen)),
@@ -34,6 +34,9 @@ fn show(StatusView { partitions, outbox, forges }: StatusView, screen: &Screen) 
     }
     for forge in forges.into_iter().filter(|forge| forge.state != ForgeState::Closed.name()) {
         screen.say(&forge_trouble(&forge));
+    }
+    for partition in behind {
+        screen.say(&partition.to_string());
     }
     if partitions.is_empty() {
         screen.say("There is no partition yet. An operator creates one with `muster partition set`.");

@@ -15,7 +15,7 @@ use tokio::sync::RwLock;
 
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client, Connection};
-use crate::commands::base::access_list::access_table;
+use crate::commands::base::access_list::{access_table, all_pages};
 use crate::interrupt::Interrupts;
 use crate::screen::tell;
 use crate::serve::http::{json as answer, refusal};
@@ -90,7 +90,8 @@ impl Asked {
                 value
             }
             Self::Table(target) => {
-                return Ok(answer(StatusCode::OK, "text/csv; charset=utf-8", access_table(client, &[("target", target.clone())]).await?));
+                let all = all_pages(client, &[("target", target.clone())]).await?;
+                return Ok(answer(StatusCode::OK, "text/csv; charset=utf-8", access_table(&all)));
             }
             Self::Order(event) => client.order(event.clone()).await?,
         };

@@ -21,7 +21,7 @@ const LIST_ACTIVE_ACCESSES: &str = sql!(
     "/* leavers.list_active_accesses */ SELECT binding.subject_id, binding.target_key FROM lockout FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = lockout.person \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = spelling.spelled \
-    WHERE lockout.person > '' AND binding.status = {AccessStatus::Active}"
+    WHERE binding.status = {AccessStatus::Active}"
 );
 
 /// The grants among these members that were admitted before their person was locked out. Only an operator can have sent a later one.

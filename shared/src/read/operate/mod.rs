@@ -1,6 +1,7 @@
 //! The status, the log, and the facts for `doctor`, `audit` and `why`.
 
 pub mod audit_log;
+pub mod behind;
 pub mod breaches;
 pub mod doctor;
 pub mod history;

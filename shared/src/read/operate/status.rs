@@ -8,6 +8,7 @@ use model::state::OperationStatus;
 
 use crate::error::StoreError;
 use crate::read::forge::forges;
+use crate::read::operate::behind;
 use crate::read::values::apply::{Backlog, backlogs};
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
@@ -114,7 +115,7 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
         partition.longest_wait_s = of_all_s.max(partition.revokes.oldest_waiting_age_s.unwrap_or(0).min(oldest_s));
         partitions.push(partition);
     }
-    Ok(StatusView { partitions, outbox: outbox(store).await?, forges: forges(store).await? })
+    Ok(StatusView { partitions, outbox: outbox(store).await?, forges: forges(store).await?, behind: behind::of_files(store).await? })
 }
 
 /// How many requests wait in a partition, as [`status`] counts them.

@@ -1,7 +1,5 @@
 //! What is left to read of the commits up to the position of each branch.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use model::moment::Moment;
 use model::rows::FromRow;
 use serde::{Deserialize, Serialize};
@@ -76,23 +74,6 @@ pub struct Unread {
     pub last_error: Option<String>,
 }
 
-/// The rows of one branch, for people.
-#[derive(Debug, Clone)]
-pub struct Backlog {
-    pub project: String,
-    pub branch: String,
-    /// When Muster found the oldest commit that it has not read to the end.
-    pub since: Moment,
-    /// The database's clock.
-    pub now: Moment,
-    /// Sorted.
-    pub files: Vec<String>,
-    /// More files may have changed.
-    pub has_unlisted: bool,
-    /// Of the oldest row that has failed.
-    pub last_error: Option<String>,
-}
-
 #[derive(FromRow)]
 struct WorkRow {
     id: u64,
@@ -114,27 +95,10 @@ struct WorkRow {
     last_error: Option<String>,
 }
 
-#[derive(FromRow)]
-struct BacklogRow {
-    project: String,
-    target_branch: String,
-    #[mysql(json)]
-    files: Option<Vec<UnreadFile>>,
-    found_at: Moment,
-    last_error: Option<String>,
-    now: Moment,
-}
-
 const LIST_OF_BRANCH: &str = "/* unread.list_of_branch */ \
     SELECT id, version, JSON_QUOTE(kind) AS kind, number, step, since_sha, since_at, before_sha, after_sha, files, found_at, \
         due_at <= CURRENT_TIMESTAMP(6) AS is_due, TIMESTAMPDIFF(SECOND, taken_at, CURRENT_TIMESTAMP(6)) AS taken_for_s, attempts, last_error \
     FROM unread_work FORCE INDEX (idx_unread_branch) WHERE project = ? AND target_branch = ?";
-
-const LIST_OF_OPEN_BRANCHES: &str = "/* unread.list_of_open_branches */ \
-    SELECT unread.project, unread.target_branch, unread.files, unread.found_at, unread.last_error, CURRENT_TIMESTAMP(6) AS now \
-    FROM (SELECT DISTINCT project, target_branch FROM merge_partition WHERE closed_at IS NULL) AS followed \
-    STRAIGHT_JOIN unread_work unread FORCE INDEX (idx_unread_branch) \
-        ON unread.project = followed.project AND unread.target_branch = followed.target_branch";
 
 /// In the order of the commits.
 pub async fn of_branch(store: &Store, project: &str, branch: &str) -> Result<Vec<Unread>, StoreError> {
@@ -148,31 +112,4 @@ pub async fn of_branch(store: &Store, project: &str, branch: &str) -> Result<Vec
         Unread { id, version, work, is_due, taken_for_s, attempts, last_error }
     };
     Ok(rows.into_iter().map(unread).collect())
-}
-
-/// For each branch that has rows and an open partition.
-pub async fn backlogs(store: &Store) -> Result<Vec<Backlog>, StoreError> {
-    let mut rows: Vec<BacklogRow> = store.rows(LIST_OF_OPEN_BRANCHES, ()).await?;
-    rows.sort_by_key(|row| row.found_at);
-
-    let mut by_branch = BTreeMap::<(&str, &str), Vec<&BacklogRow>>::new();
-    for row in &rows {
-        by_branch.entry((&row.project, &row.target_branch)).or_default().push(row);
-    }
-    Ok(by_branch.values().map(|rows| backlog(rows)).collect())
-}
-
-/// `rows`: of one branch, the oldest first.
-fn backlog(rows: &[&BacklogRow]) -> Backlog {
-    let oldest = rows[0];
-    let paths: BTreeSet<&String> = rows.iter().flat_map(|row| row.files.iter().flatten()).map(|file| &file.path).collect();
-    Backlog {
-        project: oldest.project.clone(),
-        branch: oldest.target_branch.clone(),
-        since: oldest.found_at,
-        now: oldest.now,
-        files: paths.into_iter().cloned().collect(),
-        has_unlisted: rows.iter().any(|row| row.files.is_none()),
-        last_error: rows.iter().find_map(|row| row.last_error.clone()),
-    }
 }

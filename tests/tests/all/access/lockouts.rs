@@ -221,3 +221,12 @@ async fn forget_frees_the_name_and_the_account_stays_locked_out_under_the_pseudo
     done(&journey, "forget", ANN).await;
     assert_eq!(me(&api, &person(ANN)).await.status, 200);
 }
+
+#[tokio::test]
+async fn doctor_names_the_old_name_of_a_renamed_rule_with_an_open_proposal() {
+    let (journey, _) = company().await;
+    let proposal = journey.world.proposed(&person(ANN), grant(ANN, "db")).await;
+    journey.world.set_rules(&RULES.replace("name: db,", "name: databases,")).await;
+    let answer = order(&journey, "doctor", json!({})).await.to_string();
+    assert!(answer.contains(&format!("was renamed or removed: {proposal} (db)")) && !answer.contains("too few owners"), "{answer}");
+}

@@ -1,5 +1,6 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
+mod behind;
 mod by_hand;
 mod expiring;
 mod leavers;

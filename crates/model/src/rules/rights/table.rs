@@ -65,7 +65,7 @@ rights! {
         => Owner | Reader | Operator,
     Review "keep or remove the access of another person" ["POST /reviews/decisions"]
         => Owner | OperatorWithoutOwner,
-    ReadPartition "read the log, each reason of a pause, and the forge's refusals" ["log"]
+    ReadPartition "read the log, each reason of a pause, the paths of unread files, and the forge's refusals" ["log"]
         => Reader | Operator,
     Operate "run every other action" ["POST /ops"]
         => Operator,
