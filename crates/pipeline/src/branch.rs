@@ -21,6 +21,7 @@ mod secrets;
 mod series;
 mod unlisted;
 pub mod values;
+mod waiting;
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,6 @@
 //! Takes the rows of `unread_work`, does their steps, and stores how each attempt has ended.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
 
 use model::moment::Moment;
 use shared::StoreError;
@@ -18,9 +17,6 @@ use crate::relay::{EffectError, Relay};
 
 /// A run ends after so many failures in a row, because the forge is then probably down.
 const FAILURES_MAX: usize = 3;
-/// So long, a run waits for rows that it needs and that another process has taken.
-const WAIT_MAX: Duration = Duration::from_secs(8);
-const WAIT_STEP: Duration = Duration::from_millis(100);
 
 /// Has moved the position of a branch to the head, and can do the work that is left.
 pub struct Reader<'r> {
@@ -38,7 +34,7 @@ pub struct Reader<'r> {
     pub(super) comparisons: usize,
     /// In a row.
     failures: usize,
-    error: Option<ForgeError>,
+    pub(super) error: Option<ForgeError>,
 }
 
 /// How an attempt has ended.
@@ -47,16 +43,6 @@ enum Attempt {
     Done,
     /// It has failed, or another process was quicker. The rows that were read are out of date.
     NotDone,
-}
-
-/// What keeps a run from its goal.
-enum Obstacle {
-    None,
-    /// Commits without a list have turned out to concern the own files.
-    NewDoubt,
-    /// Another process has taken a row that may be needed.
-    Taken(Option<ForgeError>),
-    Lasting(ForgeError),
 }
 
 impl<'r> Reader<'r> {
@@ -90,36 +76,12 @@ impl<'r> Reader<'r> {
         }
     }
 
-    /// Does the rows that the goal needs, or says why the caller must wait.
-    pub(super) async fn reach(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
-        let mut run = Run::new(goal);
-        let mut harmless = BTreeSet::new();
-        let mut wait_until = None;
-        let rows = loop {
-            let rows = Box::pin(self.work(&mut run)).await?;
-            match self.obstacle(&mut run, &rows, &mut harmless).await? {
-                Obstacle::None => break rows,
-                Obstacle::NewDoubt => {}
-                Obstacle::Taken(_) if Instant::now() < *wait_until.get_or_insert_with(|| Instant::now() + WAIT_MAX) => {
-                    tokio::time::sleep(WAIT_STEP).await;
-                }
-                Obstacle::Taken(None) => break rows,
-                Obstacle::Taken(Some(error)) | Obstacle::Lasting(error) => return Err(error.into()),
-            }
-        };
-
-        if matches!(goal, Goal::Everything) {
-            Box::pin(self.compare_due_targets(&rows)).await?;
-        }
-        Ok(())
-    }
-
     pub(super) fn has_spare_calls(&self) -> bool {
         self.relay.forge.spare_calls() == SpareCalls::Available
     }
 
     /// Returns the rows that are left.
-    async fn work(&mut self, run: &mut Run<'_>) -> Result<Vec<Unread>, EffectError> {
+    pub(super) async fn work(&mut self, run: &mut Run<'_>) -> Result<Vec<Unread>, EffectError> {
         loop {
             let rows = self.read_rows().await?;
             if !self.may_go_on(run) {
@@ -260,53 +222,8 @@ impl<'r> Reader<'r> {
         self.relay.store.run(&transaction).await
     }
 
-    /// `harmless`: the rows without a list that have not moved the own files.
-    async fn obstacle(&self, run: &mut Run<'_>, rows: &[Unread], harmless: &mut BTreeSet<u64>) -> Result<Obstacle, EffectError> {
-        if let Some(own) = run.goal.own_files() {
-            for row in rows.iter().filter(|row| is_unlisted(row)) {
-                if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
-                    continue;
-                }
-                let is_doubtful = match self.may_have_moved(row, own.paths).await {
-                    Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
-                    answer => answer?,
-                };
-                if is_doubtful {
-                    run.doubtful.insert(row.id);
-                    return Ok(Obstacle::NewDoubt);
-                }
-                harmless.insert(row.id);
-            }
-        }
-
-        let is_own = |row: &&Unread| run.goal.is_named_by(row) || run.doubtful.contains(&row.id);
-        let own: Vec<&Unread> = rows.iter().filter(is_own).collect();
-        let is_taken = |row: &Unread| row.taken_for_s.is_some();
-        if let Some(row) = own.iter().find(|row| may_move(row)) {
-            let error = self.must_wait(row, "may have moved a file, with its holds, secrets and accesses");
-            let is_underway = rows.iter().any(|row| may_move(row) && is_taken(row));
-            return Ok(if is_underway { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) });
-        }
-
-        Ok(match (run.goal, own.first()) {
-            (Goal::History(_), Some(row)) => {
-                let error = self.must_wait(row, "has changed a file whose history is needed");
-                if rows.iter().any(is_taken) { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) }
-            }
-            (Goal::Everything, _) if rows.iter().any(is_taken) => Obstacle::Taken(None),
-            _ => Obstacle::None,
-        })
-    }
-
-    fn must_wait(&self, row: &Unread, why: &str) -> ForgeError {
-        let own_error = self.error.as_ref().map(ToString::to_string);
-        let cause = row.last_error.clone().or(own_error).map(|error| format!("; last error: {error}")).unwrap_or_default();
-        let detail = format!("Muster has not read the commits up to {:.8} yet, and one of them {why}{cause}", row.work.after_sha);
-        ForgeError::Busy { detail }
-    }
-
     /// A comparison of a target whose file has moved would end its accesses. The row of a file knows the authors, so it goes first.
-    async fn compare_due_targets(&self, rows: &[Unread]) -> Result<(), EffectError> {
+    pub(super) async fn compare_due_targets(&self, rows: &[Unread]) -> Result<(), EffectError> {
         if rows.iter().any(|row| may_move(row) || row.taken_for_s.is_some()) {
             return Ok(());
         }

@@ -95,8 +95,8 @@ impl Reader<'_> {
         let paths: BTreeSet<String> = work.paths().cloned().collect();
         for earlier in rows.iter().take_while(|earlier| earlier.id != row.id) {
             if is_unlisted(earlier) && self.may_continue(earlier, &paths).await? {
-                let detail = format!("the commits up to {:.8} must be read first", earlier.work.after_sha);
-                return Err(ForgeError::Busy { detail }.into());
+                let why = "a later move may continue one of theirs".to_owned();
+                return Err(ForgeError::Unread { commit: earlier.work.after_sha.clone(), why }.into());
             }
         }
 

@@ -11,6 +11,9 @@ pub enum ForgeError {
     /// Resource lock, mergeability still checked, source branch not yet visible…
     #[error("the forge is busy with this object ({detail}); Muster tries again later")]
     Busy { detail: String },
+    /// Muster's own reader of the branch is behind.
+    #[error("Muster has not read the commits up to {commit:.8} yet, and {why}")]
+    Unread { commit: String, why: String },
     /// `needs`: the rights that a token needs on this forge. An error of GraphQL has no `status`.
     #[error("the forge refuses Muster's token ({detail}); {needs}")]
     Unauthorized { status: Option<u16>, detail: String, needs: &'static str },
@@ -48,6 +51,9 @@ impl ForgeError {
 
     /// Whether the same call may succeed if it is made again.
     pub fn is_transient(&self) -> bool {
-        matches!(self, Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. } | Self::BranchInTheWay { .. })
+        matches!(
+            self,
+            Self::Unreachable { .. } | Self::RateLimited { .. } | Self::Busy { .. } | Self::Unread { .. } | Self::BranchInTheWay { .. }
+        )
     }
 }

@@ -1,0 +1,95 @@
+//! Decides whether a caller can go on, or must wait for rows that are left.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use shared::read::sweep::unread::Unread;
+
+use super::next::{Goal, Run, is_unlisted, may_move};
+use super::reader::Reader;
+use crate::forge::ForgeError;
+use crate::relay::EffectError;
+
+/// So long, a run waits for rows that it needs and that another process has taken.
+const WAIT_MAX: Duration = Duration::from_secs(8);
+const WAIT_STEP: Duration = Duration::from_millis(100);
+
+/// What keeps a run from its goal.
+enum Obstacle {
+    None,
+    /// Commits without a list have turned out to concern the own files.
+    NewDoubt,
+    /// Another process has taken a row that may be needed.
+    Taken(Option<ForgeError>),
+    Lasting(ForgeError),
+}
+
+impl Reader<'_> {
+    /// Does the rows that the goal needs, or says why the caller must wait.
+    pub(super) async fn reach(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
+        let mut run = Run::new(goal);
+        let mut harmless = BTreeSet::new();
+        let mut wait_until = None;
+        let rows = loop {
+            let rows = Box::pin(self.work(&mut run)).await?;
+            match self.obstacle(&mut run, &rows, &mut harmless).await? {
+                Obstacle::None => break rows,
+                Obstacle::NewDoubt => {}
+                Obstacle::Taken(_) if Instant::now() < *wait_until.get_or_insert_with(|| Instant::now() + WAIT_MAX) => {
+                    tokio::time::sleep(WAIT_STEP).await;
+                }
+                Obstacle::Taken(None) => break rows,
+                Obstacle::Taken(Some(error)) | Obstacle::Lasting(error) => return Err(error.into()),
+            }
+        };
+
+        if matches!(goal, Goal::Everything) {
+            Box::pin(self.compare_due_targets(&rows)).await?;
+        }
+        Ok(())
+    }
+
+    /// `harmless`: the rows without a list that have not moved the own files.
+    async fn obstacle(&self, run: &mut Run<'_>, rows: &[Unread], harmless: &mut BTreeSet<u64>) -> Result<Obstacle, EffectError> {
+        if let Some(own) = run.goal.own_files() {
+            for row in rows.iter().filter(|row| is_unlisted(row)) {
+                if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
+                    continue;
+                }
+                let is_doubtful = match self.may_have_moved(row, own.paths).await {
+                    Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
+                    answer => answer?,
+                };
+                if is_doubtful {
+                    run.doubtful.insert(row.id);
+                    return Ok(Obstacle::NewDoubt);
+                }
+                harmless.insert(row.id);
+            }
+        }
+
+        let is_own = |row: &&Unread| run.goal.is_named_by(row) || run.doubtful.contains(&row.id);
+        let own: Vec<&Unread> = rows.iter().filter(is_own).collect();
+        let is_taken = |row: &Unread| row.taken_for_s.is_some();
+        if let Some(row) = own.iter().find(|row| may_move(row)) {
+            let error = self.must_wait(row, "may have moved a file, with its holds, secrets and accesses");
+            let is_underway = rows.iter().any(|row| may_move(row) && is_taken(row));
+            return Ok(if is_underway { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) });
+        }
+
+        Ok(match (run.goal, own.first()) {
+            (Goal::History(_), Some(row)) => {
+                let error = self.must_wait(row, "has changed a file whose history is needed");
+                if rows.iter().any(is_taken) { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) }
+            }
+            (Goal::Everything, _) if rows.iter().any(is_taken) => Obstacle::Taken(None),
+            _ => Obstacle::None,
+        })
+    }
+
+    fn must_wait(&self, row: &Unread, why: &str) -> ForgeError {
+        let own_error = self.error.as_ref().map(ToString::to_string);
+        let cause = row.last_error.clone().or(own_error).map(|error| format!("; last error: {error}")).unwrap_or_default();
+        ForgeError::Unread { commit: row.work.after_sha.clone(), why: format!("one of them {why}{cause}") }
+    }
+}
