@@ -2075,38 +2075,31 @@
 
 - id: R-commits-after-unsettled
   what: "a commit that undoes a merge before its settlement is seen"
-  file: crates/pipeline/src/branch/spans.rs
-  text: "token_of(&commit.message).is_some() || commit.parents.iter().skip(1).any(|parent| moved.own.contains(parent))"
+  file: crates/pipeline/src/branch/left.rs
+  text: "line.batch_of(commit).is_some()"
   replacement: "false"
   killers: [values::recording::commits::a_commit_follows_a_merge_that_is_not_settled_yet]
 
-- id: S-files-begun
-  what: "the position stays while a read of another head records files"
-  statement: advance_branch.move_read_position
-  text: "begun_heads IN (?, ?)"
-  replacement: "(begun_heads IN (?, ?) OR TRUE)"
-  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+- id: S-unread-take
+  what: "one process takes a row of unread work"
+  statement: note_work.take_read_rows
+  text: "WHERE unread.version = listed.version"
+  replacement: ""
+  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
 
-- id: S-files-begin
-  what: "a read begins only at the stored position"
-  statement: note_branch.begin_at_read_position
-  text: "last_number = ?"
-  replacement: "(last_number = ? OR TRUE)"
-  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
+- id: S-unread-fail
+  what: "only its last taker releases a row"
+  statement: note_work.release_taken_rows
+  text: "WHERE unread.version = listed.version"
+  replacement: ""
+  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
 
-- id: S-files-part
-  what: "a part is noted only at the stored position"
-  statement: note_branch.store_part_at_read_position
-  text: "last_number = ?"
-  replacement: "(last_number = ? OR TRUE)"
-  killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
-
-- id: R-files-again
-  what: "a file that has changed after its part is read again"
-  file: crates/pipeline/src/branch/changed.rs
-  text: "!covered.contains(file.commit.as_str())"
-  replacement: "false"
-  killers: [values::recording::moved_files::the_next_read_goes_on_with_a_large_commit_and_looks_again_at_what_has_changed]
+- id: S-unread-done
+  what: "only its last taker deletes a row"
+  statement: note_work.delete_taken_rows
+  text: "WHERE unread.version = listed.version"
+  replacement: ""
+  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
 
 - id: S-move-sure
   what: "a move is carried once"
@@ -4757,13 +4750,6 @@
   replacement: "false"
   killers: [values::reverts::a_waiting_build_does_not_replace_a_revert]
 
-- id: R-since-unfinished-read
-  what: "a commit that an unfinished read has recorded is compared with the next one"
-  file: crates/pipeline/src/branch/spans.rs
-  text: "self.position.begun_heads.contains(&commit.id)"
-  replacement: "false"
-  killers: [values::reverts::the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded]
-
 - id: R-since-pull
   what: "a merge by git pull hides no commit"
   file: crates/pipeline/src/history/line.rs
@@ -6401,7 +6387,7 @@
 - id: R-branch-short-fault
   what: "one failure skips nothing"
   file: crates/pipeline/src/branch/read.rs
-  text: "position.failures >= FAILURES_MAX"
+  text: "self.position.failures >= FAILURES_MAX"
   replacement: "true"
   killers: [sweep::branches::a_list_that_always_fails_stops_nothing_and_a_hotfix_in_it_stays]
 

@@ -132,6 +132,7 @@ macro_rules! commands {
             NoteHead: "note_head",
             LeaseBranch: "note_branch",
             AdvanceBranch: "advance_branch",
+            FinishWork: "note_work",
             ReleaseHold: "release_hold",
             NoteForge: "note_forge",
             RecordCommits: "record_commits",

@@ -146,6 +146,11 @@ impl Command {
             Self::LeaseBranch | Self::NoteComparison | Self::AdvanceBranch => {
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
             }
+            Self::FinishWork => {
+                let row = "INSERT INTO unread_work (id, project, target_branch, kind, number, step, since_sha, since_at, before_sha, after_sha, \
+                           files, found_at) VALUES (1, 'acme/access', 'main', 'commits', 0, 0, 'c', NOW(), 'c', 'd', 'null', NOW())";
+                world.sql(row, ()).await;
+            }
             Self::AdmitProposing => world.set_rules(&rules("olga")).await,
             Self::Approve | Self::Deny | Self::EndProposal | Self::StoreRules | Self::NoteRules | Self::NoteTargets => {
                 world.set_rules(&rules("olga")).await;

@@ -60,6 +60,7 @@ use shared::transactions::sweep::announce_overdue::AnnounceOverdue;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::transactions::sweep::note_forge::{ForgeCondition, NoteForge};
 use shared::transactions::sweep::note_targets::NoteTargets;
+use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 use shared::transactions::sweep::purge::{Purge, PurgeContents, PurgeDated};
 use shared::transactions::values::move_files::{Carrying, MoveFiles};
 use shared::transactions::values::note_head::NoteHead;
@@ -213,6 +214,10 @@ impl Command {
                     store,
                     AdvanceBranch { project: "acme/access".into(), branch: "main".into(), head_sha, commits, ..AdvanceBranch::default() },
                 )
+            }
+            Self::FinishWork => {
+                let note = WorkNote::Done { next: Vec::new() };
+                spawned(store, NoteWork { project: "acme/access".into(), branch: "main".into(), rows: vec![(1, 1)], note })
             }
             Self::ReleaseHold => spawned(store, ReleaseHold { operation: cast.waiting.clone(), actor: principal(OPERATOR), reason: None }),
             Self::NoteForge => {

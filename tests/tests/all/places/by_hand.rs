@@ -479,6 +479,23 @@ async fn the_work_of_a_batch_that_is_not_settled_is_no_edit() {
 }
 
 #[tokio::test]
+async fn entries_of_two_unread_pushes_get_their_own_authors() {
+    let journey = adopted("ann: reader").await;
+    let main = pipeline::forge::ProjectRef::new("acme/access", Some(muster_tests::forge::PROJECT_ID), "main");
+    for (author, members) in [("dora", "ann: reader, ben: reader"), ("emil", "ann: reader, ben: reader, cy: reader")] {
+        journey.forge.push_as(author, "main", &[(CORE, Some(team(members).as_str()))], "By hand").await.expect("a push");
+        pipeline::branch::head(&journey.relay, &main).await.expect("a head");
+    }
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core reader", "ben core reader by dora?", "cy core reader by emil?"]);
+}
+
+/// Another reader takes the slow one for dead.
+async fn end_leases(journey: &Journey) {
+    journey.world.sql("UPDATE unread_work SET taken_at = NULL", ()).await;
+}
+
+#[tokio::test]
 async fn a_slow_reader_does_not_record_an_older_head() {
     for (transaction, statement) in [("note_comparison", "note_comparison.set_other_head"), ("adopt", "by_hand.pin_compared_head")] {
         let journey = adopted("ann: reader").await;
@@ -487,6 +504,7 @@ async fn a_slow_reader_does_not_record_an_older_head() {
         let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
         let meanwhile = async {
             pause.reached().await;
+            end_leases(&journey).await;
             edit(&journey, "ann: reader, cy: reader").await;
             pause.release();
         };
@@ -504,6 +522,7 @@ async fn a_slow_reader_does_not_show_an_older_edit_beside_a_request() {
     let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
     let meanwhile = async {
         pause.reached().await;
+        end_leases(&journey).await;
         edit(&journey, "ann: admin").await;
         pause.release();
     };

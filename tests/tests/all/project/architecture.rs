@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 48] = [
+const STATELESS: [&str; 49] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -45,6 +45,7 @@ const STATELESS: [&str; 48] = [
     "note_progress",
     "note_rules",
     "note_targets",
+    "note_work",
     "pause",
     "purge",
     "purge_contents",

@@ -51,13 +51,6 @@ async fn a_slow_reader_changes_nothing_after_a_quicker_one() {
     assert!(world.run(&to("b", vec![("b".into(), Vec::new())])).await);
     assert!(!world.run(&to("a", Vec::new())).await);
     assert_eq!(world.scalar::<String>("SELECT head_sha FROM branch_position", ()).await, "b");
-
-    let begun = |read_number| BranchNote::Begun { read_number, head: "d".into() };
-    let part = shared::read::sweep::branches::DonePart { head: "a".into(), is_deleted: false, path: "a".into() };
-    assert!(!note(begun(0)).await && !note(BranchNote::PartDone { read_number: 0, part }).await && note(begun(1)).await);
-    for (head, may_advance) in [("c", false), ("d", true)] {
-        assert_eq!(world.run(&AdvanceBranch { read_number: 1, ..to(head, Vec::new()) }).await, may_advance, "{head}");
-    }
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ mod moving;
 mod old_paths;
 mod secrets;
 mod slow;
+mod unread;
 
 use std::time::{Duration, Instant};
 

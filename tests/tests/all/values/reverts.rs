@@ -2,7 +2,6 @@
 
 use model::ids::OperationId;
 use muster_tests::journey::Journey;
-use muster_tests::probes::{At, Pause};
 use pipeline::branch::follow_all;
 use pipeline::settlement::Progress;
 
@@ -79,25 +78,4 @@ async fn a_build_between_many_commits_to_other_files_rejects_no_change() {
         push(&journey, &[("notes.txt", &number.to_string())]).await;
     }
     assert_ends(&journey, &waiting, "MERGED").await;
-}
-
-#[tokio::test]
-async fn the_history_gets_the_revert_of_a_commit_that_an_unfinished_read_has_recorded() {
-    let journey = shop().await;
-    assert_ends(&journey, &sent(&journey, job(41, &[("tag", "v41")])).await, "MERGED").await;
-    follow_all(&journey.relay).await;
-    let hotfix = by_hand(&journey, "main", &text("hotfix", "one")).await;
-    let pause = Pause::new("advance_branch", At::Named("advance_branch.move_read_position"));
-    let mut slow = journey.runner(|_| {});
-    slow.store = journey.world.store_probed(pause.clone());
-    let meanwhile = async {
-        pause.reached().await;
-        let revert = by_hand(&journey, "main", &text("v41", "one")).await;
-        follow_all(&journey.relay).await;
-        pause.release();
-        revert
-    };
-    let ((), revert) = tokio::join!(follow_all(&slow), meanwhile);
-    let commits: String = journey.world.scalar("SELECT GROUP_CONCAT(commit_sha ORDER BY operation_id) FROM value_change", ()).await;
-    assert_eq!(commits, format!("{hotfix},{revert}"));
 }

@@ -8,7 +8,7 @@ use local::gitea::{Gitea, User};
 use muster_tests::forge::TestForge;
 use muster_tests::journey::{Published, order, stop_at};
 use muster_tests::{World, goals};
-use pipeline::branch::follow;
+use pipeline::branch::{catch_up, follow};
 use pipeline::relay::Relay;
 use serde_json::json;
 
@@ -72,7 +72,7 @@ async fn measure(kind: ForgeKind) {
         let before = relay.forge.calls();
         let begun = Instant::now();
         let mut reads = 1;
-        while let Err(error) = follow(&relay.until(Instant::now() + READ_LIMIT), &tested.project).await {
+        while let Err(error) = catch_up(&relay.until(Instant::now() + READ_LIMIT), &tested.project).await {
             reads += 1;
             assert!(reads < 10, "{error}");
         }

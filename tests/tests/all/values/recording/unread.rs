@@ -1,0 +1,221 @@
+//! The reader keeps its work while the forge is limited or partly down, and only the requests of unread files wait.
+
+use local::gitlab::{Fault, RateLimits};
+use pipeline::branch::follow_all;
+use shared::read::sweep::unread::{self, Unread};
+use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
+
+use super::moved_files::{STORE, build, held, move_file};
+use super::*;
+
+fn app(number: usize) -> String {
+    format!("access/apps/{number:03}.yaml")
+}
+
+/// Each of so many files has the tag `v1` in the history.
+async fn with_apps(count: usize) -> Journey {
+    let journey = shop().await;
+    follow_all(&journey.relay).await;
+    set_all(&journey, count, "v1").await;
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change").await, count as u64);
+    journey
+}
+
+async fn set_all(journey: &Journey, count: usize, tag: &str) {
+    let paths: Vec<String> = (0..count).map(app).collect();
+    let content = format!("imageTag: {tag}\n");
+    push(journey, &paths.iter().map(|path| (path.as_str(), content.as_str())).collect::<Vec<_>>()).await;
+}
+
+/// One commit by dora for each file.
+async fn set_each_to_v2(journey: &Journey, count: usize) {
+    for number in 0..count {
+        push(journey, &[(app(number).as_str(), "imageTag: v2\n")]).await;
+    }
+}
+
+async fn recorded_with_author(journey: &Journey) -> u64 {
+    journey.world.count("value_change WHERE new_value LIKE '%v2%' AND author = 'dora'").await
+}
+
+async fn rows(journey: &Journey) -> Vec<Unread> {
+    unread::of_branch(&journey.relay.store, "acme/access", "main").await.expect("an answer")
+}
+
+#[tokio::test]
+async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    follow_all(&journey.relay).await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    for query in [format!("from={before}"), format!("ref={before}")] {
+        journey.forge.inject(Fault::bad_gateway("GET", &query).times(u32::MAX));
+    }
+
+    move_file(&journey, SHOP, STORE, "v41").await;
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+    push(&journey, &[("notes.txt", "later")]).await;
+    landed(&journey, grant("ann", "db")).await;
+
+    let opened = journey.forge.merge_requests().len();
+    let bad_build = sent(&journey, build(43, STORE)).await;
+    journey.claimed().await;
+    assert_eq!(journey.forge.merge_requests().len(), opened);
+    assert_eq!(journey.world.count("outbox WHERE last_error LIKE '%may have moved a file%'").await, 1);
+
+    journey.forge.clear_faults();
+    assert_ends(&journey, &bad_build, "REJECTED held").await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+}
+
+#[tokio::test]
+async fn without_calls_to_spare_a_deploy_merges_and_thirty_commits_wait_for_the_next_minute() {
+    let journey = with_apps(30).await;
+    set_each_to_v2(&journey, 30).await;
+    journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 1_000, ..RateLimits::FREE_PLAN }));
+    journey.forge.use_calls(501);
+    journey.forge.clear_calls();
+
+    let deploy = sent(&journey, job(41, &[("tag", "v41")])).await;
+    assert_ends(&journey, &deploy, "MERGED").await;
+    assert!(journey.calls_to_open() <= 25, "{:?}", journey.forge.calls());
+    assert_eq!((recorded_with_author(&journey).await, rows(&journey).await.len()), (0, 30));
+
+    journey.forge.set_rate_limits(Some(RateLimits::FREE_PLAN));
+    follow_all(&journey.runner(|_| {})).await;
+    assert_eq!((recorded_with_author(&journey).await, rows(&journey).await.len()), (30, 0));
+}
+
+#[tokio::test]
+async fn a_file_that_always_fails_holds_up_only_itself() {
+    let journey = with_apps(3).await;
+    journey.forge.inject(Fault::broken("GET", "001.yaml").times(u32::MAX));
+    set_all(&journey, 3, "v2").await;
+
+    assert!(journey.sweep().await["problems"].to_string().contains("could not be read"));
+    let left = rows(&journey).await;
+    assert_eq!(left.iter().flat_map(|row| row.work.paths()).collect::<Vec<_>>(), [&app(1)]);
+    assert!(left[0].last_error.is_some());
+    assert_eq!(recorded_with_author(&journey).await, 2);
+
+    journey.forge.clear_faults();
+    follow_all(&journey.runner_in(300).await).await;
+    assert_eq!((recorded_with_author(&journey).await, rows(&journey).await.len()), (3, 0));
+}
+
+#[tokio::test]
+async fn a_value_is_recorded_without_its_author_if_the_commits_before_it_cannot_be_read() {
+    let journey = with_apps(1).await;
+    let between = journey.forge.push_as("emil", "main", &[(app(0).as_str(), Some("imageTag: try\n"))], "Try").await.expect("a push");
+    set_all(&journey, 1, "v2").await;
+    journey.forge.inject(Fault::broken("GET", &format!("ref={between}")).times(u32::MAX));
+
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%' AND author IS NULL").await, 1);
+    assert_eq!(rows(&journey).await.len(), 0);
+}
+
+#[tokio::test]
+async fn the_number_of_calls_for_two_readers_reaches_its_goal() {
+    let journey = with_apps(10).await;
+    set_each_to_v2(&journey, 10).await;
+    journey.forge.clear_calls();
+
+    let other = journey.runner(|_| {});
+    tokio::join!(follow_all(&journey.relay), follow_all(&other));
+    assert_eq!(recorded_with_author(&journey).await, 10);
+    goals::at_most("forge calls for a push of ten commits, two processes", journey.forge.calls().len() as u64, 50);
+}
+
+#[tokio::test]
+async fn the_files_that_an_older_release_has_skipped_are_read_once() {
+    let journey = with_apps(1).await;
+    set_all(&journey, 2, "v2").await;
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    journey.world.sql("UPDATE branch_position SET head_sha = ?, skipped_at = CURRENT_TIMESTAMP(6)", (&head,)).await;
+
+    journey.sweep().await;
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, 2);
+
+    follow_all(&journey.relay).await;
+    journey.forge.clear_calls();
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.forge.calls().len(), 1, "{:?}", journey.forge.calls());
+}
+
+#[tokio::test]
+async fn only_the_process_that_has_taken_a_row_last_ends_it() {
+    let journey = with_apps(1).await;
+    set_all(&journey, 1, "v2").await;
+    let main = pipeline::forge::ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main");
+    pipeline::branch::head(&journey.relay, &main).await.expect("a head");
+    let id = rows(&journey).await[0].id;
+    let note = async |version: u64, note: WorkNote| {
+        journey.world.run(&NoteWork { project: "acme/access".into(), branch: "main".into(), rows: vec![(id, version)], note }).await
+    };
+
+    assert!(note(1, WorkNote::Taken { pause_s: 0 }).await);
+    assert!(!note(1, WorkNote::Taken { pause_s: 0 }).await);
+    assert!(!note(1, WorkNote::Failed { pause_s: 0, error: "late".into() }).await);
+    assert!(!note(1, WorkNote::Done { next: Vec::new() }).await);
+
+    follow_all(&journey.relay).await;
+    assert_eq!(recorded_with_author(&journey).await, 0);
+    // The process has died.
+    follow_all(&journey.runner_in(61).await).await;
+    assert_eq!(recorded_with_author(&journey).await, 1);
+}
+
+/// A number of this process from Linux, in kB.
+fn memory_kb(name: &str) -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").expect("Linux shows the process");
+    status.lines().find_map(|line| line.strip_prefix(name)?.trim().strip_suffix(" kB")?.parse().ok()).expect("a size")
+}
+
+#[tokio::test]
+#[ignore = "takes minutes: make bench-growth"]
+async fn the_memory_for_many_commits_of_large_files_reaches_its_goal() {
+    let journey = with_apps(4).await;
+    let paths: Vec<String> = (0..4).map(app).collect();
+    let padding = format!("# {}\n", "x".repeat(997)).repeat(3_800);
+    for number in 0..=40 {
+        let content = format!("imageTag: build-{number}\n{padding}");
+        push(&journey, &paths.iter().map(|path| (path.as_str(), content.as_str())).collect::<Vec<_>>()).await;
+        if number == 0 {
+            follow_all(&journey.relay).await;
+        }
+    }
+
+    std::fs::write("/proc/self/clear_refs", "5").expect("Linux resets the peak");
+    let before = memory_kb("VmRSS:");
+    follow_all(&journey.relay).await;
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%build-40%'").await, 4);
+    goals::at_most("added megabytes for 40 commits of four files of 3.8 MB", memory_kb("VmHWM:").saturating_sub(before) / 1_000, 100);
+}
+
+/// The time that this thread has spent on a processor, in nanoseconds. The reader runs on it.
+fn processor_ns() -> u64 {
+    let stat = std::fs::read_to_string("/proc/thread-self/schedstat").expect("Linux shows the thread");
+    stat.split_whitespace().next().and_then(|time| time.parse().ok()).expect("a time")
+}
+
+#[tokio::test]
+#[ignore = "takes minutes: make bench-growth"]
+async fn the_time_for_one_tag_among_many_reaches_its_goal() {
+    let mut spent = Vec::new();
+    for tags in [200, 2_000] {
+        let journey = shop().await;
+        follow_all(&journey.relay).await;
+        let others: String = (1..tags).map(|number| format!("service{number}:\n  imageTag: v1\n")).collect::<Vec<_>>().concat();
+        push(&journey, &[(app(0).as_str(), format!("first:\n  imageTag: v1\n{others}").as_str())]).await;
+        follow_all(&journey.relay).await;
+        push(&journey, &[(app(0).as_str(), format!("first:\n  imageTag: v2\n{others}").as_str())]).await;
+
+        let before = processor_ns();
+        follow_all(&journey.relay).await;
+        spent.push(processor_ns() - before);
+        assert_eq!(recorded_with_author(&journey).await, 1);
+    }
+    goals::at_most("processor time for one tag in a file with ten times the tags, factor", spent[1].div_ceil(spent[0]), 10);
+}
