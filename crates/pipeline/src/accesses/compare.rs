@@ -127,7 +127,7 @@ pub(crate) fn of_access(places: &Places, part: &Part, recorded: &Recorded, entry
     difference
 }
 
-pub(crate) fn of_entry(places: &Places, recorded: &Recorded, entry: &BranchAccess) -> Difference {
+pub(super) fn of_entry(places: &Places, recorded: &Recorded, entry: &BranchAccess) -> Difference {
     let writes = &recorded.granted.writes;
     match (entry, &writes.files[..]) {
         (BranchAccess::Entries(found), _) => of_attributes(places, recorded, found),

@@ -2,18 +2,16 @@
 
 use model::decide::render::Members;
 use model::layout::attributes::attributes;
-use model::request::Change;
 use model::state::{Action, HandChange};
 use places::Places;
 use shared::StoreError;
-use shared::read::access::recorded::Recorded;
-use shared::read::settle::{batch, corrections};
+use shared::store::Store;
 use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::note_comparison::{NoteComparison, PendingEdit};
 
-use super::postponed::{accesses_of, comparison, members_of_failed_batches};
-use crate::accesses::{Difference, Finding, Recorder, folded, of_access, of_entry};
-use crate::branch::Moved;
+use super::postponed::{accesses_of, comparison, members_of};
+use crate::accesses::{Difference, Finding, Recorder, folded, of_access};
+use crate::branch::{Moved, own};
 use crate::forge::At;
 use crate::relay::EffectError;
 use crate::survey::{Part, changes};
@@ -37,12 +35,11 @@ impl Pending {
         let places = recorder.places;
         let mut pending = Self::default();
         let has_edit = findings.iter().any(|one| kind_of(places, part, one).is_some());
-        let members = if has_edit { maybe_merged(recorder, moved).await? } else { Members::new() };
+        let members = if has_edit { landed_members(recorder.store, moved).await? } else { Members::new() };
         let writers = accesses_of(&members);
         for finding in findings {
             let (Some(own), Difference::Underway) = (&finding.recorded, &finding.difference) else { continue };
-            let writer = writers.get(&folded(&finding.key)).and_then(|writer| members.iter().find(|member| member.0 == *writer));
-            let is_own_work = writer.is_some_and(|(_, change)| may_have_written(places, change, own, finding));
+            let is_own_work = writers.contains_key(&folded(&finding.key)) || members.iter().any(|(id, _)| *id == own.row.last_request);
             let kind = if is_own_work { None } else { kind_of(places, part, finding) };
             let role = if kind.is_some() { role_of(at, finding).await? } else { None };
             if kind != own.row.pending || role != own.row.pending_role {
@@ -88,20 +85,8 @@ async fn role_of(at: At<'_>, finding: &Finding) -> Result<Option<String>, Effect
     Ok(attributes(&found, finding.key.0.as_str(), finding.key.1.as_str()).and_then(|all| all.get("role").map(ToString::to_string)))
 }
 
-/// The requests that may be on the branch, although the database does not say so yet.
-async fn maybe_merged(recorder: &Recorder<'_>, moved: &Moved<'_>) -> Result<Members, StoreError> {
-    let mut members = members_of_failed_batches(recorder.store, moved).await?;
-    if let Some(active) = corrections::active(recorder.store, &recorder.partition.key).await? {
-        members.extend(batch::kept_contents(recorder.store, active.id).await?);
-    }
-    Ok(members)
-}
-
-fn may_have_written(places: &Places, change: &Change, own: &Recorded, finding: &Finding) -> bool {
-    let Change::Grant(granted) = change else { return finding.entry.is_none() };
-    let Some(entry) = &finding.entry else { return false };
-    let mut merged = Recorded { row: own.row.clone(), granted: granted.clone() };
-    merged.row.is_adopted = false;
-    granted.implied.iter().any(|one| one.target.folded() == finding.key.1.folded())
-        || of_entry(places, &merged, entry) != Difference::Changed
+/// The requests that are on the branch, although the database does not say so yet.
+async fn landed_members(store: &Store, moved: &Moved<'_>) -> Result<Members, StoreError> {
+    let landed = own::landed(store, moved).await?;
+    members_of(store, &(&landed.unsettled | &landed.failed)).await
 }

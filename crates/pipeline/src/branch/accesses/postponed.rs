@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::render::Members;
-use model::ids::{ClaimToken, OperationId, Principal, TargetKey};
-use model::state::{Action, BatchStatus, OperationStatus};
+use model::ids::{BatchId, OperationId, Principal, TargetKey};
+use model::state::{Action, OperationStatus};
 use places::Places;
 use shared::StoreError;
 use shared::read::access::comparisons::Comparison;
@@ -16,8 +16,7 @@ use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
 use crate::accesses::{AT_ONCE, Difference, Finding, folded};
-use crate::branch::Moved;
-use crate::forge::trailer::token_of;
+use crate::branch::{Moved, own};
 
 /// Time for a sweep to record that a failed batch was merged.
 const LATE_MERGE_S: u32 = 120;
@@ -34,7 +33,7 @@ pub(super) async fn take_own_work(
     let mut late = BTreeMap::new();
     if findings.iter().any(|one| one.difference != Difference::Underway || has_obsolete_failure(one)) {
         active = accesses_of(&implying_members(store, partition, places).await?);
-        late = accesses_of(&members_of_failed_batches(store, moved).await?);
+        late = accesses_of(&members_of(store, &own::landed(store, moved).await?.failed).await?);
     }
     let mut awaiting = Vec::new();
     let mut later = BTreeSet::new();
@@ -97,16 +96,10 @@ async fn implying_members(store: &Store, partition: &Partition, places: &Places)
     }
 }
 
-pub(super) async fn members_of_failed_batches(store: &Store, moved: &Moved<'_>) -> Result<Members, StoreError> {
-    let tokens: BTreeSet<&str> = moved.commits.iter().filter_map(|commit| token_of(&commit.message)).collect();
+pub(super) async fn members_of(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Members, StoreError> {
     let mut members = Members::new();
-    for token in tokens {
-        if let Some(token) = ClaimToken::from_hex(token)
-            && let Some(id) = batch::find_by_token(store, token).await?
-            && batch::find(store, id).await?.is_some_and(|found| found.status == BatchStatus::Failed)
-        {
-            members.extend(batch::kept_contents(store, id).await?);
-        }
+    for id in batches {
+        members.extend(batch::kept_contents(store, *id).await?);
     }
     Ok(members)
 }
