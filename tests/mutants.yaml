@@ -1883,6 +1883,13 @@
   replacement: "is_among(role, &self.roles) || true"
   killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
 
+- id: R-approvals-except
+  what: "a rule does not allow its exceptions"
+  file: crates/model/src/rules/judge.rs
+  text: "self.exception_for(path).is_none()"
+  replacement: "self.exception_for(path).is_none() || true"
+  killers: [admit::approvals::asking::a_rule_does_not_allow_its_exceptions]
+
 - id: R-approvals-paths
   what: "an own change stays in the allowed paths"
   file: crates/model/src/rules/judge.rs

@@ -67,6 +67,19 @@ async fn every_way_to_write_is_checked_alone_and_in_a_batch() {
 }
 
 #[tokio::test]
+async fn a_rule_does_not_allow_its_exceptions() {
+    let world = with_rules().await;
+    world.set_rules("rules: [{name: deploy, callers: everyone, paths: access/, except: access/db/}]").await;
+    let change = |path: &str| {
+        let edits = json!([{ "path": path, "at": ["tag"], "set": "v1" }]);
+        request(&json!({ "subject_id": "shop", "action": "change", "change": { "edits": edits } }))
+    };
+
+    operation(world.ask(&person(ANN), change("access/apps/shop.yaml")).await);
+    assert!(reason(world.ask(&person(ANN), change("access/db/eve.yaml")).await).contains("it has access/db/** in except"));
+}
+
+#[tokio::test]
 async fn a_revoke_never_waits_and_its_own_change_cannot_evade_an_approval() {
     let world = with_rules().await;
     operation(world.ask(&person(ANN), role(ANN, "guest", 1)).await);
