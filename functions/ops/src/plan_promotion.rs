@@ -78,17 +78,16 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
     }
 
     let project = ProjectRef::of(&reach.home.settings);
-    let head = match pipeline::branch::follow(relay, &project).await {
-        Ok(head) => head,
-        Err(EffectError::Forge(error)) => return Ok(refused(NoValue::Unavailable, error)),
-        Err(EffectError::Store(error)) => return Err(error.into()),
-    };
+    pipeline::branch::follow(relay, &project).await.map_err(unread)?;
     reach.read_keys(store).await?;
     let present = reach.present(store).await?;
     let services = promotion::select(&present, order.selection(), order.direction()).map_err(unclear)?;
 
     let paths: BTreeSet<&str> = services.values().flatten().flat_map(|Pair { from, to }| [from.path.as_str(), to.path.as_str()]).collect();
     let readable: Vec<&str> = paths.iter().copied().filter(|path| reach.partition_of(path).is_some()).collect();
+    // An unread commit may have rolled a version back.
+    let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
+    let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
     let read = match read_files(project.at(&*relay.forge, &head), &readable).await {
         Ok(read) => read,
         Err(error) => return Ok(refused(NoValue::Unavailable, error)),
@@ -104,6 +103,13 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
         answers.push(answer(service, plan, &order.target));
     }
     Ok(OpsAnswer::done(&Promotion { from: order.from, to: order.to, commit: head, services: answers }))
+}
+
+fn unread(error: EffectError) -> Halt {
+    match error {
+        EffectError::Forge(error) => Halt::Refused(refused(NoValue::Unavailable, error)),
+        EffectError::Store(error) => error.into(),
+    }
 }
 
 fn unclear(name: UnclearName) -> Halt {

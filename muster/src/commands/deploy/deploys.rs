@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::StatusView;
 use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
 use clap::Args;
 use model::decide::values::{NO_VALUE, services};
@@ -32,6 +33,11 @@ struct Line {
 
 pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Result<(), Failure> {
     let mut lines = read_lines(client).await?;
+    // The list is of use also for a caller who may not read the status.
+    if let Ok(status) = client.read::<StatusView>(Call::get("/status")).await {
+        status.behind.iter().for_each(|behind| screen.progress(&behind.to_string()));
+    }
+
     if let Some(typed) = &deploys.service {
         let all: BTreeSet<&str> = lines.iter().map(|line| line.row.service.as_str()).collect();
         let named = services::named(typed, &all)

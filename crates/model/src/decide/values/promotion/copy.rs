@@ -15,9 +15,6 @@ use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
 use crate::secrets::Patterns;
 
-/// Beside a version, these keys name the image or the chart.
-const NAME_KEYS: [&str; 8] = ["registry", "repository", "newName", "image", "imageName", "imageRepository", "repoURL", "chart"];
-
 /// A file at the head of the branch, with the settings of its partition.
 pub struct File<'f> {
     pub text: &'f str,
@@ -244,21 +241,16 @@ fn keys_of(map: &FileEdit, files: &Files<'_>) -> Vec<String> {
 
 /// A note for each name of the image or the chart that differs between the environments.
 fn other_names(pair: &Pair, files: &Files<'_>, Direction { from, to }: Direction<'_>) -> Vec<String> {
-    let Some(map) = pair.parent() else { return Vec::new() };
-    let own = map.is_image().then_some("name");
-    let present: BTreeSet<String> = [&map.from, &map.to].into_iter().flat_map(|place| keys_of(place, files)).collect();
+    let whole = pair.whole();
+    let tag = if whole.is_image() { whole.below(edits::TAG) } else { pair.clone() };
+    let name = |path: &str, edit: Edit| read(&FileEdit { path: path.to_owned(), edit }, files).ok()?.in_words();
 
     let mut notes = Vec::new();
-    for key in NAME_KEYS.into_iter().chain(own).filter(|key| present.contains(*key)) {
-        let names = map.below(key);
-        let name = |place: &FileEdit| match read(place, files).ok()? {
-            Kept::Value(Value::String(image)) if names.is_image() => Some(split_image(&image).0.to_owned()),
-            other => other.in_words(),
-        };
-        if let (Some(source), Some(destination)) = (name(&names.from), name(&names.to))
+    for (in_source, in_destination) in edits::name_places(&tag.from.edit).into_iter().zip(edits::name_places(&tag.to.edit)) {
+        let key = ChangedPlace(Some(&in_destination)).key();
+        if let (Some(source), Some(destination)) = (name(&tag.from.path, in_source), name(&tag.to.path, in_destination))
             && source != destination
         {
-            let key = ChangedPlace(Some(&names.to.edit)).key();
             notes.push(format!("{key} is {source} in {from}, and {destination} in {to}. That name stays."));
         }
     }

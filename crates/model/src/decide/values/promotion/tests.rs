@@ -79,7 +79,7 @@ fn a_promotion_copies_versions_and_nothing_else() {
             "image: a/cart:v2",
             "image: b/cart:v1",
             &["image"],
-            "Ready: image.|tag v1 → v2; image is a/cart in staging, and b/cart in prod. That name stays.",
+            "Ready: image.|tag v1 → v2; image.|name is a/cart in staging, and b/cart in prod. That name stays.",
         ),
         (
             "image: {repository: a, tag: v2}",
