@@ -3,6 +3,7 @@
 mod history;
 mod open_work;
 mod order;
+mod unread_work;
 
 use std::fs::File;
 use std::process::Command;

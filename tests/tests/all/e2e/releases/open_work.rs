@@ -31,19 +31,19 @@ async fn upgraded() -> (Journey, Api) {
     // The release still swept for some minutes after its last effect. These times must lie in the past, too.
     journey.world.age_seconds(15 * 60).await;
     import_branch(&journey, BRANCHES);
-    open_merge_request(&journey).await;
+    open_merge_request(&journey, "apps").await;
     journey.world.assert_invariants().await;
     let api = Api::of(&journey.world);
     (journey, api)
 }
 
 /// Gives the commit of the open batch a merge request on this forge, which needs no review.
-async fn open_merge_request(journey: &Journey) {
+pub(super) async fn open_merge_request(journey: &Journey, partition: &str) {
     let world = &journey.world;
-    let batch = "SELECT LOWER(HEX(claim_token)), head_sha FROM merge_batch WHERE id = ?";
-    let (token, head_sha) = world.rows::<(String, String)>(batch, (OPEN_BATCH,)).await.remove(0);
+    let batch = "SELECT id, LOWER(HEX(claim_token)), head_sha FROM merge_batch WHERE status = 1";
+    let (id, token, head_sha) = world.rows::<(u64, String, String)>(batch, ()).await.remove(0);
     let plan = MergeRequestPlan {
-        branch: branch_name(&partition_key("apps"), ClaimToken::from_hex(&token).expect("a token")),
+        branch: branch_name(&partition_key(partition), ClaimToken::from_hex(&token).expect("a token")),
         head_sha,
         title: "Change apps/shop.yaml: tag = v2".into(),
         description: format!("Muster-Batch: {token}\n"),
@@ -51,11 +51,11 @@ async fn open_merge_request(journey: &Journey) {
     };
     let opened = journey.relay.forge.ensure_merge_request(&ProjectRef::new(PROJECT, None, "main"), &plan).await.expect("a merge request");
     world.sql("UPDATE merge_batch SET mr_iid = mr_iid + 1000", ()).await;
-    world.sql("UPDATE merge_batch SET mr_iid = ?, mr_url = ? WHERE id = ?", (opened.iid, opened.url, OPEN_BATCH)).await;
+    world.sql("UPDATE merge_batch SET mr_iid = ?, mr_url = ? WHERE id = ?", (opened.iid, opened.url, id)).await;
 }
 
 /// One member of each item of a list that the API shows.
-async fn listed(api: &Api, address: &str, list: &str, member: &str) -> Vec<Value> {
+pub(super) async fn listed(api: &Api, address: &str, list: &str, member: &str) -> Vec<Value> {
     let answer = api.call(&signed_in("ann"), "GET", address, None).await;
     let items = answer.body[list].as_array().unwrap_or_else(|| panic!("{address}: {answer:?}"));
     items.iter().map(|item| item[member].clone()).collect()
