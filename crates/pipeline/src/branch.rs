@@ -28,6 +28,7 @@ use std::collections::BTreeSet;
 use model::decide::render::Members;
 use model::ids::PartitionKey;
 use places::{Places, Wish};
+use shared::read::moves::onwards;
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::sweep::branches::{self, Position};
 use shared::read::sweep::unread;
@@ -120,7 +121,20 @@ fn reach<'a>(relay: &'a Relay, project: &'a ProjectRef, goal: Goal<'a>) -> BoxFu
     Box::pin(async move {
         let mut reader = Reader::at_head(relay, project, Occasion::Other).await?;
         reader.reach(goal).await?;
-        Ok(reader.head)
+        let Some(own) = goal.own_files() else { return Ok(reader.head) };
+
+        // A request can follow its file, so it also needs the rows of the new path.
+        let mut paths = own.paths.clone();
+        loop {
+            let known: BTreeSet<&str> = paths.iter().map(String::as_str).collect();
+            let chains = onwards(&relay.store, &project.path, &project.target_branch, &known).await?;
+            let new_paths: BTreeSet<String> = chains.into_values().flatten().map(|moved| moved.to).collect();
+            if new_paths.is_subset(&paths) {
+                return Ok(reader.head);
+            }
+            paths.extend(new_paths);
+            reader.reach(Goal::Files(OwnFiles { paths: &paths, matches: own.matches })).await?;
+        }
     })
 }
 

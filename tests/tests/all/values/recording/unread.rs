@@ -70,6 +70,19 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
 }
 
 #[tokio::test]
+async fn a_waiting_change_follows_its_file_through_two_unread_moves() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(1, &[("replicas", "two")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+    let main = pipeline::forge::ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main");
+    pipeline::branch::head(&journey.relay, &main).await.expect("a head");
+    move_file(&journey, STORE, "access/last.yaml", "v40").await;
+
+    assert_ends(&journey, &waiting, "MERGED").await;
+    assert_eq!(crate::places::file(&journey, "access/last.yaml"), text("v40", "two"));
+}
+
+#[tokio::test]
 async fn without_calls_to_spare_a_deploy_merges_and_thirty_commits_wait_for_the_next_minute() {
     let journey = with_apps(30).await;
     set_each_to_v2(&journey, 30).await;
