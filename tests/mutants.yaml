@@ -2092,21 +2092,21 @@
   statement: note_work.take_read_rows
   text: "WHERE unread.version = listed.version"
   replacement: ""
-  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
+  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
 - id: S-unread-fail
   what: "only its last taker releases a row"
   statement: note_work.release_taken_rows
   text: "WHERE unread.version = listed.version"
   replacement: ""
-  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
+  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
-- id: S-unread-done
-  what: "only its last taker deletes a row"
-  statement: note_work.delete_taken_rows
-  text: "WHERE unread.version = listed.version"
-  replacement: ""
-  killers: [values::recording::unread::only_the_process_that_has_taken_a_row_last_ends_it]
+- id: R-unread-done
+  what: "the work of a row ends once"
+  file: shared/src/transactions/sweep/note_work.rs
+  text: "written != self.rows.len() as u64"
+  replacement: "false"
+  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
 - id: S-move-sure
   what: "a move is carried once"

@@ -204,10 +204,10 @@ impl<'r> Reader<'r> {
             Err(error) => error,
         };
 
-        // A lost race says nothing about the row, and a part is tried again as smaller ones.
-        let is_race = matches!(error, EffectError::Forge(ForgeError::Busy { .. }));
+        // A lost race and a rate limit say nothing about the row, and a part is tried again as smaller ones.
+        let is_passing = matches!(error, EffectError::Forge(ForgeError::Busy { .. } | ForgeError::RateLimited { .. }));
         let is_part = rows.iter().any(|row| row.work.paths().next() != rows[0].work.paths().next());
-        let pause_s = if is_race || is_part { 0 } else { next::pause_s(attempts(rows)) };
+        let pause_s = if is_passing || is_part { 0 } else { next::pause_s(attempts(rows)) };
         self.note(versions, WorkNote::Failed { pause_s, error: error.to_string() }).await?;
 
         let EffectError::Forge(error) = error else { return Err(error) };

@@ -12,13 +12,15 @@ use super::moves::{self, Comparison};
 use super::next::{PART_FILES, is_unlisted};
 use super::reader::Reader;
 use super::{Moved, accesses, own, partitions_of, values};
-use crate::forge::{FileDifference, ForgeError, ForgeResult};
+use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::EffectError;
 
 /// After so many comparisons, a reader divides no more series. A comparison counts once more for each part of its files.
 const COMPARISONS_MAX: usize = 24;
 /// A longer series is halved. A shorter one is divided into its commits.
 const SHORT_SERIES: usize = 4;
+/// So many attempts of the sweep take more than ten minutes.
+const REFUSALS_MAX: u32 = 10;
 /// The columns for a path have this size.
 const PATH_BYTES_MAX: usize = 1_024;
 
@@ -51,7 +53,11 @@ fn classify(files: &[FileDifference], partitions: &[Partition]) -> Change {
 impl Reader<'_> {
     pub(super) async fn list_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
         let work = &row.work;
-        let Some(files) = self.compare(work).await? else { return Ok(all_files(work)) };
+        let files = match self.compare(work).await {
+            Ok(Some(files)) => files,
+            Ok(None) => return Ok(all_files(work)),
+            Err(error) => return self.go_on_without_list(row, error).await,
+        };
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
         match classify(&files, &partitions) {
@@ -64,6 +70,19 @@ impl Reader<'_> {
                 Ok(if smaller.is_empty() { vec![Work { kind: WorkKind::Comparison, ..listed }] } else { smaller })
             }
         }
+    }
+
+    /// The forge may refuse a very large comparison for good. Then all files are read, unless a held one may have moved.
+    async fn go_on_without_list(&self, row: &Unread, error: ForgeError) -> Result<Vec<Work>, EffectError> {
+        let is_refused = matches!(error, ForgeError::Refused { .. } | ForgeError::Unexpected { .. });
+        if !is_refused || row.attempts < REFUSALS_MAX || self.may_continue(row, &BTreeSet::new()).await? {
+            return Err(error.into());
+        }
+        let ProjectRef { path, target_branch, .. } = self.project;
+        let Work { before_sha, after_sha, .. } = &row.work;
+        let skipped = format!("the search for moved files ({error})");
+        tracing::warn!(event = "commits_skipped", project = path, branch = target_branch, from = before_sha, head = after_sha, skipped);
+        Ok(all_files(&row.work))
     }
 
     /// Single commits show a move more clearly. Returns nothing if the series stays whole.

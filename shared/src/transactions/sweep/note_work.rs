@@ -1,6 +1,6 @@
 //! Takes rows of `unread_work`, and stores how the attempt has ended.
 //!
-//! Guard: each row has the version read. Outcome: whether that is so. Lock: the rows.
+//! Guard: each row has the version read; for `Done`, it still exists. Outcome: whether that is so. Lock: the rows.
 
 use serde_json::{Value, json};
 
@@ -20,7 +20,8 @@ pub enum WorkNote {
         pause_s: u32,
         error: String,
     },
-    /// Deletes the rows, and adds the work that follows from them.
+    /// Deletes the rows, and adds the work that follows from them. It also counts if another process has taken them over meanwhile.
+    /// Otherwise a slow step might never end.
     Done {
         next: Vec<Work>,
     },
@@ -49,10 +50,9 @@ const RELEASE_TAKEN_ROWS: &str = "/* note_work.release_taken_rows */ \
         unread.version = unread.version + 1 \
     WHERE unread.version = listed.version";
 
-const DELETE_TAKEN_ROWS: &str = "/* note_work.delete_taken_rows */ \
-    DELETE unread FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$[0]', version BIGINT UNSIGNED PATH '$[1]')) AS listed \
-    STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id \
-    WHERE unread.version = listed.version";
+const DELETE_OPEN_ROWS: &str = "/* note_work.delete_open_rows */ \
+    DELETE unread FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$[0]')) AS listed \
+    STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id";
 
 const INSERT_ROWS: &str = sql!(
     "/* note_work.insert_rows */ \
@@ -73,7 +73,7 @@ impl Guarded for NoteWork {
         let written = match &self.note {
             WorkNote::Taken { pause_s } => tx.write(TAKE_READ_ROWS, (rows, *pause_s)).await?,
             WorkNote::Failed { pause_s, error } => tx.write(RELEASE_TAKEN_ROWS, (rows, *pause_s, error)).await?,
-            WorkNote::Done { .. } => tx.write(DELETE_TAKEN_ROWS, (rows,)).await?,
+            WorkNote::Done { .. } => tx.write(DELETE_OPEN_ROWS, (rows,)).await?,
         };
         if written != self.rows.len() as u64 {
             return refuse(false);

@@ -158,7 +158,7 @@ async fn the_files_that_an_older_release_has_skipped_are_read_once() {
 }
 
 #[tokio::test]
-async fn only_the_process_that_has_taken_a_row_last_ends_it() {
+async fn one_process_takes_a_row_and_a_dead_one_loses_it() {
     let journey = with_apps(1).await;
     set_all(&journey, 1, "v2").await;
     let main = pipeline::forge::ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main");
@@ -171,13 +171,13 @@ async fn only_the_process_that_has_taken_a_row_last_ends_it() {
     assert!(note(1, WorkNote::Taken { pause_s: 0 }).await);
     assert!(!note(1, WorkNote::Taken { pause_s: 0 }).await);
     assert!(!note(1, WorkNote::Failed { pause_s: 0, error: "late".into() }).await);
-    assert!(!note(1, WorkNote::Done { next: Vec::new() }).await);
 
     follow_all(&journey.relay).await;
     assert_eq!(recorded_with_author(&journey).await, 0);
     // The process has died.
     follow_all(&journey.runner_in(61).await).await;
     assert_eq!(recorded_with_author(&journey).await, 1);
+    assert!(!note(2, WorkNote::Done { next: Vec::new() }).await);
 }
 
 /// A number of this process from Linux, in kB.
