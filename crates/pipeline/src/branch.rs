@@ -113,6 +113,18 @@ pub(crate) async fn follow_members(relay: &Relay, project: &ProjectRef, places: 
     reach(relay, project, Goal::Files(OwnFiles { paths: &paths, matches: &matches })).await
 }
 
+/// As [`head`], and makes the comparisons of targets that are due.
+async fn compare_due_targets(relay: &Relay, project: &ProjectRef) -> Result<String, EffectError> {
+    let places = places_of(&relay.store, project).await?;
+    let matches = |path: &str| places.iter().any(|places| places.is_source(path, None));
+    reach(relay, project, Goal::DueTargets(OwnFiles { paths: &BTreeSet::new(), matches: &matches })).await
+}
+
+async fn places_of(store: &Store, project: &ProjectRef) -> Result<Vec<Places>, StoreError> {
+    let partitions = partitions_of(store, project).await?;
+    Ok(partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect())
+}
+
 fn no_other_file(_: &str) -> bool {
     false
 }

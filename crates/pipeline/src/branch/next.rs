@@ -30,13 +30,15 @@ pub(super) enum Goal<'g> {
     Files(OwnFiles<'g>),
     /// The rows of these files. All of them must be done.
     History(OwnFiles<'g>),
+    /// The comparisons of targets that are due. A request can wait for one. These are the files of the places, and their rows come first.
+    DueTargets(OwnFiles<'g>),
 }
 
 impl<'g> Goal<'g> {
     pub fn own_files(self) -> Option<OwnFiles<'g>> {
         match self {
             Self::Due | Self::Everything => None,
-            Self::Files(own) | Self::History(own) => Some(own),
+            Self::Files(own) | Self::History(own) | Self::DueTargets(own) => Some(own),
         }
     }
 
@@ -103,8 +105,8 @@ impl<'g> Run<'g> {
         let is_wanted = |index: usize, row: &Unread| match self.goal {
             Goal::Due => row.is_due,
             Goal::Everything => true,
-            Goal::Files(_) | Goal::History(_) if is_unlisted(row) => row.is_due || self.doubtful.contains(&row.id),
-            Goal::Files(_) | Goal::History(_) => may_move(row) && index < needed,
+            _ if is_unlisted(row) => row.is_due || self.doubtful.contains(&row.id),
+            Goal::Files(_) | Goal::History(_) | Goal::DueTargets(_) => may_move(row) && index < needed,
         };
         let is_next = |&index: &usize| self.may_take(open[index]) && is_wanted(index, open[index]) && has_turn(open[index], &open[..index]);
         (0..open.len()).find(is_next).map(|index| open[index])

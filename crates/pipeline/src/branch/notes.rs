@@ -14,7 +14,7 @@ use shared::read::sweep::branches::{self, RecentBatch, Unnoted};
 use shared::transactions::sweep::note_branch::BranchNote;
 use shared::transactions::values::note_head::NoteHead;
 
-use super::{Moved, catch_up, note, position};
+use super::{Moved, compare_due_targets, note, position};
 use crate::forge::{Commit, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
@@ -43,11 +43,11 @@ pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), Store
         if position(store, project).await?.is_leased || !note(store, project, BranchNote::Leased).await? {
             break;
         }
-        let followed = if must_compare { catch_up(relay, project).await } else { super::head(relay, project).await.map(drop) };
+        let followed = if must_compare { compare_due_targets(relay, project).await } else { super::head(relay, project).await };
         has_compared |= must_compare;
         note(store, project, BranchNote::Released).await?;
         match followed {
-            Ok(()) => {}
+            Ok(_) => {}
             Err(EffectError::Store(error)) => return Err(error),
             Err(EffectError::Forge(error)) => {
                 tracing::warn!(event = "head_not_noted", project = project.path, branch = project.target_branch, %error);

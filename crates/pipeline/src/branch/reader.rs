@@ -11,7 +11,7 @@ use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
 use super::read::{self, CommitList, Occasion};
 use super::series::Compared;
-use super::{Moved, accesses, own, position};
+use super::{Moved, accesses, own, places_of, position};
 use crate::forge::{ForgeError, ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
 
@@ -224,8 +224,13 @@ impl<'r> Reader<'r> {
 
     /// A comparison of a target whose file has moved would end its accesses. The row of a file knows the authors, so it goes first.
     pub(super) async fn compare_due_targets(&self, rows: &[Unread]) -> Result<(), EffectError> {
-        if rows.iter().any(|row| may_move(row) || row.taken_for_s.is_some()) {
-            return Ok(());
+        let open: Vec<&Unread> = rows.iter().filter(|row| may_move(row) || row.taken_for_s.is_some()).collect();
+        if !open.is_empty() {
+            let places = places_of(&self.relay.store, self.project).await?;
+            let has_entries = |path: &String| places.iter().any(|places| places.is_source(path, None));
+            if open.iter().any(|row| is_unlisted(row) || row.work.paths().any(has_entries)) {
+                return Ok(());
+            }
         }
         accesses::record_due(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), self.asked_at).await
     }

@@ -43,7 +43,7 @@ impl Reader<'_> {
             }
         };
 
-        if matches!(goal, Goal::Everything) {
+        if matches!(goal, Goal::Everything | Goal::DueTargets(_)) {
             Box::pin(self.compare_due_targets(&rows)).await?;
         }
         Ok(())
@@ -51,6 +51,11 @@ impl Reader<'_> {
 
     /// `harmless`: the rows without a list that have not moved the own files.
     async fn obstacle(&self, run: &mut Run<'_>, rows: &[Unread], harmless: &mut BTreeSet<u64>) -> Result<Obstacle, EffectError> {
+        if matches!(run.goal, Goal::DueTargets(_)) {
+            let is_underway = rows.iter().any(|row| row.taken_for_s.is_some() && (may_move(row) || run.goal.is_named_by(row)));
+            return Ok(if is_underway { Obstacle::Taken(None) } else { Obstacle::None });
+        }
+
         if let Some(own) = run.goal.own_files() {
             for row in rows.iter().filter(|row| is_unlisted(row)) {
                 if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
