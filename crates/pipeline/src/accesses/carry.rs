@@ -31,6 +31,8 @@ enum Entry<'f> {
     New,
     /// The access is in force.
     Edited(&'f Recorded),
+    /// One commit had deleted its file, and a later one has added that file at another path.
+    Moved(&'f Recorded),
     /// A commit had removed it, and nobody has confirmed that.
     Restored(&'f Recorded),
     /// A commit had removed it, and an operator has confirmed that. So its approvals are gone.
@@ -50,6 +52,13 @@ impl<'f> Found<'f> {
             Entry::New => self.begin(&mut new, &mut edit)?,
             Entry::Edited(old) => {
                 edit.kind = self.kind_of_edit(old);
+                continue_access(old, &mut new);
+            }
+            Entry::Moved(old) => {
+                // Nobody has edited the entry, so it gets no mark.
+                edit.kind = HandChange::Moved;
+                edit.by = None;
+                keep_approvals(old, &mut edit);
                 continue_access(old, &mut new);
             }
             Entry::Restored(old) => {
@@ -90,6 +99,8 @@ impl<'f> Found<'f> {
             Entry::New
         } else if is_confirmed {
             Entry::AddedAgain(old)
+        } else if self.finding.has_moved && old.row.written.is_none() && self.is_as_granted(old) {
+            Entry::Moved(old)
         } else {
             Entry::Restored(old)
         }
@@ -117,7 +128,7 @@ impl<'f> Found<'f> {
             Entry::New if old.is_absent() => !self.has_new_role(old),
             Entry::New => old.has_expired(),
             Entry::Edited(_) | Entry::Restored(_) => self.has_expired_role(old),
-            Entry::AddedAgain(_) => false,
+            Entry::Moved(_) | Entry::AddedAgain(_) => false,
         }
     }
 

@@ -48,6 +48,8 @@ pub struct Finding {
     pub by: Option<Committed>,
     /// `false`: the reader of the branch has seen the commits that can have made the difference, and none is a revert.
     pub may_be_revert: bool,
+    /// One of these commits has completed a move of its file.
+    pub has_moved: bool,
 }
 
 impl Finding {
@@ -98,7 +100,7 @@ pub async fn compare(store: &Store, places: &Places, part: &Part, expected: Vec<
         let lacks_list = places.needs_texts()
             && !lists.contains(&key.1.folded())
             && !part.unreadable_paths.iter().any(|path| may_have(places, path, &key));
-        Finding { key, recorded, entry: entry.cloned(), difference, lacks_list, by: None, may_be_revert: true }
+        Finding { key, recorded, entry: entry.cloned(), difference, lacks_list, by: None, may_be_revert: true, has_moved: false }
     };
     let mut findings: Vec<Finding> = all.into_iter().map(finding).collect();
     findings.sort_by(|one, other| one.key.1.cmp(&other.key.1));

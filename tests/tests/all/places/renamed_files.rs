@@ -68,7 +68,7 @@ async fn an_access_is_the_same_after_each_way_to_a_new_name() {
     let text = file(&journey, BILLING);
     commit(&journey, &[(BILLING, None)]).await;
     commit(&journey, &[("teams/ops.yaml", Some(&text))]).await;
-    adopt(&journey).await;
+    assert_eq!(listed(&journey).await, ["ann ops admin 2098 T-1"], "and so are a deletion and a copy");
     expire(&journey, "ann").await;
     assert_eq!(listed(&journey).await, ["ann ops reader"]);
     assert_agree(&journey).await;

@@ -140,7 +140,12 @@ impl<'p> Pass<'p> {
         let knows_commits = moved.is_complete && touched.has_new_commits() && !moved.commits.is_empty();
         let may_be_revert = !knows_commits || moved.commits.iter().any(|commit| is_revert(&commit.message));
 
+        let is_new = |commit: &String| moved.commits.iter().any(|listed| listed.id == *commit);
+        let arrived: BTreeSet<&str> =
+            touched.arrivals.iter().filter(|file| is_new(&file.commit_sha)).map(|file| file.to.as_str()).collect();
+
         for finding in findings {
+            finding.has_moved = finding.entry.as_ref().is_some_and(|entry| entry.paths().iter().any(|path| arrived.contains(path)));
             finding.by = touched.commit_of(&finding.key.1, Some(&finding.key.0));
             finding.may_be_revert = may_be_revert;
             let ending = finding.recorded.as_ref().filter(|own| finding.difference == Difference::Absent && own.row.expires_at.is_some());
