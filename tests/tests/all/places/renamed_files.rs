@@ -181,6 +181,7 @@ async fn a_name_with_an_access_of_the_same_person_is_taken() {
     rename(&journey, CORE, BILLING).await;
 
     assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, 0);
+    assert_eq!(journey.world.count("file_move WHERE state = 2").await, 1, "the move is doubtful");
     assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
     journey.world.assert_invariants().await;
 }
@@ -196,6 +197,7 @@ async fn a_name_with_accesses_of_its_own_is_taken() {
     rename(&journey, CORE, BILLING).await;
 
     assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, 0);
+    assert_eq!(journey.world.count("file_move WHERE state = 2").await, 1, "the move is doubtful");
     journey.world.assert_invariants().await;
 }
 
