@@ -70,16 +70,14 @@ impl Order {
 pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> Answered {
     let order = Order::of(fields)?;
     let store = &relay.store;
-    let Some(mut reach) = Reach::of(store, caller, &order.target).await? else {
-        return Ok(refused(NoValue::NotFound, format!("there is no target {}", order.target)));
-    };
-    if reach.is_empty() {
-        return Ok(refused(NoValue::NotFound, "Muster knows no service that you may read; `muster adopt` records those of the branch"));
+    let mut reach = read_reach(store, caller, &order.target).await?;
+    let project = ProjectRef::of(&reach.home.settings);
+    if order.services.is_empty() {
+        // Any unread file may have a new service.
+        pipeline::branch::follow(relay, &project).await.map_err(unread)?;
+        reach = read_reach(store, caller, &order.target).await?;
     }
 
-    let project = ProjectRef::of(&reach.home.settings);
-    pipeline::branch::follow(relay, &project).await.map_err(unread)?;
-    reach.read_keys(store).await?;
     let present = reach.present(store).await?;
     let services = promotion::select(&present, order.selection(), order.direction()).map_err(unclear)?;
 
@@ -88,6 +86,8 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
     // An unread commit may have rolled a version back.
     let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
     let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
+    // The secret patterns of a moved file may have changed by that.
+    let reach = read_reach(store, caller, &order.target).await?;
     let read = match read_files(project.at(&*relay.forge, &head), &readable).await {
         Ok(read) => read,
         Err(error) => return Ok(refused(NoValue::Unavailable, error)),
@@ -103,6 +103,16 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
         answers.push(answer(service, plan, &order.target));
     }
     Ok(OpsAnswer::done(&Promotion { from: order.from, to: order.to, commit: head, services: answers }))
+}
+
+/// A caller who may read nothing causes no call of the forge.
+async fn read_reach<'c>(store: &Store, caller: Option<&'c Identity>, target: &TargetKey) -> Answered<Reach<'c>> {
+    let why = match Reach::of(store, caller, target).await? {
+        Some(reach) if !reach.is_empty() => return Ok(reach),
+        Some(_) => "Muster knows no service that you may read; `muster adopt` records those of the branch".to_owned(),
+        None => format!("there is no target {target}"),
+    };
+    Err(Halt::Refused(refused(NoValue::NotFound, why)))
 }
 
 fn unread(error: EffectError) -> Halt {

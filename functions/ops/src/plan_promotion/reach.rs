@@ -52,9 +52,8 @@ impl<'c> Reach<'c> {
         Ok(Some(reach))
     }
 
-    pub async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
+    async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
         let branches = Branches::read(store).await?;
-        self.keys.clear();
         for key in values::keys(store).await? {
             if branches.of(&key.partition_key) == branches.of(&self.home.key) {
                 self.keys.entry(key.path.clone()).or_default().push(key);

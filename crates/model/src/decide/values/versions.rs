@@ -3,9 +3,10 @@
 use super::environments;
 
 /// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
-const NAMES: [&str; 7] = ["version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::REF];
+const NAMES: [&str; 9] =
+    ["tag", "newtag", "version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::REF];
 /// Of a whole `image`, only the tag is the version.
-const ENDS: [&str; 3] = ["tag", "digest", "image"];
+const ENDS: [&str; 4] = ["imagetag", "image_tag", "digest", "image"];
 /// Each entry of a map or a file with one of these names is a version.
 const COLLECTIONS: [&str; 2] = ["version", "versions"];
 
@@ -42,7 +43,7 @@ mod tests {
     #[test]
     fn tags_digests_and_chart_versions_are_versions_and_settings_are_not() {
         for (path, versions, settings) in [
-            ("values.yaml", "image.tag imageTag image.digest spec.chart.spec.version versions.cart", "replicas image.repository cart"),
+            ("values.yaml", "image.tag imageTag image.digest spec.chart.spec.version versions.cart", "replicas labels.envTag cart"),
             ("kustomization.yaml", "images[name=a.b/c].newTag resources[^=a].|ref", "images[name=a].newName resources[tag] apiVersion"),
             ("all.yaml", "containers[name=a].image.|tag containers[name=a].image", "db.engine_version imagePullPolicy"),
             ("versions.yaml", "cart prod.cart services.cart.prod", "prod.cart.replicas cart.image.repository"),
