@@ -71,7 +71,6 @@ GRANT INSERT, UPDATE ON muster.forge_circuit TO 'muster_claim_round'@'%', 'muste
 GRANT INSERT, UPDATE ON muster.branch_position TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE (path, first_path, old_sha, partition_key, target_key), DELETE ON muster.value_change TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.file_move TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
-GRANT UPDATE (path) ON muster.request_path TO 'muster_claim_round'@'%', 'muster_settle'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.unread_work TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 

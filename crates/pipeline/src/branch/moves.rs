@@ -17,7 +17,7 @@ use shared::read::partitions::Partition;
 use shared::transactions::values::record_moves::{NewMove, RecordMoves, RecordMovesOutcome};
 
 use self::texts::{File, Texts};
-use super::{partitions_of, secrets};
+use super::{follow_files, partitions_of, secrets};
 use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 pub(super) use carry::carry;
@@ -126,10 +126,23 @@ async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comp
     }
 }
 
-/// Whether an added file has the earlier content of a changed one. Only single commits show if that is a move or a copy.
-pub fn may_hide_a_move(files: &[FileDifference]) -> bool {
-    let added: BTreeSet<&String> = files.iter().filter(|file| file.before.is_none()).filter_map(|file| file.after.as_ref()).collect();
-    files.iter().any(|file| file.after.is_some() && file.before.as_ref().is_some_and(|id| added.contains(id)))
+/// Reads the commits that concern these files, also at each later path. Returns the moves of each file that has left its path.
+pub(crate) async fn follow_onwards(
+    relay: &Relay,
+    project: &ProjectRef,
+    paths: &BTreeSet<&str>,
+) -> Result<BTreeMap<String, Vec<FileMove>>, EffectError> {
+    let mut followed: BTreeSet<String> = paths.iter().map(ToString::to_string).collect();
+    loop {
+        follow_files(relay, project, &followed).await?;
+        let chains = stored::onwards(&relay.store, &project.path, &project.target_branch, paths).await?;
+
+        let known = followed.len();
+        followed.extend(chains.values().flatten().map(|moved| moved.to.clone()));
+        if followed.len() == known {
+            return Ok(chains);
+        }
+    }
 }
 
 fn outrun(project: &ProjectRef) -> EffectError {

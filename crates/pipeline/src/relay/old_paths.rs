@@ -18,6 +18,7 @@ use shared::read::{marks, rules};
 use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
 
 use super::{DraftScope, EffectError, Relay};
+use crate::branch;
 use crate::contents::{file_ids, texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
 
@@ -73,15 +74,24 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
 async fn moved_away(relay: &Relay, head: At<'_>, members: &Members) -> Result<BTreeMap<String, MovedAway>, EffectError> {
     let changes = members.iter().map(|(_, change)| change).filter(|change| change.sets_values());
     let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
-    let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let earlier = moves::from_paths(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let mut gone: BTreeSet<&str> = earlier.iter().filter(|moved| moved.is_sure()).map(|moved| moved.from.as_str()).collect();
+    let present = ids_of(head, &gone).await?;
+    gone.retain(|path| !present.contains_key(*path));
+    if gone.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let chains = branch::moves::follow_onwards(relay, head.project, &gone).await?;
     let last_moves: Vec<(String, FileMove)> = chains.into_iter().filter_map(|(old, mut chain)| Some((old, chain.pop()?))).collect();
+    let new_paths: BTreeSet<&str> = last_moves.iter().map(|(_, last)| last.to.as_str()).collect();
+    let ids = ids_of(head, &new_paths).await?;
+    Ok(last_moves.into_iter().filter_map(|(old, last)| Some((old, MovedAway { blob_id: ids.get(&last.to)?.clone(), last }))).collect())
+}
 
-    let asked: BTreeSet<&String> = last_moves.iter().flat_map(|(old, last)| [old, &last.to]).collect();
-    let queries: Vec<PathQuery> = asked.into_iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-    let ids = file_ids(head, &queries).await?;
-
-    let gone = last_moves.into_iter().filter(|(old, _)| !ids.contains_key(old));
-    Ok(gone.filter_map(|(old, last)| Some((old, MovedAway { blob_id: ids.get(&last.to)?.clone(), last }))).collect())
+async fn ids_of(at: At<'_>, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, String>> {
+    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
+    file_ids(at, &queries).await
 }
 
 fn creates(change: &Change, path: &str) -> bool {
@@ -151,7 +161,7 @@ impl OldPaths<'_> {
 
     /// `None` also if the forge has lost the commit.
     async fn id_at(&self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
-        match file_ids(At { commit, ..self.head }, &[PathQuery { path: path.to_owned(), hash: false }]).await {
+        match ids_of(At { commit, ..self.head }, &BTreeSet::from([path])).await {
             Err(ForgeError::NotFound { .. }) => Ok(None),
             ids => Ok(ids?.remove(path)),
         }

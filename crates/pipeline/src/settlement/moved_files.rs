@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use model::decide::landed::Judged;
 use model::decide::render::{BaseFiles, Expelled, Members};
 use places::Places;
-use shared::read::moves::{self, FileMove};
+use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;
 use shared::{BoxFuture, StoreError};
 
@@ -63,8 +63,7 @@ pub fn check<'a>(
             return Ok(at_old_paths);
         }
 
-        branch::follow_files(relay, &project, &paths).await?;
-        let chains = moves::onwards(&relay.store, &project.path, &project.target_branch, &gone).await?;
+        let chains = branch::moves::follow_onwards(relay, &project, &gone).await?;
         let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
         let mut new_files = files_at(at, &new_paths).await?;
         read_texts(at, &mut new_files, &new_paths).await?;

@@ -43,7 +43,8 @@ async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key()
     let journey = shop().await;
     let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
     let replicas = sent(&journey, hold(&[("replicas", "two")])).await;
-    move_file(&journey, SHOP, STORE, "hotfix").await;
+    move_file(&journey, SHOP, "access/between.yaml", "v40").await;
+    move_file(&journey, "access/between.yaml", STORE, "hotfix").await;
 
     assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
     assert_ends(&journey, &replicas, "MERGED").await;
