@@ -5,22 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Format;
-use model::decide::order::verdict::{held_by, held_in_words};
-use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, Mark, Stage};
+use model::decide::order::verdict::{Split, Verdict, held_by, held_in_words};
+use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling};
 use model::decide::render::{Expelled, Members};
 use model::decide::values::Kept;
 use model::ids::OperationId;
 use model::paths::{check_path, is_allowed};
 use model::request::Change;
+use shared::StoreError;
 use shared::read::moves::{self, FileMove};
 use shared::read::values::Present;
 use shared::read::{marks, rules};
+use shared::store::Store;
 use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
 
 use super::{DraftScope, EffectError, Relay};
 use crate::branch;
 use crate::contents::{file_ids, texts};
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
 
 /// A file that the head has only at another path.
 struct MovedAway {
@@ -92,6 +94,39 @@ async fn moved_away(relay: &Relay, head: At<'_>, members: &Members) -> Result<BT
 async fn ids_of(at: At<'_>, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, String>> {
     let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
     file_ids(at, &queries).await
+}
+
+/// A claim takes no two changes of one place. But one of them may have named the old path of the file, and then the later one stays.
+pub(super) async fn late_in_batch(
+    store: &Store,
+    project: &ProjectRef,
+    own: &[&Mark],
+    refused: &[Expelled],
+) -> Result<Vec<Expelled>, StoreError> {
+    let has_rival = |mark: &Mark| own.iter().any(|other| other.operation_id != mark.operation_id && other.touches(mark));
+    let stays = |mark: &Mark| refused.iter().all(|gone| gone.operation != mark.operation_id);
+    let mut rivals: Vec<Mark> = own.iter().copied().filter(|mark| stays(mark) && has_rival(mark)).cloned().collect();
+
+    let paths: BTreeSet<&str> = rivals.iter().map(|mark| mark.path.as_str()).collect();
+    let arrivals = moves::to_paths(store, &project.path, &project.target_branch, &paths).await?;
+    rivals.retain(|mark| arrivals.iter().any(|moved| moved.to == mark.path));
+
+    let mut late = Vec::new();
+    for operation in rivals.iter().map(|mark| &mark.operation_id).collect::<BTreeSet<_>>() {
+        let marks: Vec<&Mark> = own.iter().copied().filter(|mark| mark.operation_id == *operation).collect();
+        let split = Split::by_rulings(&marks, &rivals, &[Ruling::Behind]);
+        let Some(first) = split.overtaken.first() else { continue };
+
+        let cause = format!("the later request {} sets {}", first.by.operation_id, first.by.place());
+        let (code, reason) = match split.verdict() {
+            Verdict::Late => (LATE_SEQUENCE, cause),
+            Verdict::Lands | Verdict::PartlyLate => {
+                (PARTLY_LATE, format!("{cause}. These places have no value of either change: {}", split.without_value().join(", ")))
+            }
+        };
+        late.push(Expelled { operation: operation.clone(), code, reason });
+    }
+    Ok(late)
 }
 
 fn creates(change: &Change, path: &str) -> bool {
@@ -176,10 +211,8 @@ impl OldPaths<'_> {
             return Ok(Some("the file has another format now"));
         }
 
-        let there = Mark { path: new.to_owned(), ..mark.clone() };
-        let is_underway = |other: &Mark| matches!(other.stage(), Stage::Waiting | Stage::InBatch);
-        if change.writes().paths().contains(&new) || self.marks.iter().any(|other| is_underway(other) && other.touches(&there)) {
-            return Ok(Some("another change waits for the new path"));
+        if change.writes().paths().contains(&new) {
+            return Ok(Some("the change names both paths"));
         }
 
         let mut rule_sets = rules::rule_sets(&self.relay.store).await?;

@@ -14,7 +14,7 @@ use shared::read::marks;
 use shared::read::sweep::branches;
 use shared::read::values::{Present, rollbacks};
 
-use super::{EffectError, Relay};
+use super::{EffectError, Relay, old_paths};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
@@ -95,6 +95,10 @@ impl Relay {
                     ordered.skipping.extend(skipping);
                 }
             }
+        }
+        if batch.is_some() {
+            let late = old_paths::late_in_batch(&self.store, project, &own, &ordered.refused).await?;
+            ordered.refused.extend(late);
         }
         Ok(ordered)
     }

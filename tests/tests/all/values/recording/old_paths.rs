@@ -53,6 +53,19 @@ async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key()
 }
 
 #[tokio::test]
+async fn a_slow_build_for_the_new_path_does_not_replace_a_later_one_that_waits_for_the_old_path() {
+    let journey = shop().await;
+    let later = sent(&journey, job(20, &[("tag", "v20")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+    let slow = sent(&journey, build(15, STORE)).await;
+
+    assert_ends(&journey, &later, "MERGED").await;
+    assert_ends(&journey, &slow, "REJECTED late_sequence").await;
+    assert_eq!(file(&journey, STORE), text("v20", "one"));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn a_waiting_change_does_not_follow_to_a_path_with_other_rules() {
     let journey = shop().await;
     let rules =
