@@ -161,6 +161,11 @@ impl Both {
         self.journey.forge.push_as("bot", &merge_request.source_branch, &files, "Render the shop").await.expect("a push");
     }
 
+    async fn move_file(&self, from: &str, to: &str) {
+        let text = self.journey.file_on_main(from).expect("the file") + "\n";
+        self.journey.forge.push_as("dora", "main", &[(from, None), (to, Some(&text))], "Rename a file").await.expect("a push");
+    }
+
     /// Asks for the tag v42 and for an access in one batch. Returns the ids of the change and of the grant.
     async fn ask_for_tag_and_access(&mut self, version: Version) -> (String, String) {
         self.expect(version, "olga", "pause -m together", 0, "").await;
@@ -526,6 +531,39 @@ async fn each_version_shows_and_rolls_back_the_values_of_the_other() {
         both.expect(one, "ann", &format!("watch {rollback}"), 0, "MERGED").await;
         both.assert_tag("v40");
         both.expect(one, "ann", "release SHOP tag", 0, "Released").await;
+    }
+    both.audit().await;
+}
+
+#[tokio::test]
+#[ignore = "needs the released binary: make test-release"]
+async fn each_version_continues_after_the_moves_that_the_other_has_read() {
+    let mut both = Both::new().await;
+    let [mut app, mut team] = [SHOP.to_owned(), "access/teams/core.yaml".to_owned()];
+    both.journey.forge.push_as("dora", "main", &[(team.as_str(), Some("members:\n- dora@x.org\n"))], "Add the team").await.expect("a push");
+    let template = r#"entry_template={"path":"access/teams/{target_key}.yaml","at":["members"],"value":"{subject_id}"}"#;
+    both.expect(New, "olga", &format!("partition set default --set {template} -m teams"), 0, "").await;
+    both.expect(New, "ann", "set SHOP tag=v39 --hold --reason outage --wait", 0, "MERGED").await;
+
+    for (old_name, name, one, other) in [("core", "base", New, Old), ("base", "staff", Old, New)] {
+        both.run_servers(&[one]).await;
+        both.expect(one, "ann", &format!("grant ann@x.org {old_name} --until 30d --wait"), 0, "MERGED").await;
+        for (path, folder) in [(&mut app, "production"), (&mut team, "teams")] {
+            let new_path = format!("access/{folder}/{name}.yaml");
+            both.move_file(path, &new_path).await;
+            *path = new_path;
+        }
+        until("the hold and the access under their new names", async || {
+            let is_held = both.call(one, one, "olga", "holds").await.out.contains(&app);
+            let is_listed = both.call(one, one, "olga", "accesses").await.out.contains(&format!("ann@x.org\t{name}"));
+            (is_held && is_listed).then_some(())
+        })
+        .await;
+
+        both.run_servers(&[other]).await;
+        both.expect(other, "ann", &format!("set {app} tag=v41 --wait"), 8, "outage").await;
+        both.expect(other, "ann", &format!("revoke ann@x.org {name} --wait"), 0, "MERGED").await;
+        assert_eq!(both.journey.file_on_main(&team).as_deref(), Some("members:\n- dora@x.org"));
     }
     both.audit().await;
 }

@@ -12,7 +12,7 @@ use super::stories::Story;
 use crate::histories::files::Files;
 use crate::histories::installation::Installation;
 use crate::histories::judge::by_hand::is_record;
-use crate::histories::judge::lists::role_of;
+use crate::histories::judge::lists::{NONE, role_of};
 
 const KEY: &str = "image.tag";
 
@@ -131,7 +131,8 @@ async fn lines_of_key(story: Story, muster: &Installation) -> [(Aspect, String);
     let path = story.after().path;
     let history = muster.history(&path, KEY).await;
     let present: Vec<_> = history.present.iter().map(|present| present.value.as_deref().unwrap_or_default()).collect();
-    let changes: Vec<_> = history.changes.iter().map(|change| change.value.arrow()).collect();
+    // Between two commits of a move, the key was really missing.
+    let changes: Vec<_> = history.changes.iter().map(|change| change.value.arrow()).filter(|change| !change.contains(NONE)).collect();
 
     let plan = muster.ask(&format!("/values/rollback?path={path}&key={KEY}")).await;
     let rollback = plan["values"][0].get("new").unwrap_or(&plan["type"]);
