@@ -263,6 +263,13 @@ impl Installation {
         self.world.sql(update, (subject, target)).await;
     }
 
+    /// After errors, the reader of the branch pauses for up to five minutes.
+    pub async fn end_pauses_of_reader(&self) {
+        self.world
+            .sql("UPDATE unread_work SET due_at = CURRENT_TIMESTAMP(6) WHERE taken_at IS NULL AND due_at > CURRENT_TIMESTAMP(6)", ())
+            .await;
+    }
+
     /// Lets the batch exceed the limit `total_s`.
     pub async fn pass_time_limit(&self, batch: &str) {
         self.world.sql("UPDATE merge_batch SET runs_since = CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY WHERE id = ?", (batch,)).await;

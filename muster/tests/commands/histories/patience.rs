@@ -30,6 +30,7 @@ impl Patience {
     pub async fn wait(&mut self, muster: &Installation, rule: &'static str, details: &str) -> Verdict {
         let waited = self.begun.elapsed();
         if waited > COUNTS_AFTER {
+            muster.end_pauses_of_reader().await;
             let sweeps = muster.sweeps().await;
             if sweeps - *self.first_sweep.get_or_insert(sweeps) > number_of("PATIENCE", SWEEPS) || waited > LIMIT {
                 return fault(rule, details);
