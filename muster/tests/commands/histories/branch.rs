@@ -63,6 +63,10 @@ impl Branch {
         self.last_with(file).path(file)
     }
 
+    pub fn path_at(&self, file: File, time: Time) -> String {
+        self.since(time)[0].files.path(file)
+    }
+
     pub fn target(&self, file: File) -> String {
         self.last_with(file).stem(file)
     }

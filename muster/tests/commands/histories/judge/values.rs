@@ -105,10 +105,11 @@ pub fn judge_exit(seen: &Seen, run: &Run, code: i32) -> Verdict {
     }
 }
 
-/// Whether the run names a path that its file has left, before or after it was sent.
-fn has_met_move(seen: &Seen, run: &Run) -> bool {
+/// Whether the run names an old path, or a new one that Muster may not have known. A change that is older than the move follows its file.
+fn came_after_move(seen: &Seen, run: &Run) -> bool {
     let rest = seen.rest_before(age(seen, run));
-    run.places().any(|place| run.is_job_without(&seen.branch.path(place.file)) || seen.branch.has_moved(place.file, rest))
+    let is_just_moved = |place: Place| seen.branch.after(rest).any(|state| state.at < run.sent && state.moved.contains(&place.file));
+    run.places().any(|place| run.is_job_without(&seen.branch.path_at(place.file, run.sent)) || is_just_moved(place))
 }
 
 /// Whether something has happened that lets this run exit 1.
@@ -126,7 +127,7 @@ fn may_fail(seen: &Seen, run: &Run) -> bool {
     // After a force-push, Muster cannot tell who has changed a value.
     let is_outdated = has_changed && (run.has_condition() || seen.branch.was_rewritten(rest));
     let replaces = |other: &Run| other.sent != run.sent && other.meets(run) && (other.is_same_job(run) || is_later(seen, other, run));
-    had_setback || has_met_move(seen, run) || has_met_person || is_outdated || (run.lacks_approval() && seen.accepted().any(replaces))
+    had_setback || came_after_move(seen, run) || has_met_person || is_outdated || (run.lacks_approval() && seen.accepted().any(replaces))
 }
 
 /// Whether another hold of one of its places may have been in force since this run began.
@@ -142,7 +143,10 @@ pub fn judge_acceptance(seen: &Seen, run: &Run) -> Verdict {
     let is_newest = seen.runs.iter().all(|other| other.sent == run.sent || other.number() < run.number());
     for proposal in seen.accepted().filter(|other| other.sent != run.sent && other.waits() && other.lacks_approval()) {
         let is_replaced = is_newest && proposal.places().eq(run.places());
-        let has_same_paths = !has_met_move(seen, proposal) && !has_met_move(seen, run);
+        let has_same_paths = proposal.places().all(|place| {
+            let path = seen.branch.path(place.file);
+            !proposal.is_job_without(&path) && !run.is_job_without(&path)
+        });
         if has_same_paths && (is_replaced || (run.is_hold() && proposal.meets(run))) {
             return fault("a replaced proposal stays open", format!("`{}` after `{}`", proposal.line, run.line));
         }

@@ -15,7 +15,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use self::ends::{End, Ends};
-use self::stories::Story;
+use self::stories::{Move, State, Story};
 use super::on_own_thread;
 
 const SEED: u64 = 1;
@@ -35,6 +35,12 @@ const READS: [Read; 3] = [Read::AtOnce, Read::AfterRequest, Read::AfterMerge];
 
 fn name_of(story: Story, read: Read) -> String {
     format!("{story}-{read:?}").to_lowercase()
+}
+
+/// The stories that must end as without their moves. A change that has not merged does not follow its file into another partition.
+fn stories_for(read: Read) -> impl Iterator<Item = Story> {
+    let is_unmerged = move |state| state == State::ChangeWaits || (state == State::ChangeInBatch && read != Read::AfterMerge);
+    Story::all().filter(move |story| story.kind != Move::OtherPartition || !is_unmerged(story.state))
 }
 
 fn play(stories: &[Story], read: Read) -> Result<Ends, String> {
@@ -100,7 +106,7 @@ fn check(columns: &[(Read, Vec<Story>)]) {
 /// One column is enough for the sample, because each installation costs more than its stories.
 #[test]
 fn a_few_stories_end_as_without_their_moves() {
-    let mut stories: Vec<Story> = Story::all().collect();
+    let mut stories: Vec<Story> = stories_for(Read::AfterRequest).collect();
     stories.shuffle(&mut StdRng::seed_from_u64(SEED));
     stories.truncate(STORIES_IN_SAMPLE);
     check(&[(Read::AfterRequest, stories)]);
@@ -111,7 +117,7 @@ fn a_few_stories_end_as_without_their_moves() {
 fn each_story_ends_as_without_its_move() {
     let wanted = variable("CELLS").unwrap_or_default();
     let is_wanted = |name: String| wanted.split_whitespace().all(|word| name.contains(word));
-    let column = |read| (read, Story::all().filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
+    let column = |read| (read, stories_for(read).filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
     let columns: Vec<_> = READS.into_iter().map(column).filter(|(_, stories)| !stories.is_empty()).collect();
     assert!(!columns.is_empty(), "no cell has all words of CELLS");
     check(&columns);

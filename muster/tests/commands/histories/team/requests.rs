@@ -114,7 +114,7 @@ impl Team {
         let Some(place) = self.seen.accepted().filter(|run| is_held(run)).flat_map(Run::places).next() else { return Ok(()) };
         let mut paths = vec![self.seen.branch.path(place.file)];
         if self.seen.branch.has_moved(place.file, 0) {
-            // A hold that has landed moves with its file. One that waits stays at the old path.
+            // A hold that has landed moves with its file. One that waits keeps the old path until its round.
             self.muster.read_branch().await?;
             paths = place.file.paths().into();
         }
