@@ -67,7 +67,7 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     dialog = page.get_by_role("dialog")
     production = {name: page.get_by_role("row").filter(has_text=name).get_by_role("cell").last for name in ("media", "orders", "mail")}
     production["media"].get_by_role("button", name="Promote").click()
-    expect(dialog).to_contain_text(re.compile("from staging to production.*media/overlays/production/kustomization.yaml.*1.4.0 → 1.5.0"))
+    expect(dialog).to_contain_text(re.compile("from staging to production.*1.4.0 → 1.5.0.*media/overlays/production/kustomization.yaml"))
     dialog.get_by_label("Reason").fill("tested in staging")
     dialog.get_by_role("button", name="Promote").click()
     expect(page.get_by_role("status")).to_have_text("Waiting for the merge: media.")
@@ -75,7 +75,7 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     expect(production["media"]).not_to_contain_text("differs")
 
     page.get_by_role("button", name="Promote 4 services from staging to production").click()
-    expect(dialog.get_by_role("group", name="pay")).to_contain_text("Not promoted")
+    expect(dialog.get_by_role("listitem", name="pay")).to_contain_text("Not promoted")
     look(page, "promotion")
     dialog.get_by_role("button", name="Include what was rolled back").click()
     dialog.get_by_role("checkbox", name="pay").uncheck()

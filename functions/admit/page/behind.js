@@ -1,7 +1,7 @@
 // Says that Muster has not read all commits of a branch, so a view may be out of date.
 
 import { element, linked, time } from "muster/elements.js";
-import { counted, sentence } from "muster/words.js";
+import { counted } from "muster/words.js";
 
 /** @import { Behind } from "muster/answers.js" */
 
@@ -19,5 +19,5 @@ function filesInWords({ file_count, files, has_unlisted }) {
 export function behindNotices(all = []) {
   return all.map((behind) => element("p", { class: "notice" },
     element("strong", {}, `Muster has not read all commits of the partition ${behind.partition} since `, time(behind.since), "."),
-    ` This view may be out of date${filesInWords(behind)}.`, behind.error && [" ", linked(sentence(behind.error))]));
+    ` This view may be out of date${filesInWords(behind)}.`, behind.error && [" The last attempt failed: ", linked(behind.error)]));
 }

@@ -1,7 +1,7 @@
 // Promoting services: the server plans the changes, and the page sends exactly those that it has shown.
 
 import { newKey, post, Refusal, withChange } from "muster/api.js";
-import { valueList } from "muster/changes.js";
+import { arrow, valueList } from "muster/changes.js";
 import { element } from "muster/elements.js";
 import { button, confirmThen, field, problem, showDialog, textInput, watchUser } from "muster/forms.js";
 import { fill } from "muster/header.js";
@@ -26,12 +26,14 @@ async function readPlan(wanted) {
 }
 
 /** @param {PromotedService} planned @param {string} from @param {HTMLElement | undefined} box only if it can be sent */
-function servicePart({ service, reason, values = [], notes = [] }, from, box) {
-  const title = box ? element("label", { class: "check" }, box, element("strong", {}, service)) : element("strong", {}, service);
-  return element("div", { class: `side fields ${box ? "after" : ""}`, role: "group", "aria-label": service }, title,
-    values.length > 0 && valueList(values),
-    !box && element("p", {}, `Not promoted: ${reason ?? `it has the versions of ${from} already`}.`),
-    notes.map((note) => element("p", { class: "notice" }, sentence(note))));
+function serviceLine({ service, reason, values, notes }, from, box) {
+  const name = element("strong", {}, service);
+  const changes = values.map((value) => element("div", { title: `${value.path} ${value.key}` },
+    values.length > 1 && element("span", { class: "quiet" }, value.key, " "), arrow(value)));
+  return element("li", { "aria-label": service },
+    element("div", { class: "heading" }, box ? element("label", { class: "check" }, box, name) : name, element("div", {}, changes)),
+    !box && element("div", { class: "quiet" }, `Not promoted: ${reason ?? `it has the versions of ${from} already`}.`),
+    notes.map((note) => element("div", { class: "wait" }, note)));
 }
 
 /** A service that can be sent. It keeps its key, so a second try sends nothing twice. @param {PromotedService} planned */
@@ -93,7 +95,10 @@ async function confirmPlan(wanted) {
 
   const offers = services.flatMap(offersOf);
   const boxes = new Map(offers.map(({ service, box }) => [service, box]));
-  const parts = services.map((planned) => servicePart(planned, wanted.from, boxes.get(planned.service)));
+  const lines = services.map((planned) => serviceLine(planned, wanted.from, boxes.get(planned.service)));
+  const values = services.flatMap((planned) => planned.values);
+  const files = values.length > 0 && element("details", {}, element("summary", {}, "Files and keys"), valueList(values));
+  const parts = [element("ul", { class: "box promoted" }, lines), files];
   const overruling = Object.entries(OVERRULE).filter(([name]) => services.some(({ state }) => state === name)).map(([name, text]) =>
     element("div", {}, button(text, { class: "danger" }, () => {
       document.querySelector("dialog")?.close();
@@ -106,7 +111,7 @@ async function confirmPlan(wanted) {
     return;
   }
   const reason = textInput("reason", "", { maxlength: "1000" });
-  const effect = element("p", {}, "Each service is an ordinary change, so rules, holds and freezes apply.");
+  const effect = element("p", {}, "Rules, holds and freezes apply to each service.");
   confirmThen(`Promote from ${wanted.from} to ${wanted.to}?`, [...parts, ...overruling, effect, field("Reason", reason, "(optional)")],
     "Promote", () => send(offers, reason.value.trim()));
 }
@@ -127,6 +132,6 @@ export function promoteAllButtons(each) {
 
   return [...pairs].filter(([, { services }]) => services.length > 1).map(([pair, wanted]) => {
     const text = `Promote ${wanted.services.length} services from ${wanted.from} to ${wanted.to}…`;
-    return button(text, { id: `promote-${pair}` }, () => confirmPlan(wanted));
+    return button(text, { id: `promote-${pair}`, class: "primary" }, () => confirmPlan(wanted));
   });
 }

@@ -74,7 +74,7 @@ function chooseReading(readings, query) {
  * Shows the change that the server has planned, and sends exactly that change with a hold.
  * @param {string} wanted the verb of the button
  * @param {Record<string, string>} query of `GET /values/rollback`
- * @returns {Promise<unknown>}
+ * @returns {Promise<void>}
  */
 async function confirmPlan(wanted, query, isFirstPlan = true) {
   const isLate = watchUser();
