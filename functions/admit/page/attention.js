@@ -12,13 +12,15 @@ import { label, REQUEST_STATES } from "muster/words.js";
 export const ATTENTION_MAX = 5;
 /** Nobody can close a rejected change, so it is shown for this time. */
 const REJECTED_FOR_MS = 86_400_000;
+/** The normal end of a late or repeated job. The newer value is there, so nobody must act. */
+const HARMLESS = ["late_sequence", "landed_before"];
 
 /** The recent rejected changes that nobody has sent again. */
 async function readRejected() {
   const { requests } = await read("requests", { status: "REJECTED", limit: "20" });
   const since = Date.now() - REJECTED_FOR_MS;
   const isRecent = (/** @type {Request} */ request) => Date.parse(request.settled_at ?? request.created_at) > since;
-  const recent = requests.filter((request) => request.action === "change" && isRecent(request));
+  const recent = requests.filter((request) => request.action === "change" && isRecent(request) && !HARMLESS.includes(request.code ?? ""));
 
   const isSame = (/** @type {Request} */ a, /** @type {Request} */ b) => a.subject_id === b.subject_id && a.target_key === b.target_key;
   const newest = recent.filter((request) => recent.find((other) => isSame(request, other)) === request).slice(0, ATTENTION_MAX);

@@ -95,7 +95,15 @@ fn named_key(value: &ChangedValue) -> Option<&str> {
     if !is_version(&value.path, &value.key) {
         return Some(&value.key);
     }
-    value.key.to_ascii_lowercase().ends_with("digest").then_some("digest")
+
+    // One service can have a tag, a digest and a chart.
+    let key = value.key.to_ascii_lowercase();
+    if key.ends_with("digest") {
+        return Some("digest");
+    }
+    let is_of_image = key.ends_with("tag") || key.ends_with("image");
+    let is_of_chart = key.contains("chart") || key.starts_with("dependencies");
+    (is_of_chart && !is_of_image).then_some("chart")
 }
 
 fn line(topic: &Topic<'_>, mut cells: Vec<Cell<'_>>) -> SummaryLine {
@@ -149,6 +157,7 @@ mod tests {
             ("apps/shop.yaml image.tag v1 v2", "shop · v1 → v2"),
             ("envs/prod/cart/values.yaml replicas 2 3", "cart · prod · replicas · 2 → 3"),
             ("envs/prod/cart/values.yaml image.digest aa bb", "cart · prod · digest · aa → bb"),
+            ("envs/prod/cart/release.yaml spec.chart.spec.version 1 2", "cart · prod · chart · 1 → 2"),
             ("envs/prod/cart/values.yaml db.password ? ?", "cart · prod · db.password · (not shown)"),
             ("envs/prod/cart/values.yaml  ? ?", "cart · prod · values.yaml · (not shown)"),
         ] {
