@@ -65,17 +65,19 @@ const FIND_LATER_ENTRY: &str = "/* changes.find_later_entry */ \
     WHERE binding.subject_id = ? AND binding.granted_by_operation_id > ? \
         AND request.operation_id = ? AND request.requested_by <> 'muster:expiry' AND target.closed_at IS NULL LIMIT 1";
 
-/// Finds a row if the request is an expiry, and this name has an access of its own to the same target that has not expired. An entry that
+/// Those pairs of an expiry and a name in which the name has an access of its own to the same target that has not expired. An entry that
 /// Muster has found after the expiring grant is none: it may be the same entry with a new name.
-const FIND_LASTING_ACCESS: &str = sql!(
-    "/* changes.find_lasting_access */ SELECT 1 FROM operation request FORCE INDEX (PRIMARY) \
+const LIST_LASTING_NAMES: &str = sql!(
+    "/* changes.list_lasting_names */ SELECT request.operation_id, spelling.folded \
+    FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.id', name {FOLDED_NAME} PATH '$.name')) AS asked \
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     STRAIGHT_JOIN binding expired FORCE INDEX (PRIMARY) ON expired.subject_id = request.subject_id AND expired.target_key = request.target_key \
-    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = ? \
+    STRAIGHT_JOIN spelling FORCE INDEX (PRIMARY) ON spelling.kind = {Spelling::Subject} AND spelling.folded = asked.name \
     STRAIGHT_JOIN binding other FORCE INDEX (PRIMARY) ON other.subject_id = spelling.spelled AND other.target_key = request.target_key \
     STRAIGHT_JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = other.granted_by_operation_id \
-    WHERE request.operation_id = ? AND request.requested_by = 'muster:expiry' AND other.status = {AccessStatus::Active} \
+    WHERE request.requested_by = 'muster:expiry' AND other.status = {AccessStatus::Active} \
         AND (other.expires_at IS NULL OR other.expires_at > CURRENT_TIMESTAMP(6)) \
-        AND (granted.operation_id < expired.granted_by_operation_id OR NOT granted.code <=> 'adopted') LIMIT 1"
+        AND (granted.operation_id < expired.granted_by_operation_id OR NOT granted.code <=> 'adopted')"
 );
 
 const READ_ASKED_PLACES: &str = "/* changes.read_asked_places */ \
@@ -127,13 +129,20 @@ pub async fn add_linked_names(store: &Store, members: &mut Members) -> Result<()
     }
     let names = AskedNames::of(purposes.iter().map(|(_, purpose)| purpose.access.subject.as_str()));
     let persons = persons(store, &names).await?;
-    for (operation, purpose) in purposes {
-        purpose.other_names.clear();
-        for name in persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?) {
-            if store.first::<i64>(FIND_LASTING_ACCESS, (name.folded(), operation)).await?.is_none() {
-                purpose.other_names.push(name);
-            }
+    let mut linked = Vec::new();
+    for (operation, purpose) in &mut purposes {
+        purpose.other_names = persons.other_names(&SubjectId::parse(purpose.access.subject.as_str())?);
+        for name in &purpose.other_names {
+            linked.push(json!({ "id": operation, "name": name.folded() }));
         }
+    }
+    if linked.is_empty() {
+        return Ok(());
+    }
+
+    let lasting: Vec<(OperationId, String)> = store.rows(LIST_LASTING_NAMES, (json!(linked).to_string(),)).await?;
+    for (operation, purpose) in purposes {
+        purpose.other_names.retain(|name| !lasting.contains(&(operation.clone(), name.folded())));
     }
     Ok(())
 }
