@@ -8,7 +8,7 @@ use api::requests::RequestAnswer;
 use model::state::{Action, OperationStatus};
 use serde_json::{Value, json};
 
-use super::stories::Story;
+use super::stories::{Move, Story};
 use crate::histories::files::Files;
 use crate::histories::installation::Installation;
 use crate::histories::judge::by_hand::is_record;
@@ -97,6 +97,9 @@ impl Lists {
             let about = if *action == Action::Change { format!("{:?}", request.sequence) } else { request.subject_id.clone() };
             if is_record(request) {
                 lines.extend((*action == Action::Revoke).then_some((Aspect::Records, about)));
+            } else if story.kind == Move::Login && *action == Action::Revoke && requested_by == "muster" {
+                // A revoke also ends the access under the person's other name.
+                continue;
             } else if *status == OperationStatus::Merged || !request.has_ended() {
                 lines.push((Aspect::Requests, format!("{action} {about} {status} by {requested_by}")));
             }

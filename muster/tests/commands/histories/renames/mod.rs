@@ -18,6 +18,8 @@ use self::ends::{End, Ends};
 use self::stories::{Move, State, Story};
 use super::on_own_thread;
 
+/// The first difference of a story usually causes the others.
+const SHOWN_DIFFERENCES: usize = 3;
 const SEED: u64 = 1;
 const STORIES_IN_SAMPLE: usize = 6;
 
@@ -92,6 +94,7 @@ fn check(columns: &[(Read, Vec<Story>)]) {
             lines.extend(moved.checks_that_name(*story, &twins));
             if !lines.is_empty() {
                 failing += 1;
+                lines.truncate(SHOWN_DIFFERENCES);
                 println!("FAULT in {}\n    {}", name_of(*story, *read), lines.join("\n    "));
             }
         }
