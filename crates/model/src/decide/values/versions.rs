@@ -3,8 +3,8 @@
 use super::environments;
 
 /// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
-const NAMES: [&str; 9] =
-    ["tag", "newtag", "version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::REF];
+const NAMES: [&str; 10] =
+    ["tag", "newtag", "version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::TAG, edits::REF];
 /// Of a whole `image`, only the tag is the version.
 const ENDS: [&str; 4] = ["imagetag", "image_tag", "digest", "image"];
 /// Each entry of a map or a file with one of these names is a version.
