@@ -61,6 +61,10 @@ async fn every_command_keeps_the_promises_of_the_manual() {
             value if value.starts_with('<') => "1",
             option => option,
         }));
+        if name == "promote" {
+            // It needs two different environments, and a service or --all.
+            words = vec!["promote", "--all", "--from", "staging", "--to", "prod"];
+        }
         words.extend(is_signed.then_some("--dry-run"));
         let done = run(muster(&[&words[..], &["--json", "--url", &url]].concat())).await;
         // `import` prints the result of each row, also if it is interrupted.
