@@ -113,6 +113,10 @@ impl<'f> Found<'f> {
             return true;
         }
 
+        if let Some(old) = self.revoked_under_linked_name() {
+            return !old.has_expired() || self.finding.may_be_revert;
+        }
+
         let Some(old) = self.stored() else { return false };
         let was_revoked = old.is_revoked() && !old.has_expired();
         if was_revoked || old.row.written == Some(HandChange::Returned) {
@@ -121,6 +125,19 @@ impl<'f> Found<'f> {
 
         // After an expiry, a person may join for good.
         self.finding.may_be_revert && self.undoes_expiry(old)
+    }
+
+    /// It counts only if the person has the access under no name, and if that revoke was the last thing that happened.
+    fn revoked_under_linked_name(&self) -> Option<&'f Recorded> {
+        let mut all = self.past.of_linked_names(&self.finding.key);
+        all.extend(self.stored());
+        if all.iter().any(|access| access.row.in_force) {
+            return None;
+        }
+
+        let last = all.into_iter().max_by_key(|access| access.row.updated_at)?;
+        let is_linked = last.row.subject_id != self.finding.key.0;
+        (is_linked && last.is_revoked()).then_some(last)
     }
 
     fn undoes_expiry(&self, old: &Recorded) -> bool {

@@ -13,7 +13,7 @@ use super::compare::Finding;
 
 pub(super) struct Past {
     pub persons: Persons,
-    /// The accesses with an expiry that these persons have under linked names.
+    /// The accesses that these persons have or had under linked names.
     linked: Vec<Recorded>,
     /// The temporary roles that Muster has taken away last.
     pub expired_roles: BTreeMap<Key, Value>,
@@ -36,15 +36,23 @@ impl Past {
             }
         }
 
-        let mut linked = recorded::of_names(store, &other_names).await?;
-        linked.retain(|old| old.row.expires_at.is_some() && (!old.row.status.is_reappliable() || old.row.removed.is_some()));
+        let linked = recorded::of_names(store, &other_names).await?;
         Ok(Self { persons, linked, expired_roles })
     }
 
-    /// Of several, the one that expires first.
-    pub fn under_linked_name(&self, (subject, target): &Key) -> Option<&Recorded> {
+    /// The access of a linked name whose expiry is still to happen. Of several, the one that expires first.
+    pub fn under_linked_name(&self, key: &Key) -> Option<&Recorded> {
+        let may_continue = |old: &&Recorded| !old.row.status.is_reappliable() || old.row.removed.is_some();
+        self.of_linked_names(key)
+            .into_iter()
+            .filter(|old| old.row.expires_at.is_some())
+            .filter(may_continue)
+            .min_by_key(|old| old.row.expires_at)
+    }
+
+    pub fn of_linked_names(&self, (subject, target): &Key) -> Vec<&Recorded> {
         let is_same =
             |old: &&Recorded| old.row.target_key == *target && self.persons.are_one(old.row.subject_id.as_str(), subject.as_str());
-        self.linked.iter().filter(is_same).min_by_key(|old| old.row.expires_at)
+        self.linked.iter().filter(is_same).collect()
     }
 }

@@ -101,6 +101,17 @@ async fn a_login_that_is_renamed_to_a_linked_one_raises_no_alarm() {
 }
 
 #[tokio::test]
+async fn a_revoked_access_that_returns_under_a_linked_name_raises_the_alarm() {
+    let journey = with_places(teams(), &[(CORE, "reader: [ann, kim-old]\n")]).await;
+    adopt(&journey).await;
+    link(&journey).await;
+    assert_eq!(ended(&journey, revoke("kim-old", "core")).await, "MERGED");
+
+    by_hand::commit(&journey, &[(CORE, Some("reader: [ann, kim-new]\n"))]).await;
+    assert!(by_hand::problem(&journey, "returned_entries").await.contains("kim-new on core"));
+}
+
+#[tokio::test]
 async fn a_link_after_the_adoption_brings_the_end_back() {
     let journey = renamed().await;
     adopt_and_end(&journey).await;
