@@ -10,6 +10,8 @@ use model::state::{AccessStatus, Action};
 use shared::StoreError;
 use shared::read::access::comparisons::{self, Comparison};
 use shared::read::partitions::{Partition, partitions};
+use shared::read::sweep::branches;
+use shared::read::sweep::unread::{self, WorkKind};
 use shared::read::{spellings, targets};
 use shared::store::Store;
 use shared::transactions::access::note_comparison::NoteComparison;
@@ -36,17 +38,25 @@ pub(crate) fn terms_after_read(state: &AdmitState) -> Terms {
     Terms { doubts_unused_targets: false, ..state.admissions.terms() }
 }
 
-/// The partitions that may have a target, by its folded name.
+/// What the reader of the branch has not done in time.
 #[derive(Default)]
-pub(crate) struct Unread(BTreeMap<String, Vec<Partition>>);
+pub(crate) struct Unread {
+    /// The partitions that may have a target, by its folded name.
+    partitions: BTreeMap<String, Vec<Partition>>,
+    /// It is still at work on one of their branches.
+    is_underway: bool,
+}
 
 impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
     pub fn problem(&self, member: &Member) -> Option<Problem> {
-        // No outage of the forge blocks a grant.
-        if member.request.action != Action::Revoke {
-            return None;
+        // A grant waits for a slow read, but not for a repository that cannot be reached.
+        if member.request.action == Action::Grant {
+            let why = "this target has no access yet, and Muster is still reading commits that may have renamed another target to it. \
+                       Send the request again in a moment. If this lasts, `muster status` shows the cause";
+            return self.is_underway.then(|| problems::try_again(why));
         }
+
         let name = |one: &Partition| {
             if member.is_operator {
                 format!("{} (partition {})", one.settings.project, one.key)
@@ -54,7 +64,7 @@ impl Unread {
                 format!("of the partition {}", one.key)
             }
         };
-        let names: Vec<String> = self.0.get(&member.request.target.folded())?.iter().map(name).collect();
+        let names: Vec<String> = self.partitions.get(&member.request.target.folded())?.iter().map(name).collect();
         Some(problems::try_again(&format!(
             "Muster knows no such access, but could not read the repository {} in time, which may have its entry. Check the names of \
              the person and the target. If this lasts, `muster doctor` shows the cause, and `muster partition remove` retires a \
@@ -120,8 +130,23 @@ pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: I
     }
     store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
     let mut unread = Unread::default();
+    for partition in open.iter().filter(|partition| awaited.iter().any(|(_, one)| one.key == partition.key)) {
+        unread.is_underway |= is_being_read(store, partition).await?;
+    }
     for (target, partition) in awaited {
-        unread.0.entry(target.folded()).or_default().push(partition.clone());
+        unread.partitions.entry(target.folded()).or_default().push(partition.clone());
     }
     Ok(unread)
+}
+
+/// Whether a reader waits for the forge, or has seen commits that it has not searched for moved files yet.
+async fn is_being_read(store: &Store, partition: &Partition) -> Result<bool, StoreError> {
+    let project = &partition.settings.project;
+    let branch = &partition.settings.target_branch;
+    if branches::position(store, project, branch).await?.is_some_and(|position| position.is_leased) {
+        return Ok(true);
+    }
+
+    let rows = unread::of_branch(store, project, branch).await?;
+    Ok(rows.iter().any(|row| matches!(row.work.kind, WorkKind::Commits | WorkKind::Comparison | WorkKind::Moves)))
 }

@@ -169,7 +169,7 @@ async fn each_reader_of_the_branch_can_rename_a_target() {
     let path = |name: &str| format!("access/{name}/ann.json");
     all.admitted(grant("ann", "db")).await;
     all.settled(all.claimed().await, Progress::Succeeded).await;
-    let text = all.journey.file_on_main(&path("db")).expect("her file");
+    let text = crate::places::file(&all.journey, &path("db"));
 
     let mut name = "db";
     for user in ["claim_round", "settle", "sweep", "ops"] {

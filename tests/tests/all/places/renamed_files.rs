@@ -151,7 +151,7 @@ async fn a_revert_after_a_rename_raises_the_alarm_and_a_new_team_with_the_old_na
 async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
     let journey = promoted().await;
     push_move(&journey, CORE, BILLING).await;
-    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let (runner, _asked) = tokio::sync::mpsc::channel(8);
     let mut api = Api::of(&journey.world);
     api.state.rounds = Some(Arc::new(Rounds::within(runner)));
     api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_unused_targets: true, ..Terms::default() }, None);
@@ -160,8 +160,16 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
         "action": "grant", "subject_id": "ann", "target_key": "billing", "attributes": { "role": "admin" },
         "expires_at": "2098-06-01T00:00:00Z", "temporary": true,
     });
+    // Muster has seen the commit, but nobody reads its files in time.
+    let project = pipeline::branch::followed(&journey.relay.store).await.expect("the database answers").remove(0);
+    pipeline::branch::head(&journey.relay, &project).await.expect("the forge answers");
+    let call_limit = std::mem::replace(&mut api.state.call_limit, std::time::Duration::from_secs(2));
+    let early = api.post(OLGA, "longer", &longer).await;
+    assert!(early.status == 503 && early.text("detail").contains("may have renamed"), "{early:?}");
+    api.state.call_limit = call_limit;
+
     let reading = async {
-        muster_tests::deadline::within("the call for a round", asked.recv()).await;
+        until("a due comparison", async || (journey.world.count("due_comparison").await > 0).then_some(())).await;
         follow_all(&journey.relay).await;
     };
     let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), reading);
