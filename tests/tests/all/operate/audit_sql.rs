@@ -48,13 +48,13 @@ const BREACHES: &[(&str, &[&str])] = &[
     ),
     (
         "I2.open",
-        &[
-            "INSERT INTO merge_batch_member SELECT batch_id + 1000, operation_id, 0, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL",
-        ],
+        &["INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
+             SELECT batch_id + 1000, operation_id, 0, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL"],
     ),
     (
         "I2.merged",
-        &["INSERT INTO merge_batch_member SELECT batch_id + 1000, operation_id, 0, 1, NULL FROM merge_batch_member WHERE outcome = 1"],
+        &["INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
+             SELECT batch_id + 1000, operation_id, 0, 1, NULL FROM merge_batch_member WHERE outcome = 1"],
     ),
     ("I2.row", &["DELETE FROM merge_batch_member WHERE outcome IS NULL"]),
     ("I2.partition", &["UPDATE merge_batch SET partition_key = 'other' WHERE status = 1"]),

@@ -278,7 +278,7 @@ async fn a_dry_run_just_after_a_rename_has_the_plan_of_adopt() {
     journey.forge.push_as("dora", "main", &[(CORE, None), (BILLING, Some(text.as_str()))], "Rename").await.expect("a push");
     for dry_run in [true, false] {
         let done = order(&journey, "adopt", json!({ "partition": "default", "dry_run": dry_run })).await;
-        assert_eq!(json!([done["after"]["adopted"], done["absent"]["count"], done["lost_ends"]]), json!([0, 0, null]), "{done}");
+        assert_eq!(json!([done["outcome"], done["absent"]["count"], done["lost_ends"]]), json!(["already", 0, null]), "{done}");
     }
 }
 

@@ -128,7 +128,12 @@ impl Outline {
     /// What speaks for or against a move of this file to `new`. `None`: their texts are not similar.
     pub fn evidence(&self, new: &Self, has_same_name: bool) -> Option<MoveEvidence> {
         let evidence = self.compare_values(new);
-        let is_related = has_same_name || matches!(evidence, MoveEvidence::SameImages | MoveEvidence::SamePersons);
+        // One line can have all persons, so their lines say nothing.
+        if evidence == MoveEvidence::SamePersons {
+            return Some(evidence);
+        }
+
+        let is_related = has_same_name || evidence == MoveEvidence::SameImages;
         let needed = if is_related { SIMILAR_SHARE } else { SIMILAR_SHARE_OF_STRANGERS };
         (self.share(new) >= needed).then_some(evidence)
     }

@@ -43,13 +43,15 @@ const ONE: &[&str] = &["default"];
 
 const CORRUPTIONS: &[Corruption] = &[
     (
-        "INSERT INTO merge_batch_member SELECT 1, operation_id, 9, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL",
+        "INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
+             SELECT 1, operation_id, 9, NULL, NULL FROM merge_batch_member WHERE outcome IS NULL",
         "I2.open",
         "SELECT CONCAT(operation_id) FROM operation WHERE subject_id = 'member'",
         ONE,
     ),
     (
-        "INSERT INTO merge_batch_member SELECT 2, operation_id, 9, 1, NULL FROM merge_batch_member WHERE outcome = 1",
+        "INSERT INTO merge_batch_member (batch_id, operation_id, position, outcome, evidence) \
+             SELECT 2, operation_id, 9, 1, NULL FROM merge_batch_member WHERE outcome = 1",
         "I2.merged",
         "SELECT CONCAT(operation_id) FROM operation WHERE subject_id = 'merged'",
         ONE,
