@@ -192,7 +192,7 @@ async fn left_behind<'m>(
 
 async fn share(relay: &Relay, project: &ProjectRef, file: &FileMove, moved: &Moved<'_>, rest: Option<&Part>) -> Result<Share, EffectError> {
     let Some(rest) = rest.filter(|_| !moved.changes_only_path()) else {
-        return Ok(Share::Persons { names: BTreeSet::new(), is_last: false });
+        return Ok(Share::Persons { names: BTreeSet::new(), is_last: false, is_own_file: false });
     };
     let Rename { from, to } = &moved.rename;
     let old_target = from.target.folded();
@@ -216,7 +216,7 @@ async fn share(relay: &Relay, project: &ProjectRef, file: &FileMove, moved: &Mov
     for (person, _) in rest.accesses.keys().filter(|(_, target)| target.folded() == old_target) {
         names.remove(&person.folded());
     }
-    Ok(Share::Persons { names, is_last: !has_file })
+    Ok(Share::Persons { names, is_last: !has_file, is_own_file: !places.needs_texts() })
 }
 
 async fn rename(relay: &Relay, project: &ProjectRef, file: &FileMove, moved: &Moved<'_>, share: Share) -> Result<Renaming, EffectError> {

@@ -43,7 +43,8 @@ pub enum Share {
     /// The old target has no file any more.
     Whole,
     /// The accesses of these folded names. `is_last`: the old target has no file any more, but its other files may have gone elsewhere.
-    Persons { names: BTreeSet<String>, is_last: bool },
+    /// `is_own_file`: each access has a file of its own.
+    Persons { names: BTreeSet<String>, is_last: bool, is_own_file: bool },
 }
 
 outcomes! {

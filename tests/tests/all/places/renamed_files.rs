@@ -246,7 +246,7 @@ async fn the_own_file_of_one_person_takes_only_that_access_along() {
     ended(&journey, grant_with("ann", "db", json!({ "expires_at": "2098-01-01T00:00:00Z" }))).await;
     ended(&journey, grant("ben", "db")).await;
     rename(&journey, "access/db/ann.json", "access/wiki/ann.json").await;
-    assert_eq!(listed(&journey).await, ["ann wiki 2098", "ben db"]);
+    assert_eq!(listed(&journey).await, ["ann wiki 2098 by dora?", "ben db"], "nobody has approved her access to the wiki");
 
     expire(&journey, "ann").await;
     assert_eq!(journey.file_on_main("access/wiki/ann.json"), None);

@@ -128,12 +128,12 @@ impl Outline {
     /// What speaks for or against a move of this file to `new`. `None`: their texts are not similar.
     pub fn evidence(&self, new: &Self, has_same_name: bool) -> Option<MoveEvidence> {
         let evidence = self.compare_values(new);
-        // One line can have all persons, so their lines say nothing.
-        if evidence == MoveEvidence::SamePersons {
+        // One line can have all persons of a team, so its lines say nothing.
+        if evidence == MoveEvidence::SamePersons && self.persons.intersection(&new.persons).count() > 1 {
             return Some(evidence);
         }
 
-        let is_related = has_same_name || evidence == MoveEvidence::SameImages;
+        let is_related = has_same_name || matches!(evidence, MoveEvidence::SameImages | MoveEvidence::SamePersons);
         let needed = if is_related { SIMILAR_SHARE } else { SIMILAR_SHARE_OF_STRANGERS };
         (self.share(new) >= needed).then_some(evidence)
     }

@@ -39,7 +39,10 @@ async fn search(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Select
         }
         let Some(parent) = commit.parents.first() else { break };
         let parent = At { commit: parent, ..at };
-        passed_moves.extend(touched.arrivals.iter().filter(|arrival| arrival.commit_sha == commit.id));
+        // The path of an own file is its entry, so a move is an edit of it.
+        if whole.places.needs_texts() {
+            passed_moves.extend(touched.arrivals.iter().filter(|arrival| arrival.commit_sha == commit.id));
+        }
 
         let mut known = if is_single { files_at(parent, touched.earlier_ids.clone()).await? } else { Known::new() };
         known.extend(before_moves(parent, &passed_moves).await?);

@@ -89,6 +89,8 @@ impl<'s> Plan<'s> {
         let old_partition = &stored.old.settings.as_ref()?.partition_key;
         let under_new_name: BTreeMap<&SubjectId, &Access> = stored.new.accesses.iter().map(|access| (&access.subject_id, access)).collect();
 
+        let is_edit = joins_other_target(order, stored);
+
         for access in &stored.old.accesses {
             let goes_along = order.share.has(&access.subject_id) || (plan.takes_target && access.has_ended());
             if !goes_along {
@@ -106,7 +108,13 @@ impl<'s> Plan<'s> {
                 Meeting::Stronger => continue,
                 Meeting::Clash => return None,
             }
-            plan.steps.push(Step { access, direction: Direction::ToNewName, rename: order.rename.clone(), partition: &order.partition });
+
+            let mut rename = order.rename.clone();
+            if is_edit && access.is_settled && !access.has_ended() {
+                // The comparison then finds a file that no grant has written, and marks it "by hand".
+                rename.to.path.clone_from(&rename.from.path);
+            }
+            plan.steps.push(Step { access, direction: Direction::ToNewName, rename, partition: &order.partition });
         }
 
         for proposal in &stored.old.proposals {
@@ -166,6 +174,13 @@ impl Share {
             Self::Persons { names, .. } => names.contains(&person.folded()),
         }
     }
+}
+
+/// Whether the own file of a person has gone to another target, and is no part of a renamed folder. Nobody has approved that access.
+fn joins_other_target(order: &RenameTarget, stored: &Stored) -> bool {
+    let Share::Persons { is_last, is_own_file: true, .. } = &order.share else { return false };
+    let is_stranger = |access: &Access| !access.has_ended() && !access.was_renamed && !order.share.has(&access.subject_id);
+    !is_last || stored.new.accesses.iter().any(is_stranger)
 }
 
 /// A first grant that waits under the new name does not take it: its caller may have known the new name before Muster did.

@@ -22,15 +22,18 @@ const READ_TARGET: &str = "/* rename_target.read_target */ \
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = target.partition_key \
     WHERE target.target_key = ?";
 
-const READ_ACCESSES: &str = "/* rename_target.read_accesses */ \
+const READ_ACCESSES: &str = sql!(
+    "/* rename_target.read_accesses */ \
     SELECT binding.subject_id, binding.status, binding.version, binding.expires_at, \
         newest.code <=> 'adopted' AS is_adopted, newest.code <=> 'absent' AS is_absent, \
+        newest.status = {OperationStatus::Merged} AS is_settled, newest.first_target IS NOT NULL AS was_renamed, \
         COALESCE(LOCATE(?, asked.content), 0) + COALESCE(LOCATE(?, granted.content), 0) > 0 AS has_old_path \
     FROM binding FORCE INDEX (idx_target_subject) \
     STRAIGHT_JOIN operation newest FORCE INDEX (PRIMARY) ON newest.operation_id = binding.operation_id \
     LEFT JOIN operation_content asked FORCE INDEX (PRIMARY) ON asked.operation_id = binding.operation_id \
     LEFT JOIN operation_content granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
-    WHERE binding.target_key = ?";
+    WHERE binding.target_key = ?"
+);
 
 const READ_OPEN_PROPOSALS: &str = sql!(
     "/* rename_target.read_open_proposals */ SELECT proposal_id, subject_id, version FROM proposal FORCE INDEX (idx_proposal_deadline) \
@@ -74,6 +77,7 @@ pub(super) struct Settings {
     pub is_left: bool,
 }
 
+#[allow(clippy::struct_excessive_bools)]
 #[derive(Debug, Clone, FromRow)]
 pub(super) struct Access {
     pub subject_id: SubjectId,
@@ -84,6 +88,10 @@ pub(super) struct Access {
     pub is_adopted: bool,
     /// It has ended, because the branch did not have its entry.
     pub is_absent: bool,
+    /// Its last request has merged.
+    pub is_settled: bool,
+    /// That request was made for another name of the target.
+    pub was_renamed: bool,
     /// Its grant or its last request names the old path.
     pub has_old_path: bool,
 }
