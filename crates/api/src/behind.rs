@@ -54,21 +54,3 @@ impl fmt::Display for Behind {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_words_say_how_many_files_are_unread_and_name_the_known_ones() {
-        for (file_count, files, has_unlisted, words) in [
-            (0, vec![], true, "any file"),
-            (1, vec!["a"], false, "1 file: a"),
-            (3, vec![], false, "3 files"),
-            (3, vec!["a", "b"], true, "3 or more files: a, b, and more"),
-        ] {
-            let files = files.into_iter().map(str::to_owned).collect();
-            assert_eq!(Behind { file_count, files, has_unlisted, ..Behind::default() }.files_in_words(), words);
-        }
-    }
-}

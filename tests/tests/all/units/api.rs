@@ -102,3 +102,19 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
     assert!(first.code == "next_round" && first.reason.contains("the next round") && first.about_s.is_none(), "{first:?}");
     assert_eq!(tell_requester(&paused, true, Some(300)).code, "next_round", "a revoke passes this pause");
 }
+
+#[test]
+fn the_words_say_how_many_files_are_unread_and_name_the_known_ones() {
+    for (file_count, files, has_unlisted, words) in [
+        (0, vec![], true, "any file"),
+        (1, vec!["a"], false, "1 file: a"),
+        (3, vec![], false, "3 files"),
+        (3, vec!["a", "b"], true, "3 or more files: a, b, and more"),
+    ] {
+        let files = files.into_iter().map(str::to_owned).collect();
+        let since = "2027-01-31T09:00:00.000000Z".to_owned();
+        let behind = api::Behind { partition: "apps".to_owned(), since, file_count, files, has_unlisted, ..api::Behind::default() };
+        let first = "Muster has not read all commits of the partition apps since 2027-01-31 09:00 UTC.";
+        assert_eq!(behind.to_string(), format!("{first} Its lists may be out of date for {words}."));
+    }
+}
