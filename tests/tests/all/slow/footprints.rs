@@ -19,7 +19,6 @@ use shared::transactions::sweep::purge::PurgeDated;
 const HOUSE_ORDER: &[&[&str]] = &[
     &["branch_position"],
     &["branch_commit"],
-    &["unread_work"],
     &["merge_partition"],
     &["file_move"],
     &["rule_set"],
@@ -31,6 +30,7 @@ const HOUSE_ORDER: &[&[&str]] = &[
     &["change_pair"],
     &["place_mark"],
     &["value_change"],
+    &["unread_work"],
     &["merge_batch_request"],
     &["operation_content"],
     &["request_path"],

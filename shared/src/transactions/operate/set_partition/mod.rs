@@ -11,6 +11,7 @@ mod folders;
 mod left;
 mod remove;
 mod split;
+mod unread;
 
 use std::collections::BTreeSet;
 
@@ -183,8 +184,10 @@ impl Guarded for SetPartition {
         if let Some(now) = current.as_ref().filter(|now| moves(&now.settings, &settings)) {
             if is_same_branch(&now.settings, &settings, self.wish.renamed_from.as_ref()) {
                 left::rename(tx, &now.settings, &settings).await?;
+                unread::rename(tx, now, &old_branch, &settings).await?;
             } else {
                 left::leave(tx, now, &old_branch).await?;
+                unread::leave(tx, now, &old_branch).await?;
             }
         }
         // A sibling may have had one of the folders, and still have requests for it.

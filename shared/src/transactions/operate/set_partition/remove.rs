@@ -10,7 +10,7 @@ use model::ids::{OperationId, PartitionKey};
 use serde_json::Value;
 
 use super::branch::delete_rules;
-use super::{FIND_RULES, closing, left, lock_branch};
+use super::{FIND_RULES, closing, left, lock_branch, unread};
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::operate::removal::LIST_OPEN_REQUESTS;
@@ -163,6 +163,7 @@ impl RemovePartition {
         }
         self.update_listed(tx, LIST_REPLACED, END_RETURNS).await?;
         left::leave(tx, own, branch).await?;
+        unread::leave(tx, own, branch).await?;
         self.update_listed(tx, LIST_OPEN_EDITS, CONFIRM_OPEN_EDITS).await?;
         for operation in BTreeSet::from_iter(tx.rows::<String>(LIST_COMPARISONS, (key,)).await?) {
             tx.write(DELETE_COMPARISONS, (operation, key)).await?;

@@ -41,6 +41,29 @@ async fn a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them() {
 }
 
 #[tokio::test]
+async fn unread_commits_follow_a_new_name_and_leave_no_path_on_a_left_branch() {
+    use super::moved_files::{STORE, held, move_file};
+
+    let journey = shop().await;
+    journey.forge.git(&["branch", "next", "main"]).expect("a branch");
+    landed(&journey, hold(&[("tag", "held")])).await;
+    let read_head = async |branch: &str| {
+        let project = pipeline::forge::ProjectRef::new("acme/access", Some(forge::PROJECT_ID), branch);
+        pipeline::branch::head(&journey.relay, &project).await.expect("a head");
+    };
+    move_file(&journey, SHOP, STORE, "held").await;
+    read_head("main").await;
+    journey.forge.git(&["branch", "-m", "main", "trunk"]).expect("a new name");
+    move_to(&journey, "trunk").await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+
+    journey.forge.push_as("dora", "trunk", &[(STORE, Some("tag: later\n"))], "Edit").await.expect("a push");
+    read_head("trunk").await;
+    move_to(&journey, "next").await;
+    assert_eq!(journey.world.rows::<String>("SELECT kind FROM unread_work WHERE target_branch = 'trunk'", ()).await, ["all_files"]);
+}
+
+#[tokio::test]
 async fn a_folder_that_was_split_off_keeps_its_history_when_its_first_partition_moves() {
     let journey = shop().await;
     journey.forge.git(&["branch", "next", "main"]).expect("a branch");

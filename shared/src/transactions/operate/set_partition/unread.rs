@@ -1,0 +1,63 @@
+//! What happens to the unread work of a branch when a partition leaves it. The rows stay while another partition is open there.
+
+use model::settings::Settings;
+use serde_json::json;
+
+use crate::error::StoreError;
+use crate::packet::CHUNK;
+use crate::read::partitions::Partition;
+use crate::tx::Tx;
+
+const LIST_ROWS: &str =
+    "/* set_partition.list_unread */ SELECT id FROM unread_work FORCE INDEX (idx_unread_branch) WHERE project = ? AND target_branch = ?";
+
+/// The new name has its own position, which counts from 0. So the old order of the rows goes into `step`. An UPDATE of several tables
+/// assigns in no fixed order, so `number` has its own statement.
+const RENAME_ROWS: &str = "/* set_partition.rename_unread */ UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
+    STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id \
+    SET unread.project = ?, unread.target_branch = ?, unread.step = LEAST(unread.number * 1024 + unread.step, 4294967295), \
+        unread.version = unread.version + 1";
+
+const RESET_NUMBERS: &str = "/* set_partition.reset_unread_numbers */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
+    STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id \
+    SET unread.number = 0, unread.taken_at = NULL, unread.version = unread.version + 1";
+
+const DELETE_ROWS: &str = "/* set_partition.delete_unread */ \
+    DELETE unread FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
+    STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id";
+
+const ASK_FOR_ALL_FILES: &str = "/* set_partition.ask_for_all_files */ \
+    UPDATE unread_work SET kind = 'all_files', files = 'null', last_error = NULL, attempts = 0, version = version + 1 WHERE id = ?";
+
+/// The rows follow the new name of their project or their branch. `branch`: all partitions that have the old name.
+pub(super) async fn rename(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition], new: &Settings) -> Result<(), StoreError> {
+    for ids in rows_left_by(tx, own, branch).await?.chunks(CHUNK) {
+        tx.write(RENAME_ROWS, (json!(ids).to_string(), &new.project, &new.target_branch)).await?;
+        tx.write_list(RESET_NUMBERS, ids).await?;
+    }
+    Ok(())
+}
+
+/// A path can contain the name of a person, so no path stays. One row makes a later partition of the branch read all files.
+pub(super) async fn leave(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition]) -> Result<(), StoreError> {
+    let ids = rows_left_by(tx, own, branch).await?;
+    let Some((first, others)) = ids.split_first() else { return Ok(()) };
+    tx.write(ASK_FOR_ALL_FILES, (*first,)).await?;
+    for ids in others.chunks(CHUNK) {
+        tx.write_list(DELETE_ROWS, ids).await?;
+    }
+    Ok(())
+}
+
+async fn rows_left_by(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition]) -> Result<Vec<u64>, StoreError> {
+    let Settings { project, target_branch, .. } = &own.settings;
+    let is_open_there = |other: &Partition| !other.settings.closed && other.settings.project == *project;
+    if branch.iter().any(|other| other.key != own.key && is_open_there(other)) {
+        return Ok(Vec::new());
+    }
+
+    let mut ids: Vec<u64> = tx.rows(LIST_ROWS, (project, target_branch)).await?;
+    ids.sort_unstable();
+    Ok(ids)
+}
