@@ -37,21 +37,21 @@ pub struct NoteWork {
 }
 
 const TAKE_READ_ROWS: &str = "/* note_work.take_read_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$[0]', version BIGINT UNSIGNED PATH '$[1]')) AS listed \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', version BIGINT UNSIGNED PATH '$.version')) AS listed \
     STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id \
     SET unread.taken_at = CURRENT_TIMESTAMP(6), unread.due_at = CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND, \
         unread.attempts = unread.attempts + 1, unread.version = unread.version + 1 \
     WHERE unread.version = listed.version";
 
 const RELEASE_TAKEN_ROWS: &str = "/* note_work.release_taken_rows */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$[0]', version BIGINT UNSIGNED PATH '$[1]')) AS listed \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id', version BIGINT UNSIGNED PATH '$.version')) AS listed \
     STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id \
     SET unread.taken_at = NULL, unread.due_at = CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND, unread.last_error = LEFT(?, 500), \
         unread.version = unread.version + 1 \
     WHERE unread.version = listed.version";
 
 const DELETE_OPEN_ROWS: &str = "/* note_work.delete_open_rows */ \
-    DELETE unread FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$[0]')) AS listed \
+    DELETE unread FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$.id')) AS listed \
     STRAIGHT_JOIN unread_work unread FORCE INDEX (PRIMARY) ON unread.id = listed.id";
 
 const INSERT_ROWS: &str = sql!(
@@ -69,7 +69,7 @@ impl Guarded for NoteWork {
     type Outcome = bool;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<bool> {
-        let rows = json!(self.rows).to_string();
+        let rows = self.rows.iter().map(|(id, version)| json!({ "id": id, "version": version })).collect::<Value>().to_string();
         let written = match &self.note {
             WorkNote::Taken { pause_s } => tx.write(TAKE_READ_ROWS, (rows, *pause_s)).await?,
             WorkNote::Failed { pause_s, error } => tx.write(RELEASE_TAKEN_ROWS, (rows, *pause_s, error)).await?,
