@@ -222,8 +222,7 @@ impl Evidence {
         if words::is_contacts(label(list)) && list.team.as_deref() != Some(label(list)) || !list.is_named && stem.starts_with('.') {
             return Some(format!("{:?} looks like contacts", label(list)));
         }
-        let mut forms = list.forms.iter().filter_map(Value::as_str);
-        if list.heading.is_some() && forms.any(|form| words::has_result(form) && !form.contains(ROLE)) {
+        if list.is_ranking {
             return Some("the table looks like a ranking or a vote".to_owned());
         }
         let top = list.at.first().and_then(Value::as_str).unwrap_or_default();

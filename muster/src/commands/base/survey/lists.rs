@@ -57,6 +57,8 @@ pub struct List {
     pub has_rights: bool,
     /// In a table: the heading of the persons.
     pub heading: Option<String>,
+    /// It is a table with a column such as `score`, and without roles.
+    pub is_ranking: bool,
     /// For a team inside a team: the position at which `at` has lost the repeated steps.
     pub nested: Option<usize>,
 }

@@ -28,7 +28,8 @@ pub fn rows(here: &List, lines: &[String], is_named: bool) -> Vec<List> {
         _ => attribute(&cell.to_lowercase(), role.map(|role| first[role].to_lowercase()).as_deref()),
     };
     let captures: Vec<String> = first.iter().enumerate().map(capture).take(if heading.is_some() { first.len() } else { 2 }).collect();
-    let table = List { is_named: is_named || heading.and(role).is_some(), heading: heading.map(str::to_owned), ..here.clone() };
+    let is_ranking = role.is_none() && first.iter().any(words::is_result);
+    let table = List { is_named: is_named || heading.and(role).is_some(), heading: heading.map(str::to_owned), is_ranking, ..here.clone() };
     let list = |rows: &[csv::StringRecord]| {
         let entry =
             |row: &csv::StringRecord| Some((row.get(person)?.to_owned(), json!(captures[..row.len().min(captures.len())].join(separator))));

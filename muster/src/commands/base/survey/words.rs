@@ -106,9 +106,9 @@ pub fn is_responsible(key: &str) -> bool {
     words(name).iter().any(|word| ends_with(word, RESPONSIBLE))
 }
 
-/// Whether the form of an entry has such a column.
-pub fn has_result(form: &str) -> bool {
-    words(form).iter().any(|word| ends_with(word, RESULTS))
+/// `Rank` and `total_score` are such headings.
+pub fn is_result(heading: &str) -> bool {
+    ends_with(heading, RESULTS)
 }
 
 pub fn is_groups(name: &str) -> bool {
