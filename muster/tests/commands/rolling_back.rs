@@ -210,10 +210,8 @@ async fn a_rollback_asks_after_a_revert_and_passes_over_a_deleted_file() {
 
 #[tokio::test]
 async fn the_name_of_an_image_returns_with_its_tag_if_one_commit_has_changed_both() {
-    let of_chart = |name: &str, tag: &str| format!("image:\n  repository: {name}\n  tag: {tag}\n");
-    let of_manifest = |name: &str, tag: &str| format!("image: {name}:{tag}\n");
-    let forms: [(&dyn Fn(&str, &str) -> String, &str); 2] = [(&of_chart, "image.tag"), (&of_manifest, "image.|tag")];
-    for (file, key) in forms {
+    for (form, key) in [("image:\n  repository: NAME\n  tag: TAG\n", "image.tag"), ("image: NAME:TAG\n", "image.|tag")] {
+        let file = |name: &str, tag: &str| form.replace("NAME", name).replace("TAG", tag);
         let shop = Shop::new(&file("old", "v1")).await;
         shop.deploy(&format!("{key}=v2")).await;
         shop.push(&file("new", "y1")).await;
