@@ -130,8 +130,9 @@ pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: I
     }
     store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
     let mut unread = Unread::default();
-    for partition in open.iter().filter(|partition| awaited.iter().any(|(_, one)| one.key == partition.key)) {
-        unread.is_underway |= is_being_read(store, partition).await?;
+    for partition in &open {
+        let is_awaited = awaited.iter().any(|(_, other)| other.key == partition.key);
+        unread.is_underway |= is_awaited && is_being_read(store, partition).await?;
     }
     for (target, partition) in awaited {
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
