@@ -90,9 +90,6 @@ const LIST_UNSETTLED_BATCHES: &str = sql!(
                 WHERE seen.commit_sha = batch.head_sha AND seen.project = ? AND seen.target_branch = ?))"
 );
 
-const FIND_BATCH: &str = "/* branches.find_batch */ \
-    SELECT number FROM branch_commit FORCE INDEX (idx_commit_batch) WHERE batch_id = ? AND project = ? AND target_branch = ? LIMIT 1";
-
 const READ_STATUSES: &str = "/* branches.read_statuses */ SELECT batch.id, batch.status \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
     STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = asked.id";
@@ -137,11 +134,6 @@ pub async fn recent_batches(store: &Store, project: &str, branch: &str, since: M
 /// The active batches that the stored commits bring to the branch.
 pub async fn unsettled_batches(store: &Store, project: &str, branch: &str) -> Result<Vec<BatchId>, StoreError> {
     store.rows(LIST_UNSETTLED_BATCHES, (project, branch, project, branch)).await
-}
-
-/// Whether one of the stored commits brings this batch to the branch.
-pub async fn has_batch(store: &Store, project: &str, branch: &str, batch: BatchId) -> Result<bool, StoreError> {
-    Ok(store.first::<u64>(FIND_BATCH, (batch, project, branch)).await?.is_some())
 }
 
 pub async fn statuses(store: &Store, batches: &BTreeSet<BatchId>) -> Result<Vec<(BatchId, BatchStatus)>, StoreError> {

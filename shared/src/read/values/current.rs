@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::decide::values::Kept;
-use model::ids::{BatchId, ClaimToken, PartitionKey, TargetKey};
+use model::ids::{BatchId, PartitionKey, TargetKey};
 use model::moment::Moment;
 use model::rows::FromRow;
 use serde_json::json;
@@ -36,9 +36,7 @@ pub struct CurrentRow {
     /// Only for a commit of others. Such a row has none of the members below.
     pub commit_sha: Option<String>,
     pub start_sha: Option<String>,
-    pub head_sha: Option<String>,
     pub merge_sha: Option<String>,
-    pub claim_token: Option<ClaimToken>,
 }
 
 impl CurrentRow {
@@ -56,7 +54,7 @@ pub(crate) const READ_CURRENT: &str = sql!(
         changed.partition_key, changed.target_key, changed.left_on, changed.commit_sha, \
         COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value, \
         (changed.commit_sha IS NOT NULL OR request.status <=> {OperationStatus::Merged}) AS counts, \
-        request.status <=> {OperationStatus::InBatch} AS is_underway, batch.start_sha, batch.head_sha, batch.merge_sha, batch.claim_token \
+        request.status <=> {OperationStatus::InBatch} AS is_underway, batch.start_sha, batch.merge_sha \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (path {FILE_PATH} PATH '$')) AS asked \
     STRAIGHT_JOIN value_change changed FORCE INDEX (idx_value_current) ON changed.is_outdated = 0 AND changed.path = asked.path \
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = changed.operation_id AND request.batch_id = changed.batch_id \
