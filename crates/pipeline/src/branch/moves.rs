@@ -33,7 +33,7 @@ const PATH_BYTES_MAX: usize = 1_024;
 
 /// The files that differ between two commits.
 pub(super) struct Comparison<'c> {
-    /// The same if the step is repeated. Another one if force-pushes lead from `before` to `after` a second time.
+    /// The id of its row of work. Force-pushes can lead from `before` to `after` a second time.
     pub number: u64,
     pub before: &'c str,
     pub after: &'c str,
@@ -42,9 +42,9 @@ pub(super) struct Comparison<'c> {
 }
 
 impl Comparison<'_> {
-    fn key(&self, project: &ProjectRef) -> String {
-        let name = format!("{} {} {} {} {}", project.path, project.target_branch, self.number, self.before, self.after);
-        blob_id(&name)
+    /// It stays the same if the repository or the branch gets a new name.
+    fn key(&self) -> String {
+        blob_id(&format!("{} {} {}", self.number, self.before, self.after))
     }
 
     fn unpaired(&self) -> Unpaired {
@@ -83,7 +83,7 @@ pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Compa
         return Ok(Vec::new());
     }
 
-    let key = comparison.key(project);
+    let key = comparison.key();
     let read = || stored::of_comparison(&relay.store, &project.path, &project.target_branch, &key);
     let mut moves = read().await?;
     if moves.is_empty() {
@@ -114,7 +114,7 @@ async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comp
     let transaction = RecordMoves {
         project: project.path.clone(),
         branch: project.target_branch.clone(),
-        comparison: comparison.key(project),
+        comparison: comparison.key(),
         commit_sha: comparison.after.to_owned(),
         author: comparison.author.map(str::to_owned),
         moves: search.rows,

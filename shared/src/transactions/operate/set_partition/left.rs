@@ -26,6 +26,9 @@ const LIST_FILES: &str = "/* left.list_files */ SELECT DISTINCT path, partition_
 const MOVE_VALUES: &str = "/* left.move_values */ UPDATE value_change FORCE INDEX (idx_value_key) SET partition_key = ?, left_on = ? \
     WHERE path = ? AND partition_key = ? AND left_on <=> ?";
 
+const RENAME_MOVES: &str = "/* left.rename_moves */ UPDATE file_move FORCE INDEX (idx_move_state) \
+    SET project = ?, target_branch = ?, version = version + 1 WHERE project = ? AND target_branch = ?";
+
 /// A request, its file, and the new position of its mark.
 type MovingMark = (OperationId, String, u64);
 
@@ -74,6 +77,15 @@ pub(super) async fn take(tx: &mut Tx<'_>, key: &PartitionKey, settings: &Setting
         }
     }
     Ok(())
+}
+
+/// The moves of files follow the new name of their branch with its last open partition, as its unread work does.
+pub(super) async fn rename_moves(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition], new: &Settings) -> Result<(), StoreError> {
+    let old = &own.settings;
+    if branch.iter().any(|other| other.key != own.key && !other.settings.closed && other.settings.project == old.project) {
+        return Ok(());
+    }
+    tx.write(RENAME_MOVES, (&new.project, &new.target_branch, &old.project, &old.target_branch)).await.map(drop)
 }
 
 /// What other partitions have left on a branch follows its new name.

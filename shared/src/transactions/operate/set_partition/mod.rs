@@ -183,6 +183,7 @@ impl Guarded for SetPartition {
         }
         if let Some(now) = current.as_ref().filter(|now| moves(&now.settings, &settings)) {
             if is_same_branch(&now.settings, &settings, self.wish.renamed_from.as_ref()) {
+                left::rename_moves(tx, now, &old_branch, &settings).await?;
                 left::rename(tx, &now.settings, &settings).await?;
                 unread::rename(tx, now, &old_branch, &settings).await?;
             } else {

@@ -64,6 +64,19 @@ async fn unread_commits_follow_a_new_name_and_leave_no_path_on_a_left_branch() {
 }
 
 #[tokio::test]
+async fn a_renamed_branch_keeps_the_moves_of_its_files() {
+    let journey = shop().await;
+    done(&journey, "set_partition", json!({ "partition": "default", "max_requests": 7 })).await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    moved_files::move_file(&journey, SHOP, moved_files::STORE, "v41").await;
+    pipeline::branch::follow_all(&journey.relay).await;
+
+    journey.forge.git(&["branch", "-m", "main", "trunk"]).expect("a new name");
+    move_to(&journey, "trunk").await;
+    assert_eq!(get(&journey.world, "/values/history", &format!("path={SHOP}")).await["moved_to"], moved_files::STORE);
+}
+
+#[tokio::test]
 async fn a_folder_that_was_split_off_keeps_its_history_when_its_first_partition_moves() {
     let journey = shop().await;
     journey.forge.git(&["branch", "next", "main"]).expect("a branch");
