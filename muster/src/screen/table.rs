@@ -1,6 +1,6 @@
 //! Fits a table into the width of a terminal.
 //!
-//! Long cells continue on the next line. If that is not enough, a long last column moves below its row. Then paths break after a slash,
+//! Long cells continue on the next line. If that is not enough, a long last column moves below its row. Then a word breaks after / or =,
 //! and other long words lose their middle. An id and an address of the web stay whole.
 
 use model::ids::OperationId;
@@ -85,7 +85,8 @@ fn parts(word: &str, wide: usize) -> Vec<String> {
         return vec![word.to_owned()];
     }
     let mut parts: Vec<String> = Vec::new();
-    for segment in word.split_inclusive('/') {
+    // A key such as `images[name=example.com/cart]` can also break after its sign.
+    for segment in word.split_inclusive(['/', '=']) {
         match parts.last_mut() {
             Some(part) if width(part) + width(segment) <= wide => part.push_str(segment),
             _ => parts.push(shortened(segment, wide)),
