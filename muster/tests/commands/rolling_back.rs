@@ -137,11 +137,12 @@ async fn a_release_is_rolled_back_as_a_whole_and_its_approver_reads_the_present_
     let propose = async |value: &str| {
         let opened = shop.expect("ann", &format!("set FILE replicas:={value} --json"), 0, "").await.json();
         let id = opened["proposal_id"].as_str().expect("a proposal").to_owned();
-        // A read notes the head first, then records the commits of others, and moves the position last.
+        // A read notes the head first, then moves the position, and records the commits of others last.
         let head = shop.journey.forge.git(&["rev-parse", "main"]).expect("a head");
         let noted =
             format!("place_mark m, branch_position p WHERE m.operation_id = '{id}' AND m.head_sha IS NOT NULL AND p.head_sha = '{head}'");
         until("the noted head", async || (shop.journey.world.count(&noted).await == 1).then_some(())).await;
+        until("the recorded commits", async || (shop.journey.world.count("unread_work").await == 0).then_some(())).await;
         id
     };
     let first = propose("4").await;
