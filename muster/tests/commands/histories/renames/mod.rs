@@ -39,10 +39,20 @@ fn name_of(story: Story, read: Read) -> String {
     format!("{story}-{read:?}").to_lowercase()
 }
 
-/// The stories that must end as without their moves. A change that has not merged does not follow its file into another partition.
+/// Whether the manual says that this cell ends in another way than without its move.
+fn is_known_limit(story: Story, read: Read) -> bool {
+    match (story.kind, story.state) {
+        // A change that has not merged does not follow its file into another partition.
+        (Move::OtherPartition, State::ChangeWaits) => true,
+        (Move::OtherPartition, State::ChangeInBatch) => read != Read::AfterMerge,
+        // An edit of an entry wins against a change of that access if Muster reads the edit later.
+        (Move::Login, State::Active | State::Temporary | State::Expiring) => read == Read::AfterRequest,
+        _ => false,
+    }
+}
+
 fn stories_for(read: Read) -> impl Iterator<Item = Story> {
-    let is_unmerged = move |state| state == State::ChangeWaits || (state == State::ChangeInBatch && read != Read::AfterMerge);
-    Story::all().filter(move |story| story.kind != Move::OtherPartition || !is_unmerged(story.state))
+    Story::all().filter(move |story| !is_known_limit(*story, read))
 }
 
 fn play(stories: &[Story], read: Read) -> Result<Ends, String> {
