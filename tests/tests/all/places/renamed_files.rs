@@ -287,7 +287,7 @@ async fn a_capacity_and_a_withdrawal_during_the_rename_count() {
 
     let journey = adopted("ann: reader").await;
     let waiting = journey.world.admitted(admin_for_a_time("ben")).await;
-    race(&journey, async { drop(journey.world.run(&withdraw(&waiting)).await) }).await;
+    race(&journey, async { assert_eq!(journey.world.run(&withdraw(&waiting)).await.name(), "withdrawn") }).await;
     assert_eq!(journey.binding_of("ben", "billing").await, "CLOSED");
     assert_agree(&journey).await;
 }
