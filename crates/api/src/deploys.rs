@@ -115,8 +115,11 @@ impl ValueRow {
     /// Sets the members that follow from the values.
     #[must_use]
     pub fn compared(self) -> Self {
-        let mut known: Vec<(&str, &str)> = self.cells().filter_map(|(name, cell)| name.zip(cell.value.as_deref())).collect();
-        known.retain(|(_, value)| *value != NO_VALUE);
+        let mut known: Vec<(&str, &str)> = Vec::new();
+        for (environment, cell) in self.cells() {
+            let value = cell.value.as_deref().filter(|value| *value != NO_VALUE);
+            known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value))));
+        }
         let differs = environments::differences(&known);
         let is_version = self.cells().any(|(_, cell)| versions::is_version(&cell.path, &cell.key));
         Self { is_version, differs, ..self }

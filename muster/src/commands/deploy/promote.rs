@@ -108,7 +108,7 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
     for service in &plan.services {
         let name = &service.service;
         let is_same = service.state == State::Same;
-        if is_same && is_for_all {
+        if is_same && is_for_all && service.notes.is_empty() {
             continue;
         }
         screen.progress(&match &service.reason {

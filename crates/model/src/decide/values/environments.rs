@@ -5,6 +5,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
+use super::versions::includes;
+
 /// The usual names of environments, in the order in which a release passes them. The first word names the stage.
 const STAGES: [&[&str]; 10] = [
     &["local", "sandbox"],
@@ -203,7 +205,7 @@ pub fn differences(values: &[(&str, &str)]) -> Vec<Difference> {
     }
     let Some((from, _)) = sources.first() else { return Vec::new() };
 
-    let differing = in_stage("production").into_iter().filter(|(_, value)| sources.iter().all(|(_, staged)| staged != value));
+    let differing = in_stage("production").into_iter().filter(|(_, value)| sources.iter().all(|(_, staged)| !includes(value, staged)));
     differing.map(|(environment, _)| Difference { environment: environment.to_owned(), from: (*from).to_owned() }).collect()
 }
 
@@ -302,11 +304,12 @@ mod tests {
 
     #[test]
     fn production_is_compared_with_staging_or_else_with_the_stage_before_it() {
-        let cases: [(&[(&str, &str)], &str); 5] = [
+        let cases: [(&[(&str, &str)], &str); 6] = [
             (&[("dev", "3"), ("staging", "2"), ("canary", "1"), ("prod-eu", "2"), ("prod-us", "1")], "prod-us from staging"),
             (&[("staging-a", "3"), ("staging-b", "2"), ("prod", "2")], ""),
             (&[("dev", "1"), ("qa", "2"), ("prod", "1")], "prod from qa"),
             (&[("dev", "2"), ("staging", "1")], ""),
+            (&[("staging", "v2"), ("prod-eu", "v2@sha256:1"), ("prod-us", "v20")], "prod-us from staging"),
             (&[("blue", "2"), ("prod", "1")], ""),
         ];
         for (values, expected) in cases {

@@ -29,6 +29,17 @@ pub fn is_version(path: &str, key: &str) -> bool {
     is_collection && (parent.is_none_or(is_environment) || is_environment(last))
 }
 
+/// The part of a value that a promotion copies. Of a whole image, that is not its name.
+pub fn without_name<'v>(key: &str, value: &'v str) -> &'v str {
+    let (_, version) = split_image(value);
+    if key.to_lowercase().ends_with("image") && !version.is_empty() { version } else { value }
+}
+
+/// Whether the value is this version, perhaps with a digest behind it.
+pub(super) fn includes(value: &str, version: &str) -> bool {
+    value.strip_prefix(version).is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
+}
+
 /// The name of an image, and the rest: `:tag`, `@digest`, both or nothing. A colon before the last slash belongs to the registry's port.
 pub(super) fn split_image(image: &str) -> (&str, &str) {
     let without_digest = image.split('@').next().unwrap_or(image);
@@ -38,7 +49,13 @@ pub(super) fn split_image(image: &str) -> (&str, &str) {
 
 #[cfg(test)]
 mod tests {
-    use super::is_version;
+    use super::{is_version, without_name};
+
+    #[test]
+    fn only_a_whole_image_has_a_name_to_leave_out() {
+        assert_eq!(without_name("containers[name=a].image", "reg:5000/a@sha256:1"), "@sha256:1");
+        assert_eq!([without_name("image", "reg:5000/a"), without_name("url", "a:1")], ["reg:5000/a", "a:1"]);
+    }
 
     #[test]
     fn tags_digests_and_chart_versions_are_versions_and_settings_are_not() {

@@ -10,7 +10,7 @@ use super::{Direction, Pair, State};
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::ChangedValue;
 use crate::decide::values::deployed::is_literal;
-use crate::decide::values::versions::split_image;
+use crate::decide::values::versions::{includes, split_image};
 use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
 use crate::secrets::Patterns;
@@ -52,6 +52,11 @@ impl Copied {
     /// The text `"1.10"` and the number `1.10` are the same version.
     pub fn stays(&self) -> bool {
         self.old.in_words() == self.new.in_words()
+    }
+
+    /// A digest that only the destination has pins the same tag, so it is no other version.
+    fn is_new_version(&self) -> bool {
+        is_set(&self.new) && !self.old.in_words().zip(self.new.in_words()).is_some_and(|(old, new)| includes(&old, &new))
     }
 
     pub fn shown(&self) -> ChangedValue {
@@ -99,9 +104,14 @@ impl Plan {
             is_in_both = true;
 
             self.notes.extend(other_names(pair, files, direction));
-            // A digest that only the destination has pins the same tag.
-            if version.iter().any(|one| is_set(&one.new) && !one.stays()) {
+            if version.iter().any(Copied::is_new_version) {
                 self.values.extend(version.into_iter().filter(|one| is_set(&one.old) || is_set(&one.new)));
+                continue;
+            }
+            for pinned in version.iter().filter(|one| is_set(&one.old) && !one.stays()).map(Copied::shown) {
+                let old = pinned.old.unwrap_or_default();
+                self.notes
+                    .insert(format!("{} is {old} in {to}, which pins the image more exactly than {from}. That value stays.", pinned.key));
             }
         }
 
@@ -212,10 +222,12 @@ fn with_partners(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> 
     Ok(version)
 }
 
-/// An image keeps its name. With only a digest, it has no step to its version, so the edit sets the whole text.
+/// An image keeps its name. The step to its tag neither reaches a digest alone nor removes one. In these cases the edit sets the whole text.
 fn of_image(pair: Pair, files: &Files<'_>) -> Result<Copied, String> {
     let tags = Copied::read(pair.below(edits::TAG), files)?;
-    if is_set(&tags.old) && is_set(&tags.new) {
+    let has_digest = |tag: &Kept| tag.in_words().is_some_and(|tag| tag.contains('@'));
+    let removes_digest = tags.is_new_version() && has_digest(&tags.old) && !has_digest(&tags.new);
+    if is_set(&tags.old) && is_set(&tags.new) && !removes_digest {
         return Ok(tags);
     }
 

@@ -22,8 +22,13 @@ fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
 fn has_version(kept: &Kept, copied: &Copied) -> bool {
     if let (Kept::Value(Value::String(image)), Kept::Value(Value::String(new))) = (kept, &copied.new) {
         let (_, version) = split_image(image);
-        let is_whole = copied.pair.is_image();
-        if is_whole && version == split_image(new).1 || version.strip_prefix(':') == Some(new.as_str()) {
+        let is_same = if copied.pair.is_image() {
+            let (_, new_version) = split_image(new);
+            version == new_version || new_version.strip_prefix(':') == Some(image.as_str())
+        } else {
+            version.strip_prefix(':') == Some(new.as_str())
+        };
+        if is_same {
             return true;
         }
     }

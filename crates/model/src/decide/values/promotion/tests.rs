@@ -68,13 +68,25 @@ fn in_words((name, plan): &(String, Plan)) -> String {
 
 #[test]
 fn a_promotion_copies_versions_and_nothing_else() {
-    let cases: [(&str, &str, &[&str], &str); 13] = [
+    let cases: [(&str, &str, &[&str], &str); 15] = [
         ("image: {tag: v2}\nreplicas: 1", "image: {tag: v1}\nreplicas: 9", &["replicas"], "Ready: image.tag v1 → v2"),
         ("image: {tag: 1.10}", "image: {tag: 1.1}", &[], "Ready: image.tag 1.1 → 1.10"),
         ("image: {tag: 1.10}", "image: {tag: '1.10'}", &[], "Same: "),
         ("image: {tag: v1, digest: 'x:2'}", "image: {tag: v1, digest: 'x:1'}", &[], "Ready: image.digest x:1 → x:2; image.tag stays v1"),
         ("image: {tag: v2}", "image: {tag: v1, digest: 'x:1'}", &[], "Ready: image.digest x:1 → (none); image.tag v1 → v2"),
-        ("image: {tag: v1}", "image: {tag: v1, digest: 'x:1'}", &[], "Same: "),
+        (
+            "image: {tag: v1}",
+            "image: {tag: v1, digest: 'x:1'}",
+            &[],
+            "Same: image.digest is x:1 in prod, which pins the image more exactly than staging. That value stays.",
+        ),
+        (
+            "image: cart:v1",
+            "image: cart:v1@x:1",
+            &[],
+            "Same: image.|tag is v1@x:1 in prod, which pins the image more exactly than staging. That value stays.",
+        ),
+        ("image: cart:v2", "image: cart:v1@x:1", &[], "Ready: image cart:v1@x:1 → cart:v2"),
         (
             "image: a/cart:v2",
             "image: b/cart:v1",
