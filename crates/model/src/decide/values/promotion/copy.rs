@@ -222,7 +222,7 @@ fn with_partners(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> 
     Ok(version)
 }
 
-/// An image keeps its name. The step to its tag neither reaches a digest alone nor removes one. In these cases the edit sets the whole text.
+/// An image keeps its name. The step to its tag neither reaches a digest alone nor removes one. Then the edit sets the whole text.
 fn of_image(pair: Pair, files: &Files<'_>) -> Result<Copied, String> {
     let tags = Copied::read(pair.below(edits::TAG), files)?;
     let has_digest = |tag: &Kept| tag.in_words().is_some_and(|tag| tag.contains('@'));
