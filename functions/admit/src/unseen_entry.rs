@@ -9,6 +9,7 @@ use model::ids::{OperationId, TargetKey};
 use model::state::{AccessStatus, Action};
 use shared::StoreError;
 use shared::read::access::comparisons::{self, Comparison};
+use shared::read::access::renames;
 use shared::read::partitions::{Partition, partitions};
 use shared::read::sweep::branches;
 use shared::read::sweep::unread::{self, WorkKind};
@@ -45,6 +46,8 @@ pub(crate) struct Unread {
     partitions: BTreeMap<String, Vec<Partition>>,
     /// It is still at work on one of their branches.
     is_underway: bool,
+    /// Where the accesses of a renamed target are now, by its old folded name.
+    renames: BTreeMap<String, String>,
 }
 
 impl Unread {
@@ -55,6 +58,10 @@ impl Unread {
             let why = "this target has no access yet, and Muster is still reading commits that may have renamed another target to it. \
                        Send the request again in a moment. If this lasts, `muster status` shows the cause";
             return self.is_underway.then(|| problems::try_again(why));
+        }
+
+        if let Some(rename) = self.renames.get(&member.request.target.folded()) {
+            return Some(problems::UNKNOWN_TARGET.because(format!("{rename}; nothing was revoked; send the revoke for the new name")));
         }
 
         let name = |one: &Partition| {
@@ -94,6 +101,19 @@ async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) 
 
 /// Waits until the entries of the members' targets are recorded, and leaves time for an admission before `deadline`.
 pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<Unread, StoreError> {
+    let mut unread = Box::pin(wait_for_reader(state, members, deadline)).await?;
+
+    let revoked: BTreeSet<&TargetKey> =
+        members.iter().filter(|member| member.request.action == Action::Revoke).map(|member| &member.request.target).collect();
+    for target in revoked {
+        if let Some(rename) = renames::in_words(&state.store, target).await? {
+            unread.renames.insert(target.folded(), rename);
+        }
+    }
+    Ok(unread)
+}
+
+async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<Unread, StoreError> {
     let store = &state.store;
     let has_time = || Instant::now() + state.call_limit / 4 < deadline;
     let mut open = partitions(store).await?;

@@ -69,6 +69,7 @@ impl Relay {
             let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes, secrets).await?;
             let more = requirements::refused(&self.store, &rendered.learnt).await?;
             if more.is_empty() {
+                Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;
                 rendered.expelled.append(&mut refused);
                 let is_new = |(operation, _): &(_, _)| rendered.learnt.iter().all(|(known, _)| known != operation);
                 let adjusted: Members = adjusted.into_iter().filter(is_new).collect();

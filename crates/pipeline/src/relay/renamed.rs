@@ -1,10 +1,13 @@
 //! Finds the grants whose target was renamed after their admission, and which the rules of the new name do not allow.
 
 use model::decide::render::{Expelled, Members};
-use model::ids::{OperationId, PartitionKey};
+use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::rules::{FILE, Rules};
 use model::state::Action;
+use shared::StoreError;
+use shared::read::access::renames;
 use shared::read::rules::{self, RenamedGrant};
+use shared::store::Store;
 
 use super::{EffectError, Relay};
 use crate::contents::{file_ids, texts};
@@ -34,6 +37,19 @@ pub(super) async fn refused(relay: &Relay, at: At<'_>, partition: &PartitionKey,
         }
     }
     Ok(expelled)
+}
+
+/// Tells the new name to each rejected request that was sent for the old one.
+pub(super) async fn add_new_names(store: &Store, members: &Members, expelled: &mut [Expelled]) -> Result<(), StoreError> {
+    for rejected in expelled {
+        let member = members.iter().find(|(operation, _)| *operation == rejected.operation);
+        let Some(purpose) = member.and_then(|(_, change)| change.purpose()) else { continue };
+        let target = TargetKey::parse(purpose.access.target.as_str())?;
+        if let Some(rename) = renames::in_words(store, &target).await? {
+            rejected.reason = format!("{rename}; {}", rejected.reason);
+        }
+    }
+    Ok(())
 }
 
 /// `None`: the commit has no valid rules file.

@@ -6,4 +6,5 @@ pub mod comparisons;
 pub mod leavers;
 pub mod logins;
 pub mod recorded;
+pub mod renames;
 pub mod reviews;

@@ -183,6 +183,26 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
 }
 
 #[tokio::test]
+async fn a_revoke_and_a_grant_for_the_old_name_are_told_the_new_one() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    rename(&journey, CORE, "teams/pay.yaml").await;
+    rename(&journey, "teams/pay.yaml", BILLING).await;
+    let end = ended(&journey, with_role("cy", "core", "reader")).await;
+    assert!(end.starts_with("REJECTED") && end.contains("now those of billing"), "{end}");
+
+    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let mut api = Api::of(&journey.world);
+    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    let revoked = json!({ "action": "revoke", "subject_id": "ben", "target_key": "core" });
+    let reading = async {
+        muster_tests::deadline::within("the call for a round", asked.recv()).await;
+        follow_all(&journey.relay).await;
+    };
+    let (answer, ()) = tokio::join!(api.post(OLGA, "old", &revoked), reading);
+    assert!(answer.status == 422 && answer.text("detail").contains("now those of billing"), "{answer:?}");
+}
+
+#[tokio::test]
 async fn a_name_with_an_access_of_the_same_person_is_taken() {
     let journey = promoted().await;
     journey.world.admitted(with_role("ann", "billing", "admin")).await;

@@ -1,0 +1,34 @@
+//! The new name of a target whose file was renamed, for a caller who still uses the old one.
+
+use model::ids::TargetKey;
+
+use crate::error::StoreError;
+use crate::read::spellings;
+use crate::sql::sql;
+use crate::store::Store;
+
+/// Muster follows so many renames in a row.
+const RENAMES_MAX: usize = 10;
+
+/// The last rename of a target, unless that name has an access again. A first grant that is underway does not count.
+const FIND_NEW_NAME: &str = sql!(
+    "/* renames.find_new_name */ SELECT JSON_UNQUOTE(JSON_EXTRACT(after_state, '$.target_key')) FROM audit_record FORCE INDEX (PRIMARY) \
+    WHERE dedup_key LIKE 'rename:%' AND JSON_UNQUOTE(JSON_EXTRACT(before_state, '$.target_key')) = ? \
+        AND NOT EXISTS (SELECT 1 FROM binding FORCE INDEX (idx_target_status) WHERE binding.target_key = ? \
+            AND binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed})) \
+    ORDER BY at DESC LIMIT 1"
+);
+
+/// Says where the accesses of this target are now. `None`: it was not renamed, or it has this name again.
+pub async fn in_words(store: &Store, target: &TargetKey) -> Result<Option<String>, StoreError> {
+    let old = spellings::target(store, target).await?;
+    let mut name = old.clone();
+    for _ in 0..RENAMES_MAX {
+        let Some(next) = store.first::<TargetKey>(FIND_NEW_NAME, (&name, &name)).await? else { break };
+        if next == old {
+            return Ok(None);
+        }
+        name = next;
+    }
+    Ok((name != old).then(|| format!("a commit has renamed the file of {old}, and its accesses are now those of {name}")))
+}
