@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::promotions::{PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
+use model::decide::order::Mark;
 use model::decide::values::changed::Landed;
 use model::decide::values::promotion::{self, Copied, Direction, File, Files, Pair, Plan, Selection, State};
 use model::decide::values::services::UnclearName;
@@ -14,11 +15,13 @@ use model::input_error::InputError;
 use model::request::{FileEdit, subject};
 use model::rules::Identity;
 use model::settings::apply_checks::checks_of;
+use model::state::OperationStatus;
 use pipeline::contents::{Text, file_ids, texts};
 use pipeline::forge::{At, ForgeResult, PathQuery, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::read::marks;
 use shared::store::Store;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
@@ -93,12 +96,14 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
         Err(error) => return Ok(refused(NoValue::Unavailable, error)),
     };
 
+    let holds = marks::holds(store).await?;
     let mut answers = Vec::new();
     for (service, mut plan) in plans(&order, &reach, &services, &paths, &read) {
         let is_only_elsewhere = plan.state == State::Missing && !plan.has_source;
         if is_only_elsewhere && order.services.is_empty() {
             continue;
         }
+        refuse_during_rollback(&reach, &holds, &mut plan);
         raise_doubts(store, &order, &reach, &present, &mut plan).await?;
         answers.push(answer(service, plan, &order.target));
     }
@@ -156,6 +161,22 @@ fn plans(
         files.insert(path, file);
     }
     services.iter().map(|(service, pairs)| (service.clone(), promotion::plan(pairs, &files, order.direction()))).collect()
+}
+
+/// Until a rollback of the source has merged, its file still has the bad version.
+fn refuse_during_rollback(reach: &Reach<'_>, holds: &[Mark], plan: &mut Plan) {
+    let is_rolling_back = |path: &&String| {
+        let owner = reach.partition_of(path).map(|partition| &partition.key);
+        holds.iter().any(|hold| hold.path == **path && Some(&hold.partition_key) == owner && hold.status != Some(OperationStatus::Merged))
+    };
+    let source = plan.values.iter().map(|copied| &copied.pair.from.path).find(is_rolling_back);
+
+    if let Some(path) = source
+        && plan.state == State::Ready
+    {
+        plan.reason = Some(format!("a rollback or a hold of {path} has not merged yet; wait for it, and promote again"));
+        plan.state = State::Refused;
+    }
 }
 
 /// A doubt stops the service. If the caller has allowed it, it becomes a note.

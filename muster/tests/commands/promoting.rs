@@ -138,6 +138,18 @@ async fn a_promotion_keeps_a_value_that_the_destination_has_got_since() {
 }
 
 #[tokio::test]
+async fn a_version_that_the_source_is_rolling_back_is_not_promoted() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v1\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    let staging = path("staging/cart");
+    shop.expect("olga", &format!("set {staging} imageTag=v2 --wait"), 0, "").await;
+    shop.expect("olga", "pause -m incident", 0, "").await;
+    shop.expect("olga", &format!("rollback {staging} imageTag --yes"), 0, "").await;
+
+    shop.promote("olga", "cart --yes", 1, "envs/staging/cart/values.yaml has not merged yet").await;
+    assert_eq!(shop.journey.world.count("operation").await, 2);
+}
+
+#[tokio::test]
 async fn a_version_that_is_not_applied_or_was_rolled_back_needs_an_option() {
     let shop = Shop::new(&[("staging/cart", "imageTag: v1\n"), ("prod/cart", "imageTag: v1\n")]).await;
     shop.expect("olga", "partition set default --applied-by envs/staging/**=apply -m checks", 0, "").await;
