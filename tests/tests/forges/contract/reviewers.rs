@@ -133,9 +133,15 @@ async fn muster_does_not_merge_into_a_file_that_has_moved() {
     let batch = team.opened_after(None).await;
     team.tested.push("main", &[(SHOP, None), ("access/apps/store.yaml", Some("tag: v1\n"))]).await;
     team.let_next_look_merge(&batch).await;
-    team.batch_when("the end of the change", |now| now.status == BatchStatus::Blocked || now.id != batch.id && !now.status.is_active())
-        .await;
-    assert_eq!((team.muster.status_of(&change).await, team.file("access/apps/store.yaml").await.as_str()), ("REJECTED", "tag: v1"));
+    let again = team.opened_after(Some(&batch)).await;
+    assert_eq!(
+        (team.muster.batch(batch.id).await.status, team.file("access/apps/store.yaml").await.as_str()),
+        (BatchStatus::Failed, "tag: v1")
+    );
+
+    // The change follows its file in a batch of its own, with a new pipeline.
+    team.land(&again).await;
+    assert_eq!((team.muster.status_of(&change).await, team.file("access/apps/store.yaml").await.as_str()), ("MERGED", "tag: v2"));
 }
 
 #[tokio::test]
