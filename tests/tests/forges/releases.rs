@@ -17,7 +17,7 @@ const CASES: [Case<'static>; 16] = [
     ("which.yaml", TWO, "image.tag=v2", Err("--document")),
     ("named.yaml", TWO, "image.tag=v2 --document App/kiosk", Ok(("repo: k}", "repo: k, tag: v2}"))),
     ("slip.yaml", VALUES, "image.tga=v2", Err("--create")),
-    ("boolean.yaml", VALUES, "canary=false", Err("KEY:=false")),
+    ("boolean.yaml", VALUES, "canary=false", Ok(("true", "false"))),
     ("empty.yaml", "image: k:v1\n", "image=reg.test/k:", Err("is empty")),
     ("pinned.yaml", PINNED, "images[name=k].newTag=v2", Err("digest")),
     ("unpinned.yaml", PINNED, "images[name=k].newTag=v2 images[name=k].digest-", Ok(("v1\n    digest: sha256:aa", "v2"))),
