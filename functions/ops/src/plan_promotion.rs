@@ -86,6 +86,8 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
 
     let paths: BTreeSet<&str> = services.values().flatten().flat_map(|Pair { from, to }| [from.path.as_str(), to.path.as_str()]).collect();
     let readable: Vec<&str> = paths.iter().copied().filter(|path| reach.partition_of(path).is_some()).collect();
+    // Before the head, because a rollback can merge between both reads.
+    let holds = marks::holds(store).await?;
     // An unread commit may have rolled a version back.
     let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
     let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
@@ -96,7 +98,6 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
         Err(error) => return Ok(refused(NoValue::Unavailable, error)),
     };
 
-    let holds = marks::holds(store).await?;
     let mut answers = Vec::new();
     for (service, mut plan) in plans(&order, &reach, &services, &paths, &read) {
         let is_only_elsewhere = plan.state == State::Missing && !plan.has_source;
