@@ -97,7 +97,8 @@ def guided_deployment_accepts_every_default(template: Json) -> Iterator[str]:
 def admit_has_the_globals(template: Json) -> Iterator[str]:
     """SAM gives its Globals only to its own type of function."""
     functions = dict(resources(template, "AWS::Lambda::Function"))
-    for key in functions["WebhookFunction"].keys() - {"Code", "Environment", "FunctionName", "ReservedConcurrentExecutions", "Role"}:
+    own = {"Code", "Description", "Environment", "FunctionName", "ReservedConcurrentExecutions", "Role"}
+    for key in functions["WebhookFunction"].keys() - own:
         value = functions["AdmitFunction"].get(key)
         if "OnInstances" in json.dumps(value):
             value = functions["AdmitFunction"][key]["Fn::If"][2]
