@@ -211,9 +211,8 @@ impl<'h> History<'h> {
             let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;
-                // A syntax error and its repair change no value. Nor does a file that moves away and back.
-                let is_away = self.blob(&line[older], path).await?.is_none();
-                if (before.is_none() || is_away) && line[older] != since {
+                // A syntax error and its repair change no value.
+                if before.is_none() && line[older] != since {
                     continue;
                 }
                 let may_differ = before.is_none() || before != self.values(&line[newer], path, change).await?;

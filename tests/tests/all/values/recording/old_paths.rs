@@ -53,16 +53,6 @@ async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key()
 }
 
 #[tokio::test]
-async fn a_waiting_change_lands_in_a_file_that_has_moved_away_and_back() {
-    let journey = shop().await;
-    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
-    move_file(&journey, SHOP, STORE, "v40").await;
-    move_file(&journey, STORE, SHOP, "v40").await;
-    assert_ends(&journey, &waiting, "MERGED").await;
-    assert_eq!(file(&journey, SHOP), text("v20", "one"));
-}
-
-#[tokio::test]
 async fn a_slow_build_for_the_new_path_does_not_replace_a_later_one_that_waits_for_the_old_path() {
     let journey = shop().await;
     let later = sent(&journey, job(20, &[("tag", "v20")])).await;
