@@ -160,7 +160,7 @@ mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check
 # `cargo test`, not nextest, so that the summary is the last line. CRASH_PARALLEL cells (default 8) run at the same time.
 # A stopped run goes on from its results in .muster, unless the code has changed.
 # CRASH_EVERY=10 and CRASH_STORIES=Round run a part of the cells, and do not write the page.
-crash-matrix: ## Kill every function at every boundary, after every answer of the forge; writes docs/internals/CRASH_MATRIX.md (long)
+crash-matrix: ## Kill every function at every boundary, after every answer of the forge; writes tests/tests/crashes/CRASH_MATRIX.md (long)
 	@$(MUSTER) with-mysql -- cargo test --quiet --workspace --test crashes -- --ignored --exact --nocapture killed::the_whole_crash_matrix
 
 close-races: ## Close a merge request while the forge merges it, 500 times, in every order

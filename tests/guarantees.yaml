@@ -1,4 +1,4 @@
-# The guarantees of Muster, and what enforces each. `make accept` writes docs/internals/GUARANTEES.md from this file.
+# The guarantees of Muster, and what enforces each. `make accept` writes tests/tests/all/project/guarantees/TABLE.md from this file.
 #
 # `by` names the guarded transactions or the keys of the schema that enforce a guarantee. `tests` fail if it is broken.
 # `mutants` name the entries of tests/mutants.yaml that remove its guards; without any, `instead` gives the reason.
@@ -301,7 +301,7 @@
       tests: ["slow::locking_rules::writes_through_a_secondary_index_can_deadlock", "slow::footprints::existing_rows_are_locked_through_primary_and_without_gap_locks", "database::plans::slow::a_history_does_not_increase_the_number_of_locked_rows", "slow::footprints::the_relay_locks_only_the_effects_that_it_leases_and_records", "slow::footprints::the_clean_up_locks_only_the_rows_that_it_deletes", "slow::footprints::every_command_locks_as_many_rows_as_were_reviewed", "slow::footprints::a_claim_and_a_settlement_lock_only_rows_of_their_requests"]
       mutants: [S-end-index]
     - says: "Transactions lock tables in one order, and rows in ascending order. The target comes last, also in an admission."
-      how: "each transaction follows the order in [TRANSACTIONS.md](TRANSACTIONS.md#locks)"
+      how: "each transaction follows the order in [TRANSACTIONS.md](../../../../../docs/internals/TRANSACTIONS.md#locks)"
       by: [admit, fail, withdraw, recover]
       tests: ["slow::footprints::every_transaction_locks_tables_in_the_fixed_order", "slow::footprints::seats_are_locked_last", "slow::locking_rules::locking_targets_in_opposite_orders_causes_a_deadlock", "scenarios::side_by_side::two_failing_batches_with_the_same_targets_settle_without_a_deadlock", "slow::footprints::a_transaction_that_changes_no_seats_does_not_lock_the_target"]
       mutants: []

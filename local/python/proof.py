@@ -25,7 +25,8 @@ CODE = [
     ".",
     ":!tests/proof.json",
     ":!docs/internals/GUARANTEES.md",
-    ":!docs/internals/CRASH_MATRIX.md",
+    ":!tests/tests/all/project/guarantees/TABLE.md",
+    ":!tests/tests/crashes/CRASH_MATRIX.md",
     ":!docs/benchmarks",
     ":!docs/images",
 ]
@@ -81,6 +82,8 @@ class Run(TypedDict):
     passed: bool
     counts: list[str]
     scope: str
+    # The run before it had the same scope, and failed.
+    is_rerun: bool
 
 
 def main(wanted: list[str]) -> int:
@@ -116,7 +119,8 @@ def main(wanted: list[str]) -> int:
         counts = run(arguments)
         if not is_present_code(commit):
             sys.exit(f"the code changed while {part} ran, so its result is not recorded")
-        write(key, Run(commit=commit, passed=counts is not None, counts=counts or [], scope=scope))
+        is_rerun = last is not None and not last["passed"] and last["scope"] == scope
+        write(key, Run(commit=commit, passed=counts is not None, counts=counts or [], scope=scope, is_rerun=is_rerun))
         failures += counts is None
         results[key] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
     print()
@@ -158,7 +162,7 @@ def read() -> dict[str, Run]:
 
 
 def write(key: str, result: Run) -> None:
-    """Writes the result into the record, and the page that shows the record. A test compares the two."""
+    """Writes the result into the record, and the pages that show the record. A test compares them."""
     unfinished = CHECKOUT / ".muster/proof.json"
     unfinished.parent.mkdir(exist_ok=True)
     with unfinished.with_suffix(".lock").open("w") as lock:

@@ -59,8 +59,8 @@ fn the_whole_crash_matrix() {
     eprintln!("results: {}", journal.display());
     let rows = Run { journal: Journal::open(&journal), parallel, every }.of(&stories);
     if named.is_none() && every == 1 {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/internals/CRASH_MATRIX.md");
-        std::fs::write(path, report::page(&rows)).expect("docs/internals/CRASH_MATRIX.md can be written");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/crashes/CRASH_MATRIX.md");
+        std::fs::write(path, report::page(&rows)).expect("CRASH_MATRIX.md can be written");
     }
     let (summary, is_well) = report::summary(&rows);
     println!("\n{}\n{}{summary}", report::table(&rows), rows.iter().map(report::breaches).collect::<String>());

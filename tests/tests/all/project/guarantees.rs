@@ -1,6 +1,7 @@
-//! `docs/internals/GUARANTEES.md`: what ensures each sentence, which test fails without it, and how much was tried.
+//! `guarantees/TABLE.md`: what ensures each sentence, which test fails without it, and how much was tried.
 //!
-//! The document is made from `tests/guarantees.yaml` and `tests/mutants.yaml`; every name in them must exist in the code.
+//! The table is made from `tests/guarantees.yaml` and `tests/mutants.yaml`; every name in them must exist in the code.
+//! `docs/internals/GUARANTEES.md` has the main promises for users.
 
 mod proof;
 
@@ -12,14 +13,15 @@ use muster_tests::World;
 use muster_tests::catalog::Command;
 use muster_tests::existing::Existing;
 use muster_tests::points::{Totals, totals};
-use muster_tests::reviewed::{assert_reviewed, reviewed};
+use muster_tests::reviewed::{assert_reviewed, reviewed, with_section};
 use muster_tests::statements;
 use serde_json::Value;
 
-const DOCUMENT: &str = "docs/internals/GUARANTEES.md";
+const TABLE: &str = "tests/tests/all/project/guarantees/TABLE.md";
+const PAGE: &str = "docs/internals/GUARANTEES.md";
 const LIST: &str = include_str!("../../../guarantees.yaml");
 const HEAD: &str = "\
-# Guarantees
+# All guarantees
 
 This page lists what Muster guarantees: the invariants, the rules for batches and the locking rules.
 
@@ -28,7 +30,7 @@ This page lists what Muster guarantees: the invariants, the rules for batches an
 - *Without it* names mutants in `tests/mutants.yaml`. A mutant is our own code without one guard. The tests must fail with it.
   `make mutants` runs all of them. An *equivalent* mutant behaves like the original, so no test can fail with it.
 
-[ARCHITECTURE.md](../../ARCHITECTURE.md#words) explains the words, such as slot, gate and mark.
+[ARCHITECTURE.md](../../../../../ARCHITECTURE.md#words) explains the words, such as slot, gate and mark.
 
 `make accept` writes this page from `tests/guarantees.yaml`. Change that file, not this page.
 ";
@@ -122,7 +124,7 @@ fn counts(mutants: &[Mutant]) -> String {
     let _ = writeln!(text, "| mutants that must fail a test, and equivalent mutants | {killed} and {equivalent} |");
     text += "\n`make test` runs a fixed sample of the faults, kills and interleavings. The sample covers each command. `make proof` runs all of them.\n";
     text += &proof::table(&reviewed("tests/proof.json"));
-    text += "\nThe result of the last whole `make crash-matrix` is in [CRASH_MATRIX.md](CRASH_MATRIX.md).\n";
+    text += "\nThe result of the last whole `make crash-matrix` is in [CRASH_MATRIX.md](../../../crashes/CRASH_MATRIX.md).\n";
     text
 }
 
@@ -149,7 +151,22 @@ fn table(mutants: &[Mutant]) -> String {
 fn the_document_lists_the_guarantees() {
     let mutants = mutants::all().expect("the list is of its form");
     let made = format!("{HEAD}{}{}", table(&mutants), counts(&mutants));
-    assert_reviewed(DOCUMENT, |_| made);
+    assert_reviewed(TABLE, |_| made);
+
+    let runs = proof::main_parts(&reviewed("tests/proof.json"));
+    assert_reviewed(PAGE, |text| with_section(text, "<!-- runs -->\n", "<!-- end of runs -->", &runs));
+}
+
+#[test]
+fn each_promise_of_the_page_names_the_test_of_a_guarantee() {
+    let tests: Vec<String> = sections().into_iter().flat_map(|(_, rows)| rows).flat_map(|row| row.tests).collect();
+    let page = reviewed(PAGE);
+    let tables = page.split("| promise | mechanism | test |\n").skip(1);
+    let rows: Vec<&str> = tables.flat_map(|table| table.lines().skip(1).take_while(|line| line.starts_with('|'))).collect();
+
+    let is_shown = |row: &str| tests.iter().filter_map(|test| test.rsplit("::").next()).any(|name| row.ends_with(&format!("`{name}` |")));
+    let wrong: Vec<&&str> = rows.iter().filter(|row| !is_shown(row)).collect();
+    assert!(rows.len() > 15 && wrong.is_empty(), "{wrong:#?}");
 }
 
 /// For each setting of a GitLab project, `docs/reference/FORGES.md` names the test that shows Muster's behaviour.

@@ -1,4 +1,4 @@
-//! Compares `docs/internals/SETTLEMENT_TABLE.md` with the results of `decide`, cell by cell.
+//! Compares `SETTLEMENT_TABLE.md` with the results of `decide`, cell by cell.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use model::decide::settlement::{
 use model::state::BatchStatus;
 use muster_tests::reviewed::{assert_reviewed, with_section};
 
-const DOCUMENT: &str = "docs/internals/SETTLEMENT_TABLE.md";
+const DOCUMENT: &str = "tests/tests/all/settle/SETTLEMENT_TABLE.md";
 const BEGIN: &str = "<!-- table: begin -->\n";
 const END: &str = "<!-- table: end -->";
 const FURTHER_BEGIN: &str = "<!-- further: begin -->\n";

@@ -1,10 +1,10 @@
-//! `docs/internals/FAULTS.md`: each sabotage and corruption of these tests, with the reported text. Each section belongs to one test.
+//! `FAULTS.md`: each sabotage and corruption of these tests, with the reported text. Each section belongs to one test.
 
 use std::fmt::Write as _;
 
 use muster_tests::reviewed::assert_reviewed;
 
-const DOCUMENT: &str = "docs/internals/FAULTS.md";
+const DOCUMENT: &str = "tests/tests/all/operate/ops/FAULTS.md";
 
 /// The change, the check or invariant that reported it, and the reported text.
 #[derive(Default)]

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use muster_tests::reviewed::reviewed;
 
-pub const FILE: &str = "docs/internals/TRANSITIONS.md";
+pub const FILE: &str = "tests/tests/all/project/architecture/TRANSITIONS.md";
 static TEXT: LazyLock<String> = LazyLock::new(|| reviewed(FILE));
 const HEAD: &str = "| machine | from | to | transaction | guard |";
 

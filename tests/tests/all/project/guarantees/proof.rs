@@ -10,9 +10,10 @@ const HEAD: &str = "
 
 Each result is that of the commit beside it. So its counts can differ from those above, which describe the present code.
 
-| part of `make proof` | what it tries | result | commit |
-|---|---|---|---|
 ";
+const COLUMNS: &str = "| part of `make proof` | what it tries | result | commit |\n|---|---|---|---|\n";
+/// The parts that the page for users shows.
+const MAIN_PARTS: [&str; 5] = ["mutants", "crash-matrix", "histories", "histories-gitea", "failover"];
 /// Each part of `local/python/proof.py`, and what it tries.
 const PARTS: &[(&str, &str)] = &[
     ("mutants", "the code without each of its guards"),
@@ -44,8 +45,22 @@ const PARTS: &[(&str, &str)] = &[
 ];
 
 pub(super) fn table(record: &str) -> String {
+    format!("{HEAD}{COLUMNS}{}", rows(record))
+}
+
+pub(super) fn main_parts(record: &str) -> String {
+    let mut text = COLUMNS.to_owned();
+    for row in rows(record).lines() {
+        if MAIN_PARTS.iter().any(|part| row.starts_with(&format!("| `{part}` |"))) {
+            let _ = writeln!(text, "{row}");
+        }
+    }
+    text
+}
+
+fn rows(record: &str) -> String {
     let mut runs: BTreeMap<String, Value> = serde_json::from_str(record).expect("the record of make proof");
-    let mut text = HEAD.to_owned();
+    let mut text = String::new();
     for &(part, tries) in PARTS {
         let whole = runs.remove(part).map_or_else(|| " | no run is recorded | none".to_owned(), |run| scope_and_result(&run));
         let _ = writeln!(text, "| `{part}` | {tries}{whole} |");
@@ -66,18 +81,19 @@ fn scope_and_result(run: &Value) -> String {
     };
     let scope = run["scope"].as_str().expect("a scope");
     let separator = if scope.is_empty() { "" } else { "; " };
-    format!("{separator}{scope} | {result} | {}", run["commit"].as_str().expect("a commit"))
+    let rerun = if run["is_rerun"] == true { "**a rerun after a failed run:** " } else { "" };
+    format!("{separator}{scope} | {rerun}{result} | {}", run["commit"].as_str().expect("a commit"))
 }
 
 #[test]
-fn a_missing_failed_or_partial_run_is_shown_as_such() {
+fn a_missing_failed_partial_or_repeated_run_is_shown_as_such() {
     let record = json!({
-        "faults": { "commit": "a1", "passed": true, "counts": ["9 faults"], "scope": "" },
+        "faults": { "commit": "a1", "passed": true, "counts": ["9 faults"], "scope": "", "is_rerun": true },
         "faults, partly": { "commit": "b2", "passed": false, "counts": [], "scope": "only new commands" },
     });
     let shown = table(&record.to_string());
     let expected = "\
-| `faults` | a fault at each statement | 9 faults | a1 |
+| `faults` | a fault at each statement | **a rerun after a failed run:** 9 faults | a1 |
 | `faults` | the same; only new commands | **failed** | b2 |
 | `deaths` | a killed process at each statement | no run is recorded | none |
 ";
