@@ -1,6 +1,5 @@
 //! Writes `day.md` from the results.
 
-use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use super::ci::{FLAKY_SHARE, NAMING_SHARE};
@@ -21,15 +20,13 @@ const LIMITS: &str = "\
 ## Limits
 
 - Every pipeline takes the same time. The CI posts one status at its end, and does not check the target branch.
-- Batches of different partitions are not tested together. Nor are the pull requests of (b), (d) and (e).
+- Batches of different partitions are not tested together. Nor are parallel pull requests.
 - Muster's timers do not run in the skipped time. Without skipping, Muster also looks at an open pull request four times in its first
   five minutes, and once or twice a minute. It also looks after each further status of the CI. A look costs six or seven calls. Deleting the branch costs one.
   So Muster makes more forge calls than the tables show. The jobs neither poll nor delete their branches, and no table counts the calls of the CI.
 - The repository has fewer than 1,000 files and folders. In a larger one, a batch also lists each folder on the way to its files.
 - Each run was made once. The P95 of the rough day depends on when its bad changes arrive, so another seed gives another P95.
 - The jobs of (d) and (e) test every build. Jobs that skip a build when a newer one waits would need fewer pipelines, and would wait less.
-- Ten times the day changes the same files as the day. Ten times as many files need a higher `max_requests`, and a forge that commits so
-  many files in time ([FORGES.md](../reference/FORGES.md#limits-on-gitea)). This was not measured.
 - Gitea uses SQLite, and all programs run on one machine.
 
 ## Run it
@@ -54,7 +51,6 @@ pub fn markdown(results: &Results) -> String {
 Gitea {}. A pipeline takes {}.
 
 Each row of Muster names the version that it shows. It is a release build, unless the row says *debug*. The rows with a dash do not use Muster.
-Rows of different versions were measured at different times, and the machines can differ.
 
 ![Pipelines, time to merge and old values, for Muster and for one pull request for each change](day.svg)
 ",
@@ -121,19 +117,13 @@ fn notes(results: &Results, load: Kind) -> String {
 
 /// Muster's calls for each batch, by route.
 fn routes(results: &Results) -> String {
-    let columns = [(Kind::Day, Way::Muster), (Kind::RoughDay, Way::ThreePartitions)];
-    let mut rows: BTreeMap<&str, [f64; 2]> = BTreeMap::new();
-    for (column, (load, way)) in columns.into_iter().enumerate() {
-        let Some(run) = results.run(load, way) else { continue };
-        for (route, calls) in &run.routes {
-            rows.entry(route).or_default()[column] += *calls as f64 / run.pipelines as f64;
+    let Some(run) = results.run(Kind::RoughDay, Way::ThreePartitions) else { return String::new() };
+    let mut text = "\n## Forge calls for each batch\n\n| route | rough day, three partitions |\n|---|--:|\n".to_owned();
+    for (route, calls) in &run.routes {
+        let for_each_batch = *calls as f64 / run.pipelines as f64;
+        if for_each_batch >= 0.05 {
+            let _ = writeln!(text, "| `{route}` | {for_each_batch:.1} |");
         }
-    }
-    let [of_clean, of_rough] = columns.map(|(load, way)| results.run(load, way).map(Run::build).unwrap_or_default());
-    let mut text = "\n## Forge calls for each batch\n\n".to_owned();
-    let _ = writeln!(text, "| route | clean day ({of_clean}) | rough day, three partitions ({of_rough}) |\n|---|--:|--:|");
-    for (route, [clean, rough]) in rows.into_iter().filter(|(_, calls)| calls.iter().any(|calls| *calls >= 0.05)) {
-        let _ = writeln!(text, "| `{route}` | {clean:.1} | {rough:.1} |");
     }
     text
 }
@@ -156,14 +146,35 @@ fn machine(results: &Results) -> String {
     text
 }
 
-fn method(results: &Results) -> String {
+/// The method of the clean day, the burst and ten times the day, if the page shows one of them.
+fn other_loads(results: &Results) -> String {
+    if results.runs.iter().all(|run| matches!(run.load, Kind::RoughDay | Kind::ReviewedDay)) {
+        return String::new();
+    }
+
     let forge_s = results.run(Kind::Day, Way::Ideal).and_then(|run| run.forge_s);
+    let forge_s = forge_s.map(|seconds| format!(": {seconds} s on the clean day")).unwrap_or_default();
+    format!(
+        "\
+- **(a)** merges only branches that are up to date. A job makes its branch when its turn comes, so it needs no rebase and only one pipeline.
+- **(b)** pushes a branch at once, and merges it without a test of the merged result. If another job has changed the same line in the meantime, the
+  job starts again with its own value. It opens its pull request after the pipeline, because Gitea checks all open pull requests again after
+  each merge. The jobs call Gitea one after another.
+- **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a
+  commit, a pull request and a merge in Muster's run{forge_s}.
+
+In the burst, all changes arrive at once. For ten times the day, nine more builds for the same file follow each change within {COPIES_WITHIN_S} s.
+Ten times as many files were not measured. They need a higher `max_requests`, and a forge that [commits so many files in time](../reference/FORGES.md#limits-on-gitea).
+"
+    )
+}
+
+fn method(results: &Results) -> String {
     format!(
         "## Method
 
 **Arrivals.** The day has the times of the image-tag commits on the busiest day of a year in `alphagov/govuk-helm-charts`
-([busy-day.csv](../../tests/tests/forges/day/busy-day.csv); from the history of the Government Digital Service's repository, MIT licence). For ten
-times the day, nine more builds for the same file follow each change within {COPIES_WITHIN_S} s. In the burst, all changes arrive at once.
+([busy-day.csv](../../tests/tests/forges/day/busy-day.csv); from the history of the Government Digital Service's repository, MIT licence).
 
 **The rough day** has the same arrivals, but {BAD_PERCENT}% of the changes set a tag that does not exist. The CI reads each commit with Git, and fails if it
 finds such a tag. In {naming:.0}% of these failures, the description of its status names the bad files. Other pipelines fail by chance, in {flaky:.0}% of the
@@ -183,22 +194,17 @@ value if Git does not show its newest good tag at the end.
   A partition has one open pull request at a time, so it needs one runner.
   Each job sends one request with its build number as `sequence`, and does not repeat it. A request also counts as refused if it ends neither
   merged, nor FAILED, nor replaced by a newer one.
-- **(a)** merges only branches that are up to date. A job makes its branch when its turn comes, so it needs no rebase and only one pipeline.
-- **(b)** pushes a branch at once, and merges it without a test of the merged result. If another job has changed the same line in the meantime, the
-  job starts again with its own value. It opens its pull request after the pipeline, because Gitea checks all open pull requests again after
-  each merge. The jobs call Gitea one after another.
-- **(c)** is calculated. Whenever it is free, it takes all changes that have arrived. A batch takes one pipeline, and Gitea's mean time for a
-  commit, a pull request and a merge in Muster's run{forge_s}.
-- **(d)** is a more careful (b), with any number of runners. A job waits for the earlier job of its file, so it has no conflict and leaves no old
+- **(d)** gives each change its own pull request, and has any number of runners. A job opens its pull request after the pipeline, because Gitea checks all
+  open pull requests again after each merge. It waits for the earlier job of its file, so it has no conflict and leaves no old
   value. It runs a failed pipeline once more. **(e)** is (d) with six runners. A job frees its runner before it merges.
-
+{}
 {}
 ",
+        other_loads(results),
         machine(results),
         review = time(REVIEW_EVERY_S),
         push = time(FIRST_PUSH_S),
         naming = NAMING_SHARE * 100.0,
         flaky = FLAKY_SHARE * 100.0,
-        forge_s = forge_s.map(|seconds| format!(": {seconds} s on the clean day")).unwrap_or_default(),
     )
 }

@@ -51,7 +51,7 @@ pub fn svg(results: &Results) -> String {
     let note = format!("Gitea {}; a pipeline takes {}; waiting time is skipped. Less is better.", results.gitea, time(results.pipeline_s));
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {WIDTH} {height}\" font-family=\"system-ui, sans-serif\" font-size=\"13\" \
-         fill=\"{TEXT}\" role=\"img\">\n<title>Muster and one pull request for each change, on a rough day, on a clean day and in a burst</title>\n\
+         fill=\"{TEXT}\" role=\"img\">\n<title>Muster and one pull request for each change</title>\n\
          {panels}<text x=\"10\" y=\"{}\" font-size=\"12\">{note}</text>\n</svg>\n",
         height - 8.0
     )

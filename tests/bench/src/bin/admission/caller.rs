@@ -16,7 +16,6 @@ use shared::{Store, StoreOptions};
 use crate::mode::Mode;
 
 const PLAIN: &str = include_str!("plain.sql");
-const RELEASE: &str = include_str!("release.sql");
 const INSERT: &str = "INSERT INTO bench_row (operation_id) VALUES (:operation)";
 /// Connections of a process that serves many callers.
 const CONNECTIONS: usize = 4;
@@ -35,7 +34,6 @@ impl Caller {
     /// The callers of one process.
     pub async fn connect(url: &str, mode: Mode, callers: usize) -> Result<Vec<Self>> {
         let by_hand = match mode {
-            Mode::Release => RELEASE,
             Mode::Plain => PLAIN,
             Mode::Insert => INSERT,
             Mode::Batch => return Ok(vec![Self::Batch(Api::new(url, 1)?, callers)]),

@@ -124,7 +124,7 @@ pub fn work() -> Result<()> {
     let mut next = || lines.next().context("the benchmark went away")?.context("the benchmark cannot be read");
     let order: Order = serde_json::from_str(&next()?)?;
     // A function has one thread; callers with their own statements get all cores.
-    let is_by_hand = matches!(order.mode, Mode::Release | Mode::Plain | Mode::Insert);
+    let is_by_hand = matches!(order.mode, Mode::Plain | Mode::Insert);
     let mut builder = if is_by_hand { Builder::new_multi_thread() } else { Builder::new_current_thread() };
     let runtime = builder.enable_all().build()?;
     let callers = runtime.block_on(async { warmed(Caller::connect(&order.url, order.mode, order.callers).await?).await })?;

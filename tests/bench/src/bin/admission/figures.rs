@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::crowd::Cell;
-use crate::mode::Mode::{self, Batch, Each, Four, One, Plain, Release};
+use crate::mode::Mode::{self, Batch, Each, Four, One, Plain};
 use crate::{CALLERS, DELAYS, Results};
 
 /// The time from a POST to MERGED, as `make bench-landing` writes it.
@@ -45,18 +45,12 @@ struct Figure {
     baseline: Mode,
 }
 
-const FIGURES: [Figure; 9] = [
+const FIGURES: [Figure; 8] = [
     Figure {
         name: "processor time of the source for a single grant in ms, against plain",
         measure: SERVER,
         cells: (&[One], &[0], &[1]),
         baseline: Plain,
-    },
-    Figure {
-        name: "grants/s at 1 ms a trip, one request a process, 1 to 20 callers, against the release",
-        measure: RATE,
-        cells: (&[Each], &[1], &[1, 2, 8, 20]),
-        baseline: Release,
     },
     Figure {
         name: "grants/s, one request a process, any number of callers, against plain",

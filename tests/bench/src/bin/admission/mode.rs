@@ -10,13 +10,12 @@ pub enum Mode {
     Four,
     /// All callers' requests in one call of `POST /requests/batch`.
     Batch,
-    Release,
     Plain,
     Insert,
 }
 
 impl Mode {
-    pub const ALL: [Self; 7] = [Self::Each, Self::One, Self::Four, Self::Batch, Self::Release, Self::Plain, Self::Insert];
+    pub const ALL: [Self; 6] = [Self::Each, Self::One, Self::Four, Self::Batch, Self::Plain, Self::Insert];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -24,7 +23,6 @@ impl Mode {
             Self::One => "one process",
             Self::Four => "four processes",
             Self::Batch => "one call with all",
-            Self::Release => "0.1.0 (858aef2)",
             Self::Plain => "plain transaction",
             Self::Insert => "one-row INSERT",
         }

@@ -18,7 +18,6 @@ A proxy adds a delay to each round trip to the database. The *source* is the pri
 - *one request a process*: each caller has a process, as with sandboxes that serve one request at a time
 - *one process*, *four processes*: the callers share them
 - *one call with all*: `POST /requests/batch` with as many requests as there are callers
-- *0.1.0 (858aef2)*: the statements of that version for one grant, one after another; 17 trips
 - *plain transaction*: takes the seat, then writes the same rows, with one statement in each trip; 13 trips
 - *one-row INSERT*: one row of one column on autocommit, without the target
 
@@ -32,8 +31,7 @@ const LIMITS: &str = "\
 The factors grow with the time of a commit and of a trip, because a group needs them only once. They shrink with few cores: here the source,
 the replica and the callers share them. [SCALING.md](../reference/SCALING.md#what-limits-admissions) explains the limits.
 
-The factors also vary between runs. For one process with 128 callers, 12 other measurements of 0.3.0 on two cores gave 8.1 (5.8–10.0) times
-the grants of plain transactions. To compare two versions, run them in turn on one machine.
+The factors also vary between runs. To compare two versions, run them in turn on one machine.
 ";
 
 pub fn page(
