@@ -4,7 +4,7 @@ use api::problems::{Facts, ProblemAnswer};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// Each kind has its own exit code: docs/reference/CLI.md.
+/// Each kind has its own exit code, which `muster --help` lists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// Muster's answer is negative: a refusal, a request that ended in another way, or a check with findings.
