@@ -488,7 +488,7 @@ async fn doctor_passes_with_the_rights_of_ops() {
     assert_eq!(triggers.expect("a check")["ok"], true, "{seen}");
 }
 
-/// The rights of each user on each table, as a table of docs/reference/SECURITY.md.
+/// The rights of each user on each table, as the table of RIGHTS.md.
 fn table_of(statements: &[String]) -> String {
     let mut rights: BTreeMap<String, BTreeMap<&str, BTreeSet<String>>> = BTreeMap::new();
     for statement in statements.iter().filter(|one| one.starts_with("GRANT") && !one.contains("muster_migrate")) {
@@ -520,10 +520,10 @@ fn table_of(statements: &[String]) -> String {
 }
 
 #[test]
-fn the_security_guide_has_the_table_of_all_rights() {
-    assert_reviewed("docs/reference/SECURITY.md", |guide| {
+fn the_document_has_the_table_of_all_rights() {
+    assert_reviewed("tests/tests/all/database/RIGHTS.md", |page| {
         let head = table_of(&[]);
-        let (before, rest) = guide.split_once(&head).expect("a table with a column for each user");
+        let (before, rest) = page.split_once(&head).expect("a table with a column for each user");
         let rows: usize = rest.split_inclusive('\n').take_while(|line| line.starts_with('|')).map(str::len).sum();
         format!("{before}{}{}", table_of(&statements()), &rest[rows..])
     });
