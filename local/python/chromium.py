@@ -132,6 +132,14 @@ def answer(page: Page, pattern: str, body: object) -> None:
     page.route(re.compile(pattern), lambda route: route.fulfill(json=body))
 
 
+def open_view(page: Page, name: str) -> None:
+    """Follows a link of the header, and waits for its view. Until then the page shows the old view, whose links can have the same names."""
+    link = page.get_by_role("navigation").get_by_role("link", name=re.compile(rf"^{name}( \d+\+?)?$"))
+    link.click()
+    expect(link.first).to_have_attribute("aria-current", "true")
+    expect(page.locator("main")).not_to_have_attribute("aria-busy", "true")
+
+
 def read_again(page: Page) -> None:
     """Lets the page replace its view now. By itself, it does so after some seconds."""
     page.locator("main > section").evaluate("view => { view.dataset.old = ''; document.dispatchEvent(new Event('visibilitychange')); }")

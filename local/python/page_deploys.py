@@ -5,14 +5,14 @@ from typing import Any
 
 from playwright.sync_api import Page, expect
 
-from chromium import answer, api, look, read_again, read_until
+from chromium import answer, api, look, open_view, read_again, read_until
 
 ENVIRONMENTS = ["development", "qa", "staging", "production"]
 
 
 def rolls_back_releases_and_holds(page: Page) -> None:
     """The operator rolls production back, and the requester can only read that."""
-    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    open_view(page, "Deploys")
     cart = page.get_by_role("table", name="Values: dev, staging, production").get_by_role("row").filter(has_text="cart")
     expect(cart.get_by_role("cell")).to_have_text(["cart", "", re.compile("^v13"), re.compile("^v12.*differs from staging")])
     cart.get_by_role("link", name="v12").press("Enter")
@@ -63,7 +63,7 @@ def rolls_back_releases_and_holds(page: Page) -> None:
 
 def promotes_one_service_and_then_several(page: Page) -> None:
     """Production has rolled back the version of pay, and the step before has held cart."""
-    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    open_view(page, "Deploys")
     dialog = page.get_by_role("dialog")
     production = {name: page.get_by_role("row").filter(has_text=name).get_by_role("cell").last for name in ("media", "orders", "mail")}
     production["media"].get_by_role("button", name="Promote").click()
@@ -96,7 +96,7 @@ def sees_a_rejected_change_until_it_is_sent_again(page: Page) -> None:
     send("replica")
     rejected = page.get_by_role("region", name="Needs attention").get_by_role("listitem").filter(has_text="rejected")
     for tab in ("Queue", "Deploys"):
-        page.get_by_role("navigation").get_by_role("link", name=tab).click()
+        open_view(page, tab)
         expect(page.get_by_role("heading", level=1)).to_have_text(tab)
         read_until(page, rejected)
         expect(rejected).to_contain_text(re.compile("shop · replica · .*→ 3.*apps/shop.yaml"))
@@ -122,7 +122,7 @@ def finds_the_trouble_among_300_services(page: Page) -> None:
     environments = [{"name": name, "stage": name, "rank": rank} for rank, name in enumerate(rows[0]["folders"])]
     for start, end, cursor in ((0, "limit=100", "100"), (100, "cursor=100", "200"), (200, "cursor=200", None)):
         answer(page, rf"/values\?.*{end}$", {"rows": rows[start : start + 100], "environments": environments, "next_cursor": cursor})
-    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    open_view(page, "Deploys")
     expect(page.locator("th")).to_have_text(["Service", *ENVIRONMENTS])
     shown = page.locator("tbody tr")
     expect(shown).to_have_count(300)

@@ -5,7 +5,7 @@ from typing import Any
 
 from playwright.sync_api import Page, expect
 
-from chromium import answer, api, look, read_again
+from chromium import answer, api, look, open_view, read_again
 
 
 def sees_a_batch_and_sends_a_burst(page: Page) -> None:
@@ -31,7 +31,7 @@ def sees_that_only_the_bad_change_of_the_burst_fails(page: Page) -> None:
     failed = attention.get_by_role("link", name="checkout · dev, staging · 3.1.0 → 3.2.0-broken")
     expect(failed).to_have_attribute("title", re.compile("apps/checkout/overlays/dev/kustomization.yaml"))
     expect(page.locator(".queue > *").first).to_have_attribute("aria-label", "Needs attention")
-    page.get_by_role("navigation").get_by_role("link", name="Deploys").click()
+    open_view(page, "Deploys")
     expect(attention).to_contain_text("checkout · staging")
     expect(page.locator("tbody tr").first).to_have_text(re.compile(r"^checkout3\.1\.0.*→ 3\.2\.0-broken failed.*3\.1\.0"))
     expect(page.get_by_role("row").filter(has_text="catalog").get_by_role("link")).to_have_text(["5.8.0"] * 3)

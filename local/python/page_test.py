@@ -15,7 +15,7 @@ from playwright.sync_api import Page, Route, expect
 import chromium
 import page_deploys
 import page_queue
-from chromium import answer, api, look, read_again, read_until
+from chromium import answer, api, look, open_view, read_again, read_until
 
 SEARCH = "Id, value, file or person"
 HOSTILE = "<img src=x onerror=document.title='hacked'>"
@@ -65,7 +65,7 @@ def reads(page: Page) -> None:
 
 
 def searches(page: Page) -> None:
-    page.get_by_role("navigation").get_by_role("link", name="Activity").click()
+    open_view(page, "Activity")
     # Her request is older than the 10,000 others, so the search needs several calls.
     page.get_by_label(SEARCH).fill("Ann@")
     page.get_by_role("button", name="Search").click()
@@ -136,8 +136,8 @@ def pauses_and_resumes(page: Page) -> None:
 
 
 def asks_without_rules_and_withdraws(page: Page) -> None:
-    page.get_by_role("navigation").get_by_role("link", name="Access", exact=True).click()
-    page.get_by_role("navigation").get_by_role("link", name="Ask for access").click()
+    open_view(page, "Access")
+    open_view(page, "Ask for access")
     page.get_by_role("link", name="billing-db", exact=True).click()
     page.get_by_label("Person").fill(" zoe@example.com ")
     page.get_by_label("Role").fill("any role")
@@ -158,7 +158,7 @@ def switches_between_persons(page: Page) -> None:
     page.get_by_role("button", name="requester").click()
     expect(page.locator("#account")).to_have_text("ann@example.com")
     expect(page.get_by_role("heading", level=1)).to_have_text("Deploys")
-    page.get_by_role("navigation").get_by_role("link", name="Queue").click()
+    open_view(page, "Queue")
     lane = page.get_by_role("article", name="default")
     expect(lane).to_contain_text(re.compile("7 requests.*ann@example.com gets access to dashboards.*and 4 more"))
     expect(lane).not_to_contain_text("greta")
@@ -172,7 +172,7 @@ def switches_between_persons(page: Page) -> None:
     expect(page.locator("dd")).to_contain_text(["apps/reports.yaml", "database.role", "superuser"])
     expect(page.locator("main")).not_to_contain_text(re.compile("subject|target|place|DELETE", re.IGNORECASE))
     look(page, "failed request")
-    page.get_by_role("navigation").get_by_role("link", name="Inbox").click()
+    open_view(page, "Inbox")
     page.get_by_role("link", name="Access to warehouse").click()
     expect(page.locator("main")).to_contain_text("You cannot decide on your own request.")
     page.get_by_role("button", name="approver").click()
@@ -191,9 +191,8 @@ def switches_between_persons(page: Page) -> None:
 
 def finds_a_person(page: Page) -> None:
     """Ann's access to the wiki is adopted. It is among her accesses, and is no request."""
-    navigation = page.get_by_role("navigation")
     main = page.locator("main")
-    navigation.get_by_role("link", name="Access", exact=True).click()
+    open_view(page, "Access")
     expect(main.get_by_role("listitem")).to_have_text(
         [
             re.compile(r"^billing-db\d persons · owner: bob@example.com$"),
@@ -213,13 +212,13 @@ def finds_a_person(page: Page) -> None:
     expect(page.get_by_role("region", name="Requests")).to_contain_text("dashboards")
     expect(page.get_by_role("region", name="Requests")).not_to_contain_text("wiki")
     look(page, "person")
-    navigation.get_by_role("link", name="Activity").click()
+    open_view(page, "Activity")
     page.get_by_label(SEARCH).fill("wik")
     page.keyboard.press("Enter")
     expect(main.get_by_role("listitem")).to_have_text([re.compile("^Access to wiki for greta@example.com")])
-    navigation.get_by_role("link", name="My requests").click()
+    open_view(page, "My requests")
     expect(main).to_contain_text("Rollback of search · v17 → v16")
-    navigation.get_by_role("link", name="Activity").click()
+    open_view(page, "Activity")
     rollback = main.get_by_role("listitem").filter(has_text="Rollback of pay · production · v6 → v5")
     expect(rollback).to_contain_text("INCIDENT-6: v6 does not start")
     look(page, "activity")
@@ -259,8 +258,8 @@ def chooses_a_role_and_sees_an_entry_by_hand(page: Page) -> None:
 
 def reads_the_edits_in_git(page: Page) -> None:
     """Nobody edits the files of the samples, so the test answers the second read."""
-    page.get_by_role("navigation").get_by_role("link", name="Activity").click()
-    page.get_by_role("navigation").get_by_role("link", name="Edits in Git").click()
+    open_view(page, "Activity")
+    open_view(page, "Edits in Git")
     expect(page.locator("main")).to_contain_text("Muster has found none.")
     removed = {"action": "recover", "subject_id": "carl", "target_key": "core", "reason": "removed by hand in commit 1234abcd by finn"}
     moved = {"action": "file_moved", "reason": "envs/prod/pay/values.yaml has moved to envs/prod/payments/values.yaml"}
