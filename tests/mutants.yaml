@@ -4876,6 +4876,13 @@
   replacement: "true"
   killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
 
+- id: R-hold-passed-on
+  what: "a process passes on only the hold that its own call has caused"
+  file: crates/adapters/src/forge/http/circuit.rs
+  text: "state.own.as_ref()"
+  replacement: "state.running_hold(now)"
+  killers: [sweep::forge_circuit::a_process_does_not_store_the_hold_of_another_again]
+
 - id: R-project-number
   what: "GitLab's answer about files counts only if it is for the project with the stored number"
   file: crates/adapters/src/forge/gitlab/files.rs

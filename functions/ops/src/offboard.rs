@@ -15,7 +15,7 @@ use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke}
 use api::ops::{Refusal, texts};
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::state::ForgeState;
-use pipeline::forge::{ForgeCondition, ForgeError};
+use pipeline::forge::ForgeError;
 use pipeline::proposals::end_obsolete;
 use pipeline::relay::Relay;
 use pipeline::survey::{BranchAccess, Unreadable};
@@ -99,7 +99,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let from = branch::after::<Position>(&mut fields);
     let (command, subject) = fields.checked(command.zip(subject))?;
     if !from.partition.is_empty() {
-        refuse_during_limit(&relay.forge.condition())?;
+        refuse_during_limit(relay).await?;
     }
     let store = &relay.store;
     let person = Person::read(store, &subject, &other_persons).await?;
@@ -198,7 +198,9 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
 }
 
 /// A later part is refused as a whole, so the caller keeps its position and sends it again.
-fn refuse_during_limit(forge: &ForgeCondition) -> Answered<()> {
+async fn refuse_during_limit(relay: &Relay) -> Answered<()> {
+    let known = shared::read::forge::forge(&relay.store, relay.forge.place()).await?;
+    let forge = known.map(|known| known.condition).unwrap_or_default();
     if forge.state != ForgeState::Limited || !(1..=LIMIT_WAIT_MAX_S).contains(&forge.hold_s) {
         return Ok(());
     }

@@ -35,7 +35,7 @@ impl Relay {
         let is_news = match (condition.state, &known) {
             (ForgeState::Closed, Some(known)) => condition.budget.is_some() && known.noted_age_s >= BUDGET_AGE_S,
             (ForgeState::Closed, None) => condition.budget.is_some(),
-            // The state is not stored again if the hold came from another process or is over.
+            // A hold is not stored again, and not after its end.
             (_, Some(known)) => {
                 condition.hold_s > 0 && (known.condition.state != condition.state || known.condition.hold_s < condition.hold_s)
             }

@@ -26,7 +26,7 @@ use local::environment::variable;
 use steps::{Kind, Step, read_story, write_story};
 use team::Team;
 
-const FEW_SEEDS: Range<u64> = 0..1;
+const FEW_SEEDS: Range<u64> = 0..2;
 /// More than 5,000 steps.
 const MANY_SEEDS: Range<u64> = 0..110;
 /// A history often waits for a sweep, so several fit on one core.

@@ -54,6 +54,18 @@ async fn a_rate_limit_stops_all_functions_and_is_in_the_status() {
 }
 
 #[tokio::test]
+async fn a_process_does_not_store_the_hold_of_another_again() {
+    let journey = Journey::new().await;
+    let relay = &journey.relay;
+    let of_another = ForgeCondition { state: ForgeState::Limited, hold_s: LIMITED_S, ..ForgeCondition::default() };
+
+    // Work beside this one has read the hold. In the database, it is over now.
+    relay.under_one_circuit(async { relay.forge.heed(&of_another) }).await;
+
+    assert_eq!(status(&journey).await, json!([]));
+}
+
+#[tokio::test]
 async fn only_the_hourly_limit_of_gitlab_holds_rounds_back() {
     let journey = Journey::new().await;
     let project = ProjectRef::new(PROJECT, None, "main");

@@ -24,7 +24,16 @@ pub(crate) struct Circuit(Mutex<State>);
 #[derive(Debug, Default)]
 struct State {
     failures: u32,
-    open: Option<Hold>,
+    /// What an answer to this process has caused.
+    own: Option<Hold>,
+    /// What another process has stored. It is never passed on: seconds are rounded up, so a hold that went back and forth would not end.
+    heeded: Option<Hold>,
+}
+
+impl State {
+    fn running_hold(&self, now: Instant) -> Option<&Hold> {
+        self.own.iter().chain(&self.heeded).filter(|hold| now < hold.until).max_by_key(|hold| hold.until)
+    }
 }
 
 #[derive(Debug, Clone)]
@@ -46,7 +55,7 @@ impl Circuit {
     /// The last error, while another call would be useless.
     pub fn admit(&self, now: Instant) -> Result<(), ForgeError> {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(hold) = state.open.as_ref().filter(|hold| now < hold.until) else { return Ok(()) };
+        let Some(hold) = state.running_hold(now) else { return Ok(()) };
         let left_s = hold.left_s(now);
         Err(match hold.why {
             Why::Limited => ForgeError::RateLimited { retry_after_s: left_s },
@@ -54,6 +63,12 @@ impl Circuit {
                 "Muster did not call it, because {FAILURES_MAX} calls in a row failed; the next try is in {left_s} s"
             )),
         })
+    }
+
+    /// Seconds until [`admit`](Self::admit) lets calls pass again.
+    pub fn wait_s(&self, now: Instant) -> u64 {
+        let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        state.running_hold(now).map_or(0, |hold| hold.left_s(now))
     }
 
     /// Records the result of a call.
@@ -64,7 +79,7 @@ impl Circuit {
                 state.failures = 0;
                 let until = now + Duration::from_secs(*retry_after_s).min(HOLD_MAX);
                 let detail = format!("it limits the rate of calls, and asked Muster to wait {retry_after_s} s");
-                state.open = Some(Hold { until, why: Why::Limited, detail });
+                state.own = Some(Hold { until, why: Why::Limited, detail });
                 tracing::warn!(event = "forge_circuit", state = "limited", for_s = retry_after_s);
             }
             Some(ForgeError::Unreachable { detail, .. }) => {
@@ -72,14 +87,14 @@ impl Circuit {
                 if state.failures >= FAILURES_MAX {
                     let detail = format!("{} calls in a row failed, the last with: {detail}", state.failures);
                     tracing::error!(event = "forge_circuit", state = "down", for_s = PAUSE.as_secs(), detail);
-                    state.open = Some(Hold { until: now + PAUSE, why: Why::Down, detail });
+                    state.own = Some(Hold { until: now + PAUSE, why: Why::Down, detail });
                 }
             }
             _ => {
-                if state.open.take().is_some() {
+                if state.own.is_some() || state.heeded.is_some() {
                     tracing::info!(event = "forge_circuit", state = "closed");
                 }
-                state.failures = 0;
+                *state = State::default();
             }
         }
     }
@@ -87,7 +102,7 @@ impl Circuit {
     /// The state for other processes. An expired hold still counts until a call has shown that it is over.
     pub fn condition(&self, now: Instant) -> ForgeCondition {
         let state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some(hold) = &state.open else { return ForgeCondition::default() };
+        let Some(hold) = state.own.as_ref() else { return ForgeCondition::default() };
         let open = match hold.why {
             Why::Limited => ForgeState::Limited,
             Why::Down => ForgeState::Down,
@@ -95,7 +110,7 @@ impl Circuit {
         ForgeCondition { state: open, hold_s: hold.left_s(now), detail: Some(hold.detail.clone()), budget: None }
     }
 
-    /// Takes over the hold of another process, unless our own hold is longer.
+    /// Takes over the hold of another process, unless a hold here is longer.
     pub fn heed(&self, now: Instant, known: &ForgeCondition) {
         let why = match known.state {
             ForgeState::Closed => return,
@@ -104,14 +119,14 @@ impl Circuit {
         };
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let until = now + Duration::from_secs(known.hold_s).min(HOLD_MAX);
-        if state.open.as_ref().is_some_and(|hold| hold.until >= until) {
+        if state.running_hold(now).is_some_and(|hold| hold.until >= until) {
             return;
         }
         if why == Why::Down {
             // After this hold, one more failure is enough to hold again, as in the process that found the forge down.
             state.failures = state.failures.max(FAILURES_MAX - 1);
         }
-        state.open = Some(Hold { until, why, detail: known.detail.clone().unwrap_or_default() });
+        state.heeded = Some(Hold { until, why, detail: known.detail.clone().unwrap_or_default() });
     }
 }
 
@@ -176,8 +191,23 @@ mod tests {
         // A shorter hold does not end a longer one.
         other.heed(now, &ForgeCondition { hold_s: 3, ..limited });
         assert_eq!(other.admit(now + Duration::from_secs(5)), Err(ForgeError::RateLimited { retry_after_s: 12 }));
-        other.note(now + Duration::from_secs(17), None);
-        assert_eq!(other.condition(now + Duration::from_secs(17)).state, ForgeState::Closed);
+        assert_eq!(other.admit(now + Duration::from_secs(17)), Ok(()));
+    }
+
+    #[test]
+    fn a_hold_ends_although_processes_tell_each_other_of_it_all_the_time() {
+        let circuits = [Circuit::default(), Circuit::default()];
+        let start = Instant::now();
+        circuits[0].note(start, Some(&ForgeError::RateLimited { retry_after_s: 2 }));
+
+        for tenths in 0..40 {
+            let now = start + Duration::from_millis(100 * tenths);
+            circuits[1].heed(now, &circuits[0].condition(now));
+            circuits[0].heed(now, &circuits[1].condition(now));
+        }
+
+        let later = start + Duration::from_secs(4);
+        assert_eq!(circuits.map(|circuit| circuit.admit(later)), [Ok(()), Ok(())]);
     }
 
     #[test]

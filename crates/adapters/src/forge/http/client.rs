@@ -109,7 +109,7 @@ impl Client {
     /// `others` are limits that the forge reports in headers of its own.
     pub fn spare_calls(&self, others: Vec<Window>) -> SpareCalls {
         let now = Instant::now();
-        match self.circuit.condition(now).hold_s {
+        match self.circuit.wait_s(now) {
             0 => spare_calls(self.budgets.windows(now).into_iter().chain(others), now),
             wait_s => SpareCalls::NoneFor { wait_s },
         }
