@@ -2692,13 +2692,13 @@ components:
           items: { $ref: "#/components/schemas/Behind" }
     Behind:
       description: >-
-        Commits that Muster has failed to read, or found at least ten seconds ago. Its lists of values and accesses may be out of
-        date for their files. Muster reads them by itself.
+        Commits that Muster has failed to read, or found at least ten seconds ago. A branch whose head Muster could not read for a
+        minute counts, too. The lists of values and accesses may be out of date for their files. Muster reads them by itself.
       type: object
       required: [partition, since, age_s, file_count, files, has_unlisted, error]
       properties:
         partition: { $ref: "#/components/schemas/PartitionKey" }
-        since: { $ref: "#/components/schemas/Time", description: When Muster found the oldest of these commits. }
+        since: { $ref: "#/components/schemas/Time", description: When Muster found the oldest of these commits or first failed to read the head. }
         age_s: { type: integer }
         file_count: { type: integer }
         files:

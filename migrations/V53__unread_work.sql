@@ -26,4 +26,6 @@ ALTER TABLE branch_commit
   ADD KEY idx_commit_batch (batch_id);
 
 ALTER TABLE branch_position
-  ADD COLUMN covered_skip_at DATETIME(6) NULL COMMENT 'if skipped_at differs, an older release has skipped files, and no row stands for them';
+  ADD COLUMN covered_skip_at DATETIME(6) NULL COMMENT 'if skipped_at differs, an older release has skipped files, and no row stands for them',
+  ADD COLUMN failing_since DATETIME(6) NULL COMMENT 'each read since this time has failed; NULL: the last read has worked',
+  ADD COLUMN last_error VARCHAR(500) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NULL;

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 #[serde(default)]
 pub struct Behind {
     pub partition: String,
-    /// When Muster found the oldest of these commits.
+    /// When Muster found the oldest of these commits, or first failed to read the head.
     pub since: String,
     pub age_s: u64,
     pub file_count: usize,

@@ -83,7 +83,16 @@ struct Reading<'r> {
     omitted: Vec<String>,
 }
 
+/// An error of the forge is stored until a read works, so that Muster can say since when it is behind.
 pub(super) async fn read(relay: &Relay, project: &ProjectRef, occasion: Occasion) -> Result<Read, EffectError> {
+    let result = Box::pin(move_position(relay, project, occasion)).await;
+    if let Err(EffectError::Forge(error)) = &result {
+        note(&relay.store, project, BranchNote::Behind { error: error.to_string() }).await?;
+    }
+    result
+}
+
+async fn move_position(relay: &Relay, project: &ProjectRef, occasion: Occasion) -> Result<Read, EffectError> {
     let store = &relay.store;
     for _ in 0..ATTEMPTS {
         let mut reading = Reading::begin(relay, project).await?;
@@ -146,7 +155,8 @@ impl<'r> Reading<'r> {
         Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
 
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
-        let is_at_rest = from == Some(head) && position.failures == 0 && !has_new_merge && !position.has_skipped_files;
+        let has_failed = position.failures > 0 || position.failing_since.is_some();
+        let is_at_rest = from == Some(head) && !has_failed && !has_new_merge && !position.has_skipped_files;
         if is_at_rest && occasion == Occasion::Other {
             return Ok(true);
         }

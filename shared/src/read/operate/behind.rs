@@ -1,4 +1,4 @@
-//! The unread work of the branches, by the partitions whose files it concerns.
+//! The unread work and the unread heads of the branches, by the partitions whose files they concern.
 
 use std::collections::BTreeSet;
 
@@ -13,9 +13,13 @@ use crate::read::sweep::unread::UnreadFile;
 use crate::store::Store;
 
 /// Each push leaves rows for a moment. So a row counts only after ten seconds, or after a failure.
+/// A head that cannot be read counts after a minute, which is the usual time between two reads.
 const LIST_LATE_WORK: &str = "/* behind.list_late_work */ \
     SELECT project, target_branch, files, found_at, last_error, GREATEST(0, TIMESTAMPDIFF(SECOND, found_at, CURRENT_TIMESTAMP(6))) AS age_s \
-    FROM unread_work WHERE last_error IS NOT NULL OR found_at <= CURRENT_TIMESTAMP(6) - INTERVAL 10 SECOND";
+    FROM unread_work WHERE last_error IS NOT NULL OR found_at <= CURRENT_TIMESTAMP(6) - INTERVAL 10 SECOND \
+    UNION ALL \
+    SELECT project, target_branch, 'null', failing_since, last_error, TIMESTAMPDIFF(SECOND, failing_since, CURRENT_TIMESTAMP(6)) \
+    FROM branch_position WHERE failing_since <= CURRENT_TIMESTAMP(6) - INTERVAL 60 SECOND";
 
 #[derive(FromRow)]
 struct LateWork {

@@ -25,6 +25,8 @@ pub struct Position {
     pub swept_at: Option<Moment>,
     pub is_leased: bool,
     pub failures: u32,
+    /// Each read since this time has failed.
+    pub failing_since: Option<Moment>,
     pub skipped_at: Option<Moment>,
     pub lost_after: Option<String>,
     /// 0.4.0 has skipped files, or has left a read unfinished. No row of `unread_work` stands for them yet.
@@ -59,7 +61,8 @@ const LIST_FOLLOWED: &str = "/* branches.list_followed */ SELECT project, MAX(pr
 
 const READ_POSITION: &str = "/* branches.read_position */ \
     SELECT head_sha, last_number, read_at, swept_at, COALESCE(leased_until > CURRENT_TIMESTAMP(6), 0) AS is_leased, failures, skipped_at, \
-        lost_after, (NOT (skipped_at <=> covered_skip_at) OR begun_heads <> '') AS has_skipped_files, CURRENT_TIMESTAMP(6) AS now \
+        failing_since, lost_after, (NOT (skipped_at <=> covered_skip_at) OR begun_heads <> '') AS has_skipped_files, \
+        CURRENT_TIMESTAMP(6) AS now \
     FROM branch_position WHERE project = ? AND target_branch = ?";
 
 const FIND_COMMIT: &str = "/* branches.find_commit */ \

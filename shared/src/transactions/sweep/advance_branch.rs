@@ -39,7 +39,7 @@ pub struct AdvanceBranch {
 const MOVE_READ_POSITION: &str = "/* advance_branch.move_read_position */ \
     UPDATE branch_position SET head_sha = ?, last_number = ?, read_at = ?, failures = 0, swept_at = COALESCE(?, swept_at), \
         skipped_at = IF(?, CURRENT_TIMESTAMP(6), skipped_at), covered_skip_at = skipped_at, lost_after = COALESCE(?, lost_after), \
-        begun_heads = '', done_part = NULL, version = version + 1 \
+        failing_since = NULL, last_error = NULL, begun_heads = '', done_part = NULL, version = version + 1 \
     WHERE project = ? AND target_branch = ? AND last_number = ?";
 
 const INSERT_COMMITS: &str = "/* advance_branch.insert_commits */ \

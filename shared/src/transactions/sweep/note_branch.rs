@@ -15,6 +15,10 @@ pub enum BranchNote {
     Failed {
         read_failures: u32,
     },
+    /// A read has ended with this error of the forge, which is not the stored one. The time of the first error stays.
+    Behind {
+        error: String,
+    },
 }
 
 #[derive(Debug, Clone)]
@@ -38,6 +42,10 @@ const RELEASE_BRANCH: &str = "/* note_branch.release_branch */ \
 const RAISE_READ_FAILURES: &str = "/* note_branch.raise_read_failures */ \
     UPDATE branch_position SET failures = failures + 1, version = version + 1 WHERE project = ? AND target_branch = ? AND failures = ?";
 
+const STORE_NEW_ERROR: &str = "/* note_branch.store_new_error */ \
+    UPDATE branch_position SET failing_since = COALESCE(failing_since, CURRENT_TIMESTAMP(6)), last_error = LEFT(?, 500), version = version + 1 \
+    WHERE project = ? AND target_branch = ? AND NOT last_error <=> LEFT(?, 500)";
+
 impl Guarded for NoteBranch {
     const NAME: &'static str = "note_branch";
     type Outcome = bool;
@@ -49,6 +57,7 @@ impl Guarded for NoteBranch {
             BranchNote::Leased => tx.write(LEASE_FREE_BRANCH, (project, branch)).await? == 1,
             BranchNote::Released => tx.write(RELEASE_BRANCH, (project, branch)).await? == 1,
             BranchNote::Failed { read_failures } => tx.write(RAISE_READ_FAILURES, (project, branch, read_failures)).await? == 1,
+            BranchNote::Behind { error } => tx.write(STORE_NEW_ERROR, (error, project, branch, error)).await? == 1,
         };
         if is_noted { commit(true) } else { refuse(false) }
     }

@@ -18,8 +18,18 @@ const HISTORY: u32 = 2_000;
 /// The full size, for `make plans`.
 const LONG_HISTORY: u32 = 200_000;
 /// Tables that stay small behind any history, so the optimizer is right to scan them.
-const SMALL: [&str; 9] =
-    ["merge_partition", "rule_set", "owner", "target", "forge_circuit", "hot_row", "due_comparison", "unread_work", "lockout"];
+const SMALL: [&str; 10] = [
+    "merge_partition",
+    "rule_set",
+    "owner",
+    "target",
+    "forge_circuit",
+    "hot_row",
+    "due_comparison",
+    "unread_work",
+    "lockout",
+    "branch_position",
+];
 
 /// Each statement's plan, behind a history of this length.
 async fn plans(history: u32) -> BTreeMap<String, Vec<String>> {

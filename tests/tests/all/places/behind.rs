@@ -78,6 +78,33 @@ async fn muster_is_behind_while_a_route_of_the_forge_fails_and_catches_up_by_its
 }
 
 #[tokio::test]
+async fn muster_is_behind_since_the_first_failed_read_of_the_head_until_a_read_works() {
+    let journey = with_ann().await;
+    let api = Api::of(&journey.world);
+    let head = "repository/branches/main";
+    journey.forge.inject(Fault::broken("GET", head).times(u32::MAX));
+    pipeline::branch::follow_all(&journey.runner_in(-700).await).await;
+    journey.forge.clear_faults();
+    journey.forge.inject(Fault::bad_gateway("GET", head).times(u32::MAX));
+    let (lines, _guard) = Lines::gathered();
+    journey.sweep().await;
+
+    for path in ["/status", "/accesses"] {
+        let behind = api.get(OLGA, path).await.body["behind"][0].take();
+        assert!(behind["age_s"].as_u64() >= Some(700) && behind["error"].to_string().contains("502"), "{path}: {behind}");
+    }
+    let failed = check(&journey, "reading.default").await.expect("a failure");
+    assert!(failed["ok"] == false && failed["problem"].to_string().contains("out of date for any file"), "{failed}");
+    let text = lines.text();
+    let seen = text.lines().find(|line| line.contains("partition_seen")).expect("a line");
+    assert!(serde_json::from_str::<Value>(seen).expect("JSON")["behind_s"].as_u64() >= Some(700), "{seen}");
+
+    journey.forge.clear_faults();
+    pipeline::branch::follow_all(&journey.runner(|_| {})).await;
+    assert_eq!(api.get(OLGA, "/status").await.body.get("behind"), None);
+}
+
+#[tokio::test]
 async fn doctor_names_a_team_file_that_it_cannot_read() {
     let journey = with_ann().await;
     assert_eq!(check(&journey, "files.default").await, None);

@@ -36,7 +36,8 @@ async fn skips(journey: &Journey) -> Vec<String> {
 async fn a_slow_reader_changes_nothing_after_a_quicker_one() {
     let world = World::new().await;
     let note = async |note| world.run(&NoteBranch { project: "acme/access".into(), branch: "main".into(), note }).await;
-    for once in [BranchNote::Followed, BranchNote::Leased, BranchNote::Failed { read_failures: 0 }] {
+    let behind = BranchNote::Behind { error: "502".into() };
+    for once in [BranchNote::Followed, BranchNote::Leased, BranchNote::Failed { read_failures: 0 }, behind] {
         assert_eq!((note(once.clone()).await, note(once.clone()).await), (true, false), "{once:?}");
     }
     let later = NoteBranch { project: "acme/access".into(), branch: "main".into(), note: BranchNote::Leased };
