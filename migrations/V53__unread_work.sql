@@ -29,3 +29,6 @@ ALTER TABLE branch_position
   ADD COLUMN covered_skip_at DATETIME(6) NULL COMMENT 'if skipped_at differs, an older release has skipped files, and no row stands for them',
   ADD COLUMN failing_since DATETIME(6) NULL COMMENT 'each read since this time has failed; NULL: the last read has worked',
   ADD COLUMN last_error VARCHAR(500) CHARACTER SET utf8mb4 COLLATE utf8mb4_bin NULL;
+
+ALTER TABLE merge_batch_request
+  ADD COLUMN unread_work_id BIGINT UNSIGNED NULL COMMENT 'no round takes the request while this row of unread_work exists';

@@ -6083,7 +6083,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/settle/members.rs
-  text: "matches!(\n            end.code.as_deref(),\n            Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)\n        )"
+  text: "matches!(\n            end.code.as_deref(),\n            Some(\n                HELD | MEMBER_WITHDRAWN\n                    | VALUE_REPLACED\n                    | COMMIT_TOO_SLOW\n                    | TARGET_MOVED\n                    | SIBLING_MERGED\n                    | TARGET_RED\n                    | PIPELINE_FAILED\n                    | FILE_UNREAD\n            )\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 
@@ -6404,6 +6404,13 @@
   text: "self.position.failures >= FAILURES_MAX"
   replacement: "true"
   killers: [sweep::branches::a_list_that_always_fails_stops_nothing_and_a_hotfix_in_it_stays]
+
+- id: R-branch-awaited
+  what: "no round takes a request whose file may have moved"
+  file: shared/src/read/claim/waiting.rs
+  text: "row.waits_for_reader"
+  replacement: "false"
+  killers: [values::recording::unread::an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file]
 
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"

@@ -225,6 +225,7 @@ pub fn begin_fail(batch: BatchId, cause: FailCause) -> BeginFail {
         code: code.to_owned(),
         message: message.to_owned(),
         findings: Findings::default(),
+        awaited_work: Vec::new(),
     }
 }
 

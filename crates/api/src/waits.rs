@@ -6,6 +6,7 @@ use model::decide::order::HELD;
 use model::decide::settlement::{MEMBER_WITHDRAWN, VALUE_REPLACED};
 use model::forge_words::ForgeWords;
 use model::freeze::Frozen;
+use model::state::FILE_UNREAD;
 use serde::Deserialize;
 
 use crate::{ActiveBatch, Paused, Waits};
@@ -39,6 +40,8 @@ pub struct Situation {
     /// The request was admitted at this very moment, so a round does not see it yet.
     #[serde(deserialize_with = "truth")]
     pub is_too_new: bool,
+    /// The commits up to this one are unread, and may have moved a file of the request.
+    pub unread_commit: Option<String>,
     /// The end of the request, if it has passed.
     pub expired_at: Option<String>,
 }
@@ -63,6 +66,8 @@ pub struct BatchDetails {
 pub enum Wait<'s> {
     Pause(&'s Paused),
     Freeze(&'s Frozen),
+    /// The reader of the branch has not read the commits up to this one.
+    Reader(&'s str),
     /// The slot is free. `muster why` also says whether the next round takes the request.
     Round,
     /// The batch is BLOCKED. `is_failing`: it has been ended since, so it needs no operator any more.
@@ -83,7 +88,7 @@ pub enum Wait<'s> {
 }
 
 impl<'s> Wait<'s> {
-    /// A request waits for the same as the batch in the slot, unless a pause or a freeze keeps it out of the next batch.
+    /// A request waits for the same as the batch in the slot, unless a pause, a freeze or an unread commit keeps it out of the next batch.
     pub fn of_request(situation: &'s Situation, revokes: bool) -> Self {
         if !situation.is_member {
             if let Some(paused) = &situation.paused
@@ -95,6 +100,9 @@ impl<'s> Wait<'s> {
                 && !revokes
             {
                 return Self::Freeze(frozen);
+            }
+            if let Some(commit) = &situation.unread_commit {
+                return Self::Reader(commit);
             }
         }
         situation.batch.as_ref().map_or(Self::Round, |(batch, _)| Self::of_batch(batch))
@@ -117,6 +125,7 @@ impl<'s> Wait<'s> {
         match self {
             Self::Pause(_) => ("paused", "paused"),
             Self::Freeze(_) => ("frozen", "frozen"),
+            Self::Reader(_) => (FORGE_AWAY, FILE_UNREAD),
             Self::Round => ("next_round", "next_round"),
             Self::Operator { is_failing: false } => ("operator", "blocked"),
             Self::Operator { is_failing: true } | Self::Withdrawal => ("failing_batch", "failing"),
@@ -149,6 +158,11 @@ pub fn freeze_reason(situation: &Situation, frozen: &Frozen) -> String {
     }
 }
 
+/// Why a request waits for the reader of the branch.
+pub fn unread_reason(commit: &str) -> String {
+    format!("Muster could not read the commits up to {commit:.8} yet, and one of them may have moved a file of this request")
+}
+
 /// The answer contains no names and no content of other requests. `usual_s`: the usual duration of a batch in this partition.
 pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>) -> Waits {
     let wait = Wait::of_request(situation, revokes);
@@ -174,6 +188,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{who} paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }
         Wait::Freeze(frozen) => say(freeze_reason(situation, frozen), after(Some(frozen.left_s))),
+        Wait::Reader(commit) => say(unread_reason(commit), None),
         _ if situation.is_forge_away => {
             let forge = words.map_or("the forge", |words| words.name);
             let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");
@@ -190,6 +205,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
         }
         Wait::Withdrawal if batch.is_some_and(|batch| matches!(batch.fail_code.as_deref(), Some(MEMBER_WITHDRAWN | VALUE_REPLACED))) => {
             say(format!("{what} is being made again, because one of its requests was withdrawn or replaced"), None)
+        }
+        Wait::Withdrawal if batch.is_some_and(|batch| batch.fail_code.as_deref() == Some(FILE_UNREAD)) => {
+            say(format!("{what} is being made again, because one of its requests must wait until Muster has read a commit"), None)
         }
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
             say(format!("{what} has failed and is being withdrawn; then the next round begins"), None)

@@ -265,3 +265,6 @@ states!(
 
 /// Code of a batch whose target branch got a commit between the rendering and the commit.
 pub const TARGET_MOVED: &str = "target_moved";
+
+/// Code of a batch in which a request must wait for the reader of the branch.
+pub const FILE_UNREAD: &str = "file_unread";

@@ -9,6 +9,7 @@ mod file;
 mod left;
 mod line;
 pub mod lost_batches;
+mod members;
 mod moved;
 pub mod moves;
 mod next;
@@ -25,10 +26,8 @@ mod waiting;
 
 use std::collections::BTreeSet;
 
-use model::decide::render::Members;
 use model::ids::PartitionKey;
-use places::{Places, Wish};
-use shared::read::moves::onwards;
+use places::Places;
 use shared::read::partitions::{Partition, partition, partitions};
 use shared::read::sweep::branches::{self, Position};
 use shared::read::sweep::unread;
@@ -38,8 +37,8 @@ use shared::{BoxFuture, StoreError};
 
 use crate::forge::{ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
-use crate::sources::is_possible;
 pub use file::ChangedFile;
+pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;
 use next::{Goal, OwnFiles};
 pub use notes::note_heads;
@@ -97,22 +96,6 @@ pub async fn follow_history(relay: &Relay, project: &ProjectRef, paths: &BTreeSe
     reach(relay, project, Goal::History(OwnFiles { paths, matches: &no_other_file })).await
 }
 
-/// As [`follow_files`], for the files that these requests may change.
-pub(crate) async fn follow_members(relay: &Relay, project: &ProjectRef, places: &Places, members: &Members) -> Result<String, EffectError> {
-    let mut paths = BTreeSet::new();
-    let mut wishes: Vec<Wish> = Vec::new();
-    for (_, change) in members {
-        paths.extend(change.all_files().map(|file| file.path.clone()));
-        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
-        wishes.extend(change.wishes(places));
-    }
-    paths.extend(wishes.iter().flat_map(|wish| places.sources(Some(wish)).paths));
-    paths.retain(|path| is_possible(path));
-
-    let matches = |path: &str| places.is_source(path, None) && wishes.iter().any(|wish| places.is_source(path, Some(wish)));
-    reach(relay, project, Goal::Files(OwnFiles { paths: &paths, matches: &matches })).await
-}
-
 /// As [`head`], and makes the comparisons of targets that are due.
 async fn compare_due_targets(relay: &Relay, project: &ProjectRef) -> Result<String, EffectError> {
     let places = places_of(&relay.store, project).await?;
@@ -132,21 +115,8 @@ fn no_other_file(_: &str) -> bool {
 fn reach<'a>(relay: &'a Relay, project: &'a ProjectRef, goal: Goal<'a>) -> BoxFuture<'a, Result<String, EffectError>> {
     Box::pin(async move {
         let mut reader = Reader::at_head(relay, project, Occasion::Other).await?;
-        reader.reach(goal).await?;
-        let Some(own) = goal.own_files() else { return Ok(reader.head) };
-
-        // A request can follow its file, so it also needs the rows of the new path.
-        let mut paths = own.paths.clone();
-        loop {
-            let known: BTreeSet<&str> = paths.iter().map(String::as_str).collect();
-            let chains = onwards(&relay.store, &project.path, &project.target_branch, &known).await?;
-            let new_paths: BTreeSet<String> = chains.into_values().flatten().map(|moved| moved.to).collect();
-            if new_paths.is_subset(&paths) {
-                return Ok(reader.head);
-            }
-            paths.extend(new_paths);
-            reader.reach(Goal::Files(OwnFiles { paths: &paths, matches: own.matches })).await?;
-        }
+        reader.reach_with_new_paths(goal).await?;
+        Ok(reader.head)
     })
 }
 

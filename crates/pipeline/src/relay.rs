@@ -219,7 +219,15 @@ pub fn signature(of: &str) -> String {
 }
 
 pub(crate) fn begin_fail(batch: BatchId, cause: FailCause, code: &str, message: String) -> BeginFail {
-    BeginFail { batch, by: signature("settlement"), cause, code: code.to_owned(), message, findings: Findings::default() }
+    BeginFail {
+        batch,
+        by: signature("settlement"),
+        cause,
+        code: code.to_owned(),
+        message,
+        findings: Findings::default(),
+        awaited_work: Vec::new(),
+    }
 }
 
 /// The project of a batch.

@@ -32,6 +32,14 @@ pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, 
     {
         met = prospect(&relay.store, partition, order.manual.max_requests).await?;
     }
+    // Each admission starts a follow-up round, and these must not repeat a failing call.
+    if let Prospect::WaitsForReader { requests } = &met
+        && !order.manual.dry_run
+        && order.trigger != Trigger::FollowUp
+    {
+        Box::pin(relay.read_files_of(partition, requests)).await?;
+        met = prospect(&relay.store, partition, order.manual.max_requests).await?;
+    }
     let members = match met {
         Prospect::UnknownPartition => return Ok(Round::new(partition, "unknown_partition")),
         Prospect::Paused { reason } => return Ok(Round { reason: Some(reason), ..Round::new(partition, "paused") }),
@@ -41,6 +49,10 @@ pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, 
         }
         Prospect::SlotOccupied { batch, .. } => return occupied(relay, partition, batch).await,
         Prospect::NothingToClaim => return Ok(Round::new(partition, "nothing_to_claim")),
+        Prospect::WaitsForReader { .. } => {
+            let reason = Some("a commit that Muster could not read yet may have moved the files of the waiting requests".to_owned());
+            return Ok(Round { reason, ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
+        }
         Prospect::Claimable { members } => members,
     };
     if let Some(reason) = reason_to_wait(relay, partition, order.trigger).await?

@@ -22,6 +22,8 @@ pub struct Candidate {
     pub is_urgent: bool,
     /// It has failed on the red target branch, and no batch has shown since that the branch is repaired.
     pub waits_for_target: bool,
+    /// An unread commit may have moved its file. No round takes it, and newer requests for its places wait behind it.
+    pub waits_for_reader: bool,
     /// The requester. Callers take turns.
     pub caller: String,
 }
@@ -76,12 +78,12 @@ pub enum Turn {
 pub fn choose(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>, limits: ClaimLimits, turn: Turn) -> Chosen {
     // Requests that wait for the target branch go last, because any other request may repair it.
     if candidates.iter().any(|one| one.waits_for_target) {
-        let others = choose_among(candidates, paths, limits, turn, |one| !one.waits_for_target);
+        let others = choose_among(candidates, paths, limits, turn, |one| !one.waits_for_target && !one.waits_for_reader);
         if !others.members.is_empty() {
             return others;
         }
     }
-    choose_among(candidates, paths, limits, turn, |_| true)
+    choose_among(candidates, paths, limits, turn, |one| !one.waits_for_reader)
 }
 
 type Filter = fn(&Candidate) -> bool;
@@ -216,6 +218,7 @@ mod tests {
                     suspect: None,
                     is_urgent: false,
                     waits_for_target: false,
+                    waits_for_reader: false,
                     caller: String::new(),
                 }
             })

@@ -8,7 +8,7 @@ use shared::read::sweep::unread::{Unread, WorkKind};
 pub(super) const PART_FILES: usize = 100;
 /// After this time, the process that has taken a row counts as dead.
 const LEASE_S: i64 = 60;
-/// The same for a reader that somebody waits for. Each step can be repeated, so a wrong guess only costs calls.
+/// The same for a reader that a request waits for. Each step can be repeated, so a wrong guess only costs calls.
 const SHORT_LEASE_S: i64 = 15;
 const PAUSE_MAX_S: u32 = 300;
 
@@ -62,6 +62,11 @@ pub(super) fn may_move(row: &Unread) -> bool {
 /// Whether the forge has not named the files of these commits yet.
 pub(super) fn is_unlisted(row: &Unread) -> bool {
     may_move(row) && row.work.files.is_none()
+}
+
+/// Whether an attempt has failed, or has ended its process.
+pub(super) fn has_failed(row: &Unread) -> bool {
+    row.last_error.is_some() || row.attempts > 1
 }
 
 /// The pause after so many attempts.

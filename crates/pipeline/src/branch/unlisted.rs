@@ -42,19 +42,17 @@ impl Reader<'_> {
         Ok(differing)
     }
 
-    /// Whether a request for these paths must wait for the row.
-    pub(super) async fn may_have_moved(&self, row: &Unread, paths: &BTreeSet<String>) -> Result<bool, EffectError> {
+    /// Those of these paths whose requests must wait for the row.
+    pub(super) async fn possibly_moved(&self, row: &Unread, paths: &BTreeSet<String>) -> Result<BTreeSet<String>, EffectError> {
         let held = self.held_files().await?;
         let differing = self.differing(row, &(paths | &held)).await?;
-        if !differing.added_or_deleted.is_disjoint(paths) {
-            return Ok(true);
-        }
 
         // Another file may have replaced an edited one.
         let partitions = partitions_of(&self.relay.store, self.project).await?;
         let has_secrets = partitions.iter().any(|partition| !partition.settings.secrets.secret.is_empty());
         let may_have_got_a_hold = |path: &String| held.iter().any(|other| other != path && differing.contains(other));
-        Ok(differing.edited.intersection(paths).any(|path| has_secrets || may_have_got_a_hold(path)))
+        let replaced = differing.edited.intersection(paths).filter(|path| has_secrets || may_have_got_a_hold(path));
+        Ok(differing.added_or_deleted.intersection(paths).chain(replaced).cloned().collect())
     }
 
     /// Whether a move among these paths may continue one of the row.

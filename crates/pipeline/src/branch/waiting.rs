@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use shared::read::moves::onwards;
 use shared::read::sweep::unread::Unread;
 
-use super::next::{Goal, Run, is_unlisted, may_move};
+use super::next::{Goal, OwnFiles, Run, is_unlisted, may_move};
 use super::reader::Reader;
 use crate::forge::ForgeError;
 use crate::relay::EffectError;
@@ -25,8 +26,26 @@ enum Obstacle {
 }
 
 impl Reader<'_> {
+    /// A request can follow its file, so it also needs the rows of the new path.
+    pub(super) async fn reach_with_new_paths(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
+        self.reach(goal).await?;
+        let Some(own) = goal.own_files() else { return Ok(()) };
+
+        let mut paths = own.paths.clone();
+        loop {
+            let known: BTreeSet<&str> = paths.iter().map(String::as_str).collect();
+            let chains = onwards(&self.relay.store, &self.project.path, &self.project.target_branch, &known).await?;
+            let new_paths: BTreeSet<String> = chains.into_values().flatten().map(|moved| moved.to).collect();
+            if new_paths.is_subset(&paths) {
+                return Ok(());
+            }
+            paths.extend(new_paths);
+            self.reach(Goal::Files(OwnFiles { paths: &paths, matches: own.matches })).await?;
+        }
+    }
+
     /// Does the rows that the goal needs, or says why the caller must wait.
-    pub(super) async fn reach(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
+    async fn reach(&mut self, goal: Goal<'_>) -> Result<(), EffectError> {
         let mut run = Run::new(goal);
         let mut harmless = BTreeSet::new();
         let mut wait_until = None;
@@ -61,9 +80,9 @@ impl Reader<'_> {
                 if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
                     continue;
                 }
-                let is_doubtful = match self.may_have_moved(row, own.paths).await {
+                let is_doubtful = match self.possibly_moved(row, own.paths).await {
                     Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
-                    answer => answer?,
+                    answer => !answer?.is_empty(),
                 };
                 if is_doubtful {
                     run.doubtful.insert(row.id);

@@ -9,15 +9,21 @@ use model::ids::{BatchId, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::state::FailCause;
 use shared::StoreError;
+use shared::read::claim::changes::changes;
 use shared::read::marks;
 use shared::read::operate::waits::situation;
+use shared::read::partitions;
 use shared::read::settle::{batch, corrections};
 use shared::transactions::admit::{SendAgain, SendAgainOutcome};
 use shared::transactions::settle::note_progress::WAITS_FOR_APPROVAL;
 
-use super::{Relay, begin_fail};
+use super::{EffectError, Relay, begin_fail};
+use crate::branch::{follow_members, tell_unread};
 use crate::forge::ProjectRef;
 use crate::settlement::{newer_values, settle};
+
+/// A round reads the files of at most so many requests that wait for the reader.
+const WAITING_FOR_READER_MAX: usize = 100;
 
 impl Relay {
     /// [Notes the head](crate::branch::note_heads) for the new changes on the partition's branch.
@@ -27,6 +33,26 @@ impl Relay {
     pub async fn note_head(&self, partition: &PartitionKey) -> Result<(), StoreError> {
         let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
         crate::branch::note_heads(self, &ProjectRef::new(path, id, branch)).await
+    }
+
+    /// Tries the unread work that these requests wait for, also during its pause.
+    ///
+    /// # Errors
+    /// Only if the database did not answer.
+    pub async fn read_files_of(&self, partition: &PartitionKey, requests: &[OperationId]) -> Result<(), StoreError> {
+        let Some(found) = partitions::partition(&self.store, partition).await? else { return Ok(()) };
+        let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
+        let project = ProjectRef::new(path, id, branch);
+        let places = found.settings.layout().places().into_owned();
+        let first: Vec<&OperationId> = requests.iter().take(WAITING_FOR_READER_MAX).collect();
+        let members = changes(&self.store, &first).await?;
+
+        match follow_members(self, &project, &places, &members).await {
+            Ok(_) => {}
+            Err(EffectError::Store(error)) => return Err(error),
+            Err(error) => tell_unread(&project, &error),
+        }
+        Ok(())
     }
 
     /// Sends the replaced values again that are due, and withdraws a batch that must give way. Returns whether the round has new work.

@@ -8,12 +8,13 @@ use model::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile
 use model::decide::values::recording;
 use model::decide::values::secrets::SecretFiles;
 use model::decide::words::words;
-use model::ids::ClaimToken;
-use model::state::{FailCause, TARGET_MOVED};
+use model::ids::{ClaimToken, OperationId};
+use model::state::{FILE_UNREAD, FailCause, TARGET_MOVED};
 use shared::read::partitions::partition;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::requesters::{Requested, requested};
 use shared::transactions::deliveries::{Delivery, LeaseToken};
+use shared::transactions::settle::begin_fail::BeginFail;
 use shared::transactions::settle::fail::COMMIT_TOO_SLOW;
 use shared::transactions::settle::record_merge_request::{RecordMergeRequest, RecordMergeRequestOutcome};
 use shared::transactions::settle::record_render::{RecordRender, RecordRenderOutcome};
@@ -21,7 +22,7 @@ use shared::transactions::settle::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
 use super::description::description;
 use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, project_of, signature};
-use crate::branch;
+use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
@@ -111,7 +112,7 @@ impl Relay {
         }
         let description = description(&batch, &requested, &members, &base, &secrets, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.
-        let title = description.title.filter(|_| batch.message_template.is_none()).unwrap_or(commit_title);
+        let title = if batch.message_template.is_some() { commit_title } else { description.title.unwrap_or(commit_title) };
         let request = MergeRequestPlan {
             branch: batch.branch(),
             head_sha: head_sha.clone(),
@@ -142,7 +143,18 @@ impl Relay {
     }
 
     async fn give_up_commit(&self, batch: &Batch, code: &'static str, message: String) -> Effected {
-        let _ = self.store.run(&begin_fail(batch.id, FailCause::Infrastructure, code, message)).await?;
+        self.fail_unopened(batch, begin_fail(batch.id, FailCause::Infrastructure, code, message)).await
+    }
+
+    /// Fails a batch, so that the next one is made without the members that wait for the reader of the branch.
+    async fn postpone(&self, batch: &Batch, awaited_work: Vec<(OperationId, u64)>) -> Effected {
+        let message = "only the requests whose files may have moved wait until Muster has read the commit".to_owned();
+        let failing = begin_fail(batch.id, FailCause::Infrastructure, FILE_UNREAD, message);
+        self.fail_unopened(batch, BeginFail { awaited_work, ..failing }).await
+    }
+
+    async fn fail_unopened(&self, batch: &Batch, transaction: BeginFail) -> Effected {
+        let _ = self.store.run(&transaction).await?;
         // The batch has no merge request, so no webhook starts its settlement.
         self.outbound.remind(batch.project_id, &batch.branch()).await;
         Ok(Performed::Done)
@@ -158,7 +170,13 @@ impl Relay {
                 (start_sha.clone(), base(project.at(&*self.forge, start_sha), &places, &members).await?)
             }
             None => {
-                let head = branch::follow_members(self, project, &places, &members).await?;
+                let head = match branch::follow_members(self, project, &places, &members).await? {
+                    Followed::Head(head) => head,
+                    Followed::Awaited(work) => {
+                        self.postpone(batch, work).await?;
+                        return Ok(Start::Ended);
+                    }
+                };
                 if let Some(now) = partition(&self.store, &batch.partition).await? {
                     batch.secrets = now.settings.secrets;
                 }

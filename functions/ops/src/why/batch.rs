@@ -97,7 +97,7 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
             held(name, json!("people"), since, format!("the {merge_request} of batch {id} waits for people: {url}"), next)
         }
         // Only a request waits for a pause, a freeze or a round.
-        Wait::Pipeline | Wait::Pause(_) | Wait::Freeze(_) | Wait::Round => {
+        Wait::Pipeline | Wait::Pause(_) | Wait::Freeze(_) | Wait::Reader(_) | Wait::Round => {
             let next = format!(
                 "{}; without progress the batch fails at {}, and in any case at {}, and then its requests wait again",
                 after_step(&batch.step, relay.forge.has_auto_merge(), merger),

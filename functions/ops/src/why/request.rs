@@ -1,6 +1,6 @@
 //! Explains to an operator what a request waits for.
 
-use api::waits::{Situation, Wait, freeze_reason};
+use api::waits::{Situation, Wait, freeze_reason, unread_reason};
 use api::{Why, WhyFacts};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
@@ -104,6 +104,10 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             let next =
                 format!("the first scheduled round after {} may take it, unless an operator removes the window before", frozen.until);
             held(wait.operator_code(), json!("a freeze window"), Some(&frozen.since), reason, next)
+        }
+        (Wait::Reader(commit), _) => {
+            let next = "Muster tries again by itself, and other requests go first; `muster status` shows the last error";
+            held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), unread_reason(commit), next)
         }
         (_, Some((holder, details))) => {
             let why = batch::active(relay, holder, details).await?;

@@ -27,7 +27,8 @@ const LOOKED_AT_MAX: usize = 20_000;
 const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     SELECT id, operation_id, bytes, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6)) AS waited_s, suspect_of, peer_limit, is_urgent, \
         failed_on_red, requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us, admitted_at IS NOT NULL AS is_change \
+        CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us, admitted_at IS NOT NULL AS is_change, \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = unread_work_id) AS waits_for_reader \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
     WHERE partition_key = ? AND batch_id IS NULL AND created_at < CURRENT_TIMESTAMP(6) \
       AND (expires_at IS NULL OR expires_at > CURRENT_TIMESTAMP(6)) \
@@ -39,7 +40,8 @@ const READ_OLDEST_REVOKES: &str = sql!(
     "/* claim.read_oldest_revokes */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change, \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
     WHERE (b.status = {AccessStatus::Revoking} OR b.status = {AccessStatus::Active} AND b.expires_at <= CURRENT_TIMESTAMP(6)) \
@@ -53,7 +55,8 @@ const READ_OLDEST_REVOKES: &str = sql!(
 const READ_WAITING_HOLDS: &str = "/* claim.read_waiting_holds */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(r.admitted_at) * 1000000 AS SIGNED) AS admitted_us, TRUE AS is_change \
+        CAST(UNIX_TIMESTAMP(r.admitted_at) * 1000000 AS SIGNED) AS admitted_us, TRUE AS is_change, \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM (SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_holds) WHERE holds = 1 AND partition_key = ? AND passes_freeze >= ?) AS hold \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = hold.operation_id \
     WHERE r.batch_id IS NULL ORDER BY r.admitted_at DESC";
@@ -62,7 +65,8 @@ const READ_WAITING_HOLDS: &str = "/* claim.read_waiting_holds */ \
 const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
-        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change \
+        CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change, \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY requested_by ORDER BY turn, id) AS place \
         FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL) AS f \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = f.id \
@@ -123,6 +127,7 @@ struct Waiting {
     rank_us: i64,
     admitted_us: i64,
     is_change: bool,
+    waits_for_reader: bool,
 }
 
 /// Whether the claim of this active batch put the requests last that had failed on a red target branch.
@@ -231,6 +236,7 @@ async fn waiting_holds<R: Rows + Send>(
         return Ok(Vec::new());
     }
     let mut holds: Vec<Waiting> = rows.read(READ_WAITING_HOLDS, (partition, claimable == Claimable::DuringFreeze).into()).await?;
+    holds.retain(|hold| !hold.waits_for_reader);
     // Any other request may repair the target branch, so a hold that has failed there takes its usual turn.
     if may_be_red && claimable == Claimable::All {
         holds.retain(|hold| !hold.failed_on_red);
@@ -293,6 +299,7 @@ impl From<Waiting> for Candidate {
             suspect,
             is_urgent: row.is_urgent,
             waits_for_target: row.failed_on_red,
+            waits_for_reader: row.waits_for_reader,
             caller,
         }
     }

@@ -1,12 +1,12 @@
 //! First step of failing: says why, keeps the slot, and has the merge request withdrawn.
 //!
 //! Guard: the batch is RUNNING or BLOCKED and it is not failing yet.
-//! Refusals: `Preempted`, `UnknownBatch`. Locks: gate, batch, audit, outbox.
+//! Refusals: `Preempted`, `UnknownBatch`. Locks: gate, batch, waiting rows, audit, outbox.
 
 use model::decide::job_output::Findings;
-use model::ids::BatchId;
+use model::ids::{BatchId, OperationId};
 use model::state::FailCause;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::outbox::Effect;
 use crate::sql::sql;
@@ -23,6 +23,8 @@ pub struct BeginFail {
     /// What a person reads: at most 1,024 characters.
     pub message: String,
     pub findings: Findings,
+    /// The members that no round takes again until a row of `unread_work` is done, each with the id of that row.
+    pub awaited_work: Vec<(OperationId, u64)>,
 }
 
 const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
@@ -30,6 +32,13 @@ const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
     UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, named_requests = ?, failed_job = ?, fail_at = CURRENT_TIMESTAMP(6), \
         step = 'failing', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NULL"
+);
+
+const POSTPONE_CLAIMED_ROWS: &str = sql!(
+    "/* begin_fail.postpone_claimed_rows */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$.operation', work_id BIGINT UNSIGNED PATH '$.work')) AS asked \
+    STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (uk_operation_id) ON claimed.operation_id = asked.operation_id \
+    SET claimed.unread_work_id = asked.work_id, claimed.version = claimed.version + 1 WHERE claimed.batch_id = ?"
 );
 
 const RECORD_AUDIT: &str = "/* audit.record */ \
@@ -54,6 +63,10 @@ impl Guarded for BeginFail {
                 return refuse(SettleOutcome::Settled);
             }
             return refuse(SettleOutcome::Preempted { status: row.status });
+        }
+        if !self.awaited_work.is_empty() {
+            let rows: Value = self.awaited_work.iter().map(|(operation, work)| json!({ "operation": operation, "work": work })).collect();
+            tx.write(POSTPONE_CLAIMED_ROWS, (rows.to_string(), self.batch)).await?;
         }
         let batch = row.after_write();
         let before = json!({ "status": row.status.name(), "version": row.version }).to_string();

@@ -10,7 +10,7 @@ use model::decide::settlement::{
     FAILED_ALONE, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
 };
 use model::ids::{BatchId, OperationId};
-use model::state::{Action, BatchStatus, FailCause, MemberOutcome};
+use model::state::{Action, BatchStatus, FILE_UNREAD, FailCause, MemberOutcome};
 
 use crate::error::StoreError;
 use crate::outbox::{Effect, kind};
@@ -122,7 +122,8 @@ pub(super) async fn end_members(
     let is_too_slow = reason.code.as_deref() == Some(COMMIT_TOO_SLOW);
     let mut writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
     let next_tries = verdict.next_tries(batch.id, &ends);
-    let goes_on = !next_tries.is_empty() || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED));
+    let goes_on = !next_tries.is_empty()
+        || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD));
     writes.extend(next_tries);
     if ((is_outdated || is_too_slow) && waits) || goes_on || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.

@@ -13,7 +13,7 @@ use model::decide::render::Idle;
 use model::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
 use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
-use model::state::{AccessStatus, Action, MemberOutcome, OperationStatus, TARGET_MOVED};
+use model::state::{AccessStatus, Action, FILE_UNREAD, MemberOutcome, OperationStatus, TARGET_MOVED};
 use mysql_async::Row;
 use serde_json::{Value, json};
 
@@ -255,7 +255,16 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let counts = |end: &MemberEnd| {
         i64::from(!matches!(
             end.code.as_deref(),
-            Some(HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | COMMIT_TOO_SLOW | TARGET_MOVED | SIBLING_MERGED | TARGET_RED | PIPELINE_FAILED)
+            Some(
+                HELD | MEMBER_WITHDRAWN
+                    | VALUE_REPLACED
+                    | COMMIT_TOO_SLOW
+                    | TARGET_MOVED
+                    | SIBLING_MERGED
+                    | TARGET_RED
+                    | PIPELINE_FAILED
+                    | FILE_UNREAD
+            )
         ))
     };
     let requeued = requeued.map(|end| json!({ "id": end.member.waiting_row, "revokes": revokes(end), "counts": counts(end) }));

@@ -49,6 +49,7 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
         suspect: None,
         is_urgent: false,
         waits_for_target: false,
+        waits_for_reader: false,
         caller: String::new(),
     };
     let mut waiting: Vec<Candidate> = (1..=requests).map(fresh).collect();

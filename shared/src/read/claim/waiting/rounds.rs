@@ -76,6 +76,10 @@ pub enum Prospect {
         others_wait: bool,
     },
     NothingToClaim,
+    /// These requests wait for the reader of the branch, and all others wait behind them.
+    WaitsForReader {
+        requests: Vec<OperationId>,
+    },
     Claimable {
         members: Vec<OperationId>,
     },
@@ -99,6 +103,10 @@ pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Opt
     let seen = look(&mut &*store, partition, BatchId(0), limits, claimable).await?;
     if seen.candidates.is_empty() {
         return Ok(pause.map_or(Prospect::NothingToClaim, |reason| Prospect::Paused { reason }));
+    }
+    if seen.chosen.members.is_empty() {
+        let requests = seen.candidates.into_iter().filter(|one| one.waits_for_reader).map(|one| one.operation).collect();
+        return Ok(Prospect::WaitsForReader { requests });
     }
     Ok(Prospect::Claimable { members: seen.chosen.members.into_iter().map(|one| one.operation).collect() })
 }

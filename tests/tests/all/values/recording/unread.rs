@@ -1,7 +1,9 @@
 //! The reader keeps its work while the forge is limited or partly down, and only the requests of unread files wait.
 
 use local::gitlab::{Fault, RateLimits};
+use muster_tests::deadline::until;
 use pipeline::branch::follow_all;
+use shared::read::settle::batch::active_batches;
 use shared::read::sweep::unread::{self, Unread};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
@@ -58,11 +60,23 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     push(&journey, &[("notes.txt", "later")]).await;
     landed(&journey, grant("ann", "db")).await;
 
-    let opened = journey.forge.merge_requests().len();
     let bad_build = sent(&journey, build(43, STORE)).await;
-    journey.claimed().await;
-    assert_eq!(journey.forge.merge_requests().len(), opened);
-    assert_eq!(journey.world.count("outbox WHERE last_error LIKE '%may have moved a file%'").await, 1);
+    let other = journey.world.admitted(grant("ben", "db")).await;
+    assert_eq!(journey.round().await["members"], json!([bad_build, other]));
+    until("the merge of the other request", async || {
+        match active_batches(&journey.relay.store).await.expect("an answer").pop() {
+            Some(batch) => drop(journey.settle(batch).await),
+            None => drop(journey.round().await),
+        }
+        (journey.status_of(&other).await == "MERGED").then_some(())
+    })
+    .await;
+
+    assert_eq!(journey.round().await["outcome"], "held_back");
+    let waiting = get(&journey.world, &format!("/requests/{bad_build}"), "").await;
+    assert!(waiting["status"] == "WAITING" && waiting["waits"]["reason"].to_string().contains("may have moved a file"), "{waiting}");
+    let why = crate::places::order(&journey, "why", json!({ "operation_id": bad_build })).await;
+    assert!(why.to_string().contains("may have moved a file of this request"), "{why}");
 
     journey.forge.clear_faults();
     assert_ends(&journey, &bad_build, "REJECTED held").await;
