@@ -6412,6 +6412,13 @@
   replacement: "false"
   killers: [values::recording::unread::an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file]
 
+- id: R-branch-half-in-order
+  what: "the second half of a move waits for the search of the first one"
+  file: crates/pipeline/src/branch/next.rs
+  text: "added_or_deleted_contents(one).is_disjoint(&added_or_deleted_contents(other))"
+  replacement: "true"
+  killers: [values::recording::unread::a_failing_search_for_moves_holds_up_only_the_moves_that_may_continue_it]
+
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"
   file: crates/pipeline/src/branch/rewrites.rs

@@ -133,20 +133,41 @@ impl<'g> Run<'g> {
     }
 }
 
-/// Moves are found and carried in the order of their commits.
+/// Moves are found and carried in the order of their commits. A failing row holds up only the searches that may depend on it.
 fn has_turn(row: &Unread, earlier: &[&Unread]) -> bool {
     match row.work.kind {
-        // If the forge does not list earlier commits, the reader asks it for the files of this row.
-        WorkKind::Comparison => earlier.iter().all(|earlier| {
-            let is_failing = is_unlisted(earlier) && earlier.last_error.is_some();
-            is_failing || !matches!(earlier.work.kind, WorkKind::Commits | WorkKind::Comparison)
-        }),
+        WorkKind::Comparison => {
+            let unsearched: Vec<&Unread> =
+                earlier.iter().copied().filter(|other| matches!(other.work.kind, WorkKind::Commits | WorkKind::Comparison)).collect();
+            let is_held_up = unsearched.iter().copied().any(has_failed);
+            // If the forge does not list earlier commits, the reader asks it for the files of this row.
+            unsearched
+                .into_iter()
+                .all(|other| if is_unlisted(other) { has_failed(other) } else { is_held_up && are_independent(other, row) })
+        }
         WorkKind::Moves => {
             let paths: BTreeSet<&String> = row.work.paths().collect();
             !earlier.iter().flat_map(|earlier| earlier.work.paths()).any(|path| paths.contains(path))
         }
         WorkKind::Commits | WorkKind::AllFiles | WorkKind::File => true,
     }
+}
+
+/// A move continues an earlier one at its path. The two halves of a move, a copy and a deletion, have the same content.
+fn are_independent(one: &Unread, other: &Unread) -> bool {
+    let paths: BTreeSet<&String> = one.work.paths().collect();
+    let shares_path = other.work.paths().any(|path| paths.contains(path));
+    !shares_path && added_or_deleted_contents(one).is_disjoint(&added_or_deleted_contents(other))
+}
+
+fn added_or_deleted_contents(row: &Unread) -> BTreeSet<&String> {
+    let mut contents = BTreeSet::new();
+    for file in row.work.files.iter().flatten() {
+        if let Some([Some(id), None] | [None, Some(id)]) = &file.ids {
+            contents.insert(id);
+        }
+    }
+    contents
 }
 
 /// The rows of one file, the oldest first. There is at least one.

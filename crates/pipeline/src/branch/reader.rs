@@ -136,7 +136,7 @@ impl<'r> Reader<'r> {
     async fn without_unlisted<'u>(&mut self, mut files: Vec<FileRows<'u>>, rows: &[Unread]) -> Vec<FileRows<'u>> {
         for row in rows.iter().filter(|row| is_unlisted(row)) {
             // The process that lists them goes on with the files.
-            if row.last_error.is_none() {
+            if !next::has_failed(row) {
                 return Vec::new();
             }
             files.truncate(next::PART_FILES);

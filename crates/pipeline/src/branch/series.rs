@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use edits::Format;
 use model::paths::is_allowed;
 use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
@@ -64,8 +65,8 @@ impl Reader<'_> {
             Change::Elsewhere => Ok(Vec::new()),
             Change::Edits => Ok(file_rows(work, files.iter().map(with_ids), &partitions)),
             Change::Paths => {
-                let owned = files.iter().filter(|file| is_owned(&file.path, &partitions));
-                let listed = Work { files: Some(owned.map(|file| UnreadFile::at(file.path.clone())).collect()), ..work.clone() };
+                let relevant = files.iter().filter(|file| is_owned(&file.path, &partitions) || may_be_end_of_move(file));
+                let listed = Work { files: Some(relevant.map(with_ids).collect()), ..work.clone() };
                 let smaller = self.divide(row, &listed).await?;
                 Ok(if smaller.is_empty() { vec![Work { kind: WorkKind::Comparison, ..listed }] } else { smaller })
             }
@@ -205,6 +206,11 @@ impl Reader<'_> {
 
 fn is_owned(path: &str, partitions: &[Partition]) -> bool {
     path.len() <= PATH_BYTES_MAX && partitions.iter().any(|partition| is_allowed(path, &partition.settings.allowed_prefixes))
+}
+
+/// A file can move out of all partitions, and a later commit can move it back.
+fn may_be_end_of_move(file: &FileDifference) -> bool {
+    (file.before.is_none() || file.after.is_none()) && file.path.len() <= PATH_BYTES_MAX && Format::of(&file.path).is_some()
 }
 
 fn with_ids(file: &FileDifference) -> UnreadFile {

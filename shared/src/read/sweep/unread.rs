@@ -27,6 +27,7 @@ pub enum WorkKind {
 pub struct UnreadFile {
     pub path: String,
     /// The ids of its contents at `before_sha` and `after_sha`, if a comparison has given them. A commit without the file has no id.
+    /// A part of a divided series has the ids of the whole series.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ids: Option<[Option<String>; 2]>,
 }

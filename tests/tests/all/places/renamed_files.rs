@@ -148,6 +148,27 @@ async fn a_revert_after_a_rename_raises_the_alarm_and_a_new_team_with_the_old_na
 }
 
 #[tokio::test]
+async fn a_due_comparison_waits_for_an_unread_rename_and_ends_no_access() {
+    let journey = promoted().await;
+    follow_all(&journey.relay).await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    for query in [format!("from={before}"), format!("ref={before}")] {
+        journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", &query).times(u32::MAX));
+    }
+    push_move(&journey, CORE, BILLING).await;
+    let due = "INSERT INTO due_comparison (operation_id, partition_key, target_key, due_at) VALUES (?, 'default', 'core', '2020-01-01')";
+    journey.world.sql(due, (OperationId::new(),)).await;
+
+    follow_all(&journey.relay).await;
+    assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1"]);
+    assert_eq!(journey.world.count("due_comparison").await, 1);
+
+    journey.forge.clear_faults();
+    follow_all(&journey.runner_in(300).await).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1"]);
+}
+
+#[tokio::test]
 async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
     let journey = promoted().await;
     push_move(&journey, CORE, BILLING).await;

@@ -1,13 +1,13 @@
 //! The reader keeps its work while the forge is limited or partly down, and only the requests of unread files wait.
 
-use local::gitlab::{Fault, RateLimits};
+use local::gitlab::{Fault, FaultEffect, RateLimits};
 use muster_tests::deadline::until;
 use pipeline::branch::follow_all;
 use shared::read::settle::batch::active_batches;
 use shared::read::sweep::unread::{self, Unread};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
-use super::moved_files::{STORE, build, held, move_file};
+use super::moved_files::{STORE, build, commit, held, hold_in, move_file};
 use super::*;
 
 fn app(number: usize) -> String {
@@ -65,7 +65,7 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     assert_eq!(journey.round().await["members"], json!([bad_build, other]));
     until("the merge of the other request", async || {
         match active_batches(&journey.relay.store).await.expect("an answer").pop() {
-            Some(batch) => drop(journey.settle(batch).await),
+            Some(batch) => assert_ne!(journey.settle(batch).await, pipeline::settlement::Progress::Blocked),
             None => drop(journey.round().await),
         }
         (journey.status_of(&other).await == "MERGED").then_some(())
@@ -81,6 +81,55 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     journey.forge.clear_faults();
     assert_ends(&journey, &bad_build, "REJECTED held").await;
     assert_eq!(held(&journey).await, format!("default {STORE}"));
+}
+
+#[tokio::test]
+async fn a_failing_search_for_moves_holds_up_only_the_moves_that_may_continue_it() {
+    const CART: &str = "access/apps/cart.yaml";
+    const BASKET: &str = "access/new/basket.yaml";
+    const BROKEN: &str = "access/broken.yaml";
+    let journey = shop().await;
+    push(&journey, &[(CART, "tag: v1\n")]).await;
+    landed(&journey, hold_in(CART, 7)).await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    follow_all(&journey.relay).await;
+    let holds_in = async |seconds: i64| {
+        follow_all(&journey.runner_in(seconds).await).await;
+        let holds = shared::read::marks::holds(&journey.relay.store).await.expect("an answer");
+        let mut paths: Vec<String> = holds.into_iter().map(|hold| hold.path).collect();
+        paths.sort();
+        paths
+    };
+
+    journey.forge.inject(Fault::broken("GET", "broken.yaml").times(u32::MAX));
+    commit(&journey, &[(SHOP, None), (BROKEN, Some("other: service\n"))]).await;
+    assert_eq!(holds_in(0).await, [CART, SHOP]);
+    commit(&journey, &[(STORE, Some(&text("v41", "one")))]).await;
+    assert_eq!(holds_in(0).await, [CART, SHOP]);
+    commit(&journey, &[(CART, None), (BASKET, Some("tag: v7\n"))]).await;
+    assert_eq!(holds_in(0).await, [SHOP, BASKET]);
+
+    journey.forge.clear_faults();
+    assert_eq!(holds_in(300).await, [BASKET, STORE]);
+}
+
+#[tokio::test]
+async fn after_ten_refused_comparisons_all_files_are_read() {
+    let journey = with_apps(1).await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    let refusal = FaultEffect::json(400, r#"{"message":"400 Bad request"}"#);
+    for query in [format!("from={before}"), format!("ref={before}")] {
+        journey.forge.inject(Fault::new("GET", &query, refusal.clone()).times(u32::MAX));
+    }
+    set_all(&journey, 2, "v2").await;
+
+    for attempt in 0..10 {
+        follow_all(&journey.runner_in(attempt * 400).await).await;
+    }
+    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, 0);
+
+    follow_all(&journey.runner_in(4_000).await).await;
+    assert_eq!((journey.world.count("value_change WHERE new_value LIKE '%v2%'").await, rows(&journey).await.len()), (2, 0));
 }
 
 #[tokio::test]
@@ -192,6 +241,42 @@ async fn one_process_takes_a_row_and_a_dead_one_loses_it() {
     follow_all(&journey.runner_in(61).await).await;
     assert_eq!(recorded_with_author(&journey).await, 1);
     assert!(!note(2, WorkNote::Done { next: Vec::new() }).await);
+}
+
+/// In real time, because the limits of the forge use the clock. No webhook arrives, and the sweep has the period of `muster setup`.
+#[tokio::test]
+#[ignore = "takes minutes: make bench-growth"]
+async fn the_time_for_thirty_commits_on_the_free_plan_reaches_its_goal() {
+    const PERIOD: Duration = Duration::from_secs(10);
+    const GIVE_UP_S: u64 = 360;
+    let journey = with_apps(30).await;
+    landed(&journey, grant("ann", "db")).await;
+    follow_all(&journey.relay).await;
+    set_each_to_v2(&journey, 30).await;
+    journey.forge.set_rate_limits(Some(RateLimits::FREE_PLAN));
+
+    let begun = Instant::now();
+    let deploy = journey.world.admitted(job(41, &[("tag", "v41")])).await;
+    let revoked = journey.world.admitted(revoke("ann", "db")).await;
+    let mut merged_s = None;
+    let mut true_s = None;
+    while (merged_s.is_none() || true_s.is_none()) && begun.elapsed().as_secs() < GIVE_UP_S {
+        let _ = sweep::run(&journey.relay, sweep::Extent::Full, sweep::branch_pause(PERIOD), stop_at()).await;
+        journey.round().await;
+
+        if journey.status_of(&deploy).await == "MERGED" && journey.status_of(&revoked).await == "MERGED" {
+            merged_s.get_or_insert(begun.elapsed().as_secs());
+        }
+        let deploys = get(&journey.world, "/values", "limit=100").await.to_string();
+        if deploys.matches(r#""value":"v2""#).count() == 30 {
+            true_s.get_or_insert(begun.elapsed().as_secs());
+        }
+        tokio::time::sleep(PERIOD).await;
+    }
+
+    let case = "30 commits under 100 calls a minute";
+    goals::at_most(&format!("seconds until a deploy and a revoke merge, {case}"), merged_s.unwrap_or(GIVE_UP_S), 120);
+    goals::at_most(&format!("seconds until Deploys is true, {case}"), true_s.unwrap_or(GIVE_UP_S), 300);
 }
 
 /// A number of this process from Linux, in kB.
