@@ -880,6 +880,13 @@
   replacement: "FALSE"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
+- id: R-move-away-values
+  what: "a value that a person has set while its file was away counts as a change of others"
+  file: crates/pipeline/src/history/away.rs
+  text: "there == self.values(newer, path, change).await?"
+  replacement: "true"
+  killers: [values::recording::old_paths::a_value_that_a_person_has_set_while_the_file_was_away_stays]
+
 - id: R-leaver-older-grant
   what: "a round refuses a grant that is older than the lock-out of its person"
   file: shared/src/read/access/leavers.rs

@@ -1,5 +1,6 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
+mod away;
 mod line;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use shared::store::Store;
 use crate::contents::texts;
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, ExistingFile, Forge, ForgeError, ForgeResult, PathQuery, ProjectRef};
+use crate::relay::{EffectError, Relay};
 
 pub enum Changer {
     Commit {
@@ -34,6 +36,7 @@ type Entries = Vec<Result<Option<Value>, Refusal>>;
 /// The target branch up to `head`. Each commit, and each content of a file, is read once.
 pub struct History<'h> {
     forge: &'h dyn Forge,
+    store: &'h Store,
     project: &'h ProjectRef,
     pub head: &'h str,
     /// The reader of the branch has skipped commits, so a list of them may always fail. Then only the files are compared.
@@ -56,10 +59,12 @@ pub struct History<'h> {
     entries: BTreeMap<(String, String), Entries>,
     /// The result of [`line::former_heads`] for each start.
     lines: BTreeMap<String, Option<Vec<String>>>,
+    /// By two commits: the files that only the first one has, with their blob ids.
+    deleted: BTreeMap<(String, String), BTreeMap<String, String>>,
 }
 
 impl<'h> History<'h> {
-    pub fn new(forge: &'h dyn Forge, project: &'h ProjectRef, head: &'h str, members: &Members, batches: Vec<OwnCommits>) -> Self {
+    pub fn new(relay: &'h Relay, project: &'h ProjectRef, head: &'h str, members: &Members, batches: Vec<OwnCommits>) -> Self {
         let heads = batches.iter().filter_map(|batch| Some((batch.head_sha.clone()?, batch.token.hex()))).collect();
         let known = batches.iter().filter_map(|batch| batch.merge_sha.clone()).collect();
         let ours = batches.into_iter().flat_map(|batch| batch.merge_sha.into_iter().chain(batch.head_sha)).collect();
@@ -74,7 +79,8 @@ impl<'h> History<'h> {
         }
         let paths = edits.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
         Self {
-            forge,
+            forge: &*relay.forge,
+            store: &relay.store,
             project,
             head,
             has_gap: false,
@@ -89,12 +95,13 @@ impl<'h> History<'h> {
             texts: BTreeMap::new(),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
+            deleted: BTreeMap::new(),
         }
     }
 
     /// Lets [`Self::changer`] find a value that came back many commits ago.
-    pub async fn read_recorded(&mut self, store: &Store) -> Result<(), StoreError> {
-        let rows = current::of_files(store, &self.edits.keys().map(String::as_str).collect()).await?;
+    pub async fn read_recorded(&mut self) -> Result<(), StoreError> {
+        let rows = current::of_files(self.store, &self.edits.keys().map(String::as_str).collect()).await?;
         self.known.extend(rows.into_iter().filter_map(|row| row.commit_sha));
         Ok(())
     }
@@ -117,10 +124,21 @@ impl<'h> History<'h> {
     /// The values that the places of the change have in this file at a commit. `None`: they cannot be read.
     async fn values(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Vec<Option<Value>>>> {
         let Some(blob) = self.blob(commit, path).await? else { return Ok(Some(Vec::new())) };
+        self.values_in(commit, (path, blob), path, change).await
+    }
+
+    /// As [`Self::values`], for a file that this commit has at `found_at`.
+    async fn values_in(
+        &mut self,
+        commit: &str,
+        (found_at, blob): (&str, String),
+        path: &str,
+        change: &Change,
+    ) -> ForgeResult<Option<Vec<Option<Value>>>> {
         if change.files().iter().any(|file| file.path == path) {
             return Ok(Some(vec![Some(json!(blob))]));
         }
-        self.read_text(commit, path, &blob).await?;
+        self.read_text(commit, found_at, &blob).await?;
         let (Some(text), Some(all)) = (&self.texts[&blob], self.edits.get(path)) else { return Ok(None) };
         let entries = self.entries.entry((path.to_owned(), blob)).or_insert_with(|| edits::entries_at(path, text, &Vec::from_iter(all)));
         let own = all.iter().zip(entries).filter(|(edit, _)| change.edits().iter().any(|file| file.edit == **edit && file.path == path));
@@ -196,7 +214,7 @@ impl<'h> History<'h> {
 
     /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
     /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
-    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> Result<Option<Changer>, EffectError> {
         self.list(since).await?;
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
         let Some(line) = line.clone() else {
@@ -204,15 +222,15 @@ impl<'h> History<'h> {
             if !self.has_changed(since, path, change).await? {
                 return Ok(None);
             }
-            return self.changer_between(since, self.head, path, change).await;
+            return Ok(self.changer_between(since, self.head, path, change).await?);
         };
         let mut newer = 0;
         for older in line::compared(&line, &self.ours, &self.known) {
             let is_all_ours = line[newer..older].iter().all(|id| self.ours.contains(id));
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;
-                // A syntax error and its repair change no value.
-                if before.is_none() && line[older] != since {
+                // A syntax error and its repair change no value. Nor does a move away and back.
+                if line[older] != since && (before.is_none() || self.is_away(&line[older], &line[newer], path, change).await?) {
                     continue;
                 }
                 let may_differ = before.is_none() || before != self.values(&line[newer], path, change).await?;

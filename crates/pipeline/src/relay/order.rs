@@ -63,14 +63,14 @@ impl Relay {
             Some(oldest) => marks::own_commits(&self.store, &project.path, oldest).await?,
             None => Vec::new(),
         };
-        let mut history = History::new(&*self.forge, project, head, members, ours);
+        let mut history = History::new(self, project, head, members, ours);
         if oldest.is_some() {
             let position = match batch {
                 Some(_) => Some(crate::branch::position(&self.store, project).await?),
                 None => branches::position(&self.store, &project.path, &project.target_branch).await?,
             };
             history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
-            history.read_recorded(&self.store).await?;
+            history.read_recorded().await?;
         }
         let removed = self.removed_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.

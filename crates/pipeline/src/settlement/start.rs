@@ -12,7 +12,7 @@ use shared::transactions::settle::note_look::{Found, NoteLook};
 use crate::branch;
 use crate::contents::{base, base_ids};
 use crate::forge::trailer::carries;
-use crate::forge::{ForgeError, ForgeResult, ProjectRef};
+use crate::forge::{ForgeError, ProjectRef};
 use crate::history::History;
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -61,7 +61,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
         compared = start;
     }
     let mut members = batch::contents(&relay.store, batch.id).await?;
-    let mut history = History::new(forge, &project, head, &members, Vec::new());
+    let mut history = History::new(relay, &project, head, &members, Vec::new());
     let position = branch::position(&relay.store, &project).await?;
     let has_gap = position.skipped_at >= Some(position.now.plus_us(-GAP_US));
     history.has_gap = has_gap;
@@ -76,7 +76,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     }
     // A value needs two commits to go away and come back.
     if commits.len() > 1 {
-        history.read_recorded(&relay.store).await?;
+        history.read_recorded().await?;
         if has_changed_value(&mut history, compared, &members).await? {
             return Ok(Start::Outdated);
         }
@@ -95,7 +95,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     Ok(Start::Fits)
 }
 
-async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {
+async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> Result<bool, EffectError> {
     for (_, change) in members {
         if !change.sets_values() {
             continue;

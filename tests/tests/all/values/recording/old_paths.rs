@@ -53,7 +53,42 @@ async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key()
 }
 
 #[tokio::test]
-async fn a_slow_build_for_the_new_path_does_not_replace_a_later_one_that_waits_for_the_old_path() {
+async fn a_waiting_change_lands_in_a_file_that_has_moved_away_and_back() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+    move_file(&journey, STORE, SHOP, "v40").await;
+    assert_ends(&journey, &waiting, "MERGED").await;
+    assert_eq!(file(&journey, SHOP), text("v20", "one"));
+}
+
+#[tokio::test]
+async fn a_value_that_a_person_has_set_while_the_file_was_away_stays() {
+    let journey = shop().await;
+    let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
+    let replicas = sent(&journey, hold(&[("replicas", "two")])).await;
+    for (from, to, tag) in [(SHOP, STORE, "hotfix"), (STORE, SHOP, "v40")] {
+        move_file(&journey, from, to, tag).await;
+        follow_all(&journey.relay).await;
+    }
+
+    assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
+    assert_ends(&journey, &replicas, "MERGED").await;
+    assert_eq!(file(&journey, SHOP), text("v40", "two"));
+}
+
+#[tokio::test]
+async fn a_waiting_change_does_not_replace_a_file_that_was_deleted_and_restored() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
+    commit(&journey, &[(SHOP, None)]).await;
+    by_hand(&journey, "main", &text("v40", "one")).await;
+    assert_ends(&journey, &waiting, "REJECTED changed_by_others").await;
+    assert_eq!(file(&journey, SHOP), text("v40", "one"));
+}
+
+#[tokio::test]
+async fn a_slow_build_for_the_new_path_loses_to_a_later_one_for_the_old_path() {
     let journey = shop().await;
     let later = sent(&journey, job(20, &[("tag", "v20")])).await;
     move_file(&journey, SHOP, STORE, "v40").await;
