@@ -887,6 +887,13 @@
   replacement: "true"
   killers: [values::recording::old_paths::a_value_that_a_person_has_set_while_the_file_was_away_stays]
 
+- id: R-leaver-renewed
+  what: "a second lock-out also stops the grants from after the first"
+  file: shared/src/transactions/access/set_lockout.rs
+  text: "locked_at = CURRENT_TIMESTAMP(6)"
+  replacement: "locked_at = locked_at"
+  killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
+
 - id: R-leaver-older-grant
   what: "a round refuses a grant that is older than the lock-out of its person"
   file: shared/src/read/access/leavers.rs

@@ -1,4 +1,5 @@
 //! Locks a person out under all their names, or lifts the lock-out. A new lock-out also deletes the person's approvals of open proposals.
+//! A repeated one only renews its time, so that rounds refuse the grants that an operator has sent in between.
 //!
 //! Each write for a caller shares the lock-out gate until its COMMIT. So it is committed before a lock-out, or it sees the lock-out.
 //!
@@ -16,12 +17,15 @@ use crate::read::persons::names_in;
 use crate::read::standing::{Party, is_any_locked};
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
-use crate::tx::{Guarded, Inserted, Tx, TxResult, refuse};
+use crate::tx::{Guarded, Inserted, Tx, TxResult, commit, refuse};
 
 const TAKE_GATE: &str =
     "/* set_lockout.take_gate */ INSERT INTO lockout_gate (id) VALUES (1) ON DUPLICATE KEY UPDATE version = version + 1";
 
 pub(super) const INSERT_NEW_LOCKOUT: &str = "/* set_lockout.insert_new */ INSERT INTO lockout (person) VALUES (?)";
+
+const RENEW_LOCKOUT: &str =
+    "/* set_lockout.renew */ UPDATE lockout SET locked_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE person = ?";
 
 const DELETE_LOCKOUT: &str = "/* set_lockout.delete */ DELETE FROM lockout WHERE person = ?";
 
@@ -63,7 +67,7 @@ impl Guarded for SetLockout {
         let mut is_changed = false;
         for name in &names {
             is_changed |= match self.is_locked {
-                true => matches!(tx.insert_new(INSERT_NEW_LOCKOUT, (name.folded(),)).await?, Inserted::New(_)),
+                true => lock_out(tx, name).await?,
                 false => tx.write(DELETE_LOCKOUT, (name.folded(),)).await? == 1,
             };
         }
@@ -71,7 +75,8 @@ impl Guarded for SetLockout {
             return refuse(CommandOutcome::Refused(ActorLockedOut));
         }
         if !is_changed {
-            return refuse(CommandOutcome::Already { state: state(self.is_locked) });
+            let already = CommandOutcome::Already { state: state(self.is_locked) };
+            return if self.is_locked && !self.command.dry_run { commit(already) } else { refuse(already) };
         }
         let mut change = Change { before: state(!self.is_locked), after: state(self.is_locked) };
         if self.is_locked {
@@ -79,6 +84,15 @@ impl Guarded for SetLockout {
         }
         self.command.conclude_unguarded(tx, &Concerns::default(), change).await
     }
+}
+
+/// Returns whether the lock-out of this name is new.
+async fn lock_out(tx: &mut Tx<'_>, name: &SubjectId) -> Result<bool, StoreError> {
+    if let Inserted::New(_) = tx.insert_new(INSERT_NEW_LOCKOUT, (name.folded(),)).await? {
+        return Ok(true);
+    }
+    tx.write(RENEW_LOCKOUT, (name.folded(),)).await?;
+    Ok(false)
 }
 
 /// Deletes the approvals of open proposals under these names, and returns the proposals.

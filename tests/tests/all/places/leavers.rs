@@ -25,21 +25,36 @@ async fn warning(journey: &Journey) -> Option<String> {
     Some(check["problem"].as_str().expect("a problem").to_owned())
 }
 
+/// A person closes the merge request of the waiting requests. Then Ben leaves, and an operator reopens the batch.
+async fn reopen_after_ben_has_left(journey: &Journey) {
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+    journey.forge.close_as(1, "dora").await.expect("it is open");
+    finish(journey).await;
+    offboard(journey, "ben").await;
+
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert_eq!(order(journey, "reopen", json!({ "batch_id": batch })).await["outcome"], "done");
+    finish(journey).await;
+}
+
+#[tokio::test]
+async fn a_second_offboard_also_stops_a_grant_from_after_the_first() {
+    let journey = with_ann().await;
+    offboard(&journey, "ben").await;
+    let granted = journey.world.admitted(with_role("ben", "core", "reader")).await;
+    reopen_after_ben_has_left(&journey).await;
+    assert!(end_of(&journey, &granted).await.starts_with("REJECTED offboarded"));
+    assert_eq!(file(&journey, CORE), "reader: [ann]\n");
+}
+
 #[tokio::test]
 async fn reopen_gives_no_access_to_a_person_who_has_left_since() {
     let journey = with_ann().await;
     let of_ben = journey.world.admitted(with_role("Ben", "core", "reader")).await;
     let of_cy = journey.world.admitted(with_role("cy", "core", "reader")).await;
-    journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
-    let batch = journey.claimed().await;
-    journey.armed(batch).await;
-    journey.forge.close_as(1, "dora").await.expect("it is open");
-    finish(&journey).await;
-    offboard(&journey, "ben").await;
-
-    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
-    assert_eq!(order(&journey, "reopen", json!({ "batch_id": batch })).await["outcome"], "done");
-    finish(&journey).await;
+    reopen_after_ben_has_left(&journey).await;
     assert!(end_of(&journey, &of_ben).await.starts_with("REJECTED offboarded"));
     assert_eq!([journey.status_of(&of_cy).await, file(&journey, CORE)], ["MERGED", "reader: [ann, cy]\n"]);
     assert_agree(&journey).await;
