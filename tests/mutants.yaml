@@ -894,6 +894,13 @@
   replacement: "locked_at = locked_at"
   killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
 
+- id: R-rename-unread-target
+  what: "a grant for a list without any access is not admitted before the branch is read"
+  file: functions/admit/src/unseen_entry.rs
+  text: "!has_accesses(&state.store, target).await?"
+  replacement: "has_accesses(&state.store, target).await?"
+  killers: [places::renamed_files::a_grant_for_the_new_name_waits_for_the_read_of_the_rename]
+
 - id: R-leaver-older-grant
   what: "a round refuses a grant that is older than the lock-out of its person"
   file: shared/src/read/access/leavers.rs

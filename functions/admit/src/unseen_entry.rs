@@ -1,5 +1,5 @@
-//! A revoke may be for an entry that a person has pushed a moment ago, and a grant for a target that a person has just renamed. This
-//! function cannot ask the forge, so it asks the reader of the branch, and waits for it.
+//! A revoke may be for an entry that a person has pushed a moment ago, and a grant for a target or an entry that a person has just renamed.
+//! This function cannot ask the forge, so it asks the reader of the branch, and waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -8,11 +8,11 @@ use adapters::problem::Problem;
 use model::ids::{OperationId, TargetKey};
 use model::state::{AccessStatus, Action};
 use shared::StoreError;
+use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::access::comparisons::{self, Comparison};
 use shared::read::access::renames;
 use shared::read::partitions::{Partition, partitions};
-use shared::read::sweep::branches;
-use shared::read::sweep::unread::{self, WorkKind};
+use shared::read::view::Page;
 use shared::read::{spellings, targets};
 use shared::store::Store;
 use shared::transactions::access::note_comparison::NoteComparison;
@@ -36,7 +36,7 @@ pub(crate) fn may_explain(state: &AdmitState, member: &Member, outcome: &AdmitOu
 
 /// The terms of the second admission.
 pub(crate) fn terms_after_read(state: &AdmitState) -> Terms {
-    Terms { doubts_unused_targets: false, ..state.admissions.terms() }
+    Terms { doubts_stored_names: false, ..state.admissions.terms() }
 }
 
 /// What the reader of the branch has not done in time.
@@ -44,8 +44,8 @@ pub(crate) fn terms_after_read(state: &AdmitState) -> Terms {
 pub(crate) struct Unread {
     /// The partitions that may have a target, by its folded name.
     partitions: BTreeMap<String, Vec<Partition>>,
-    /// It is still at work on one of their branches.
-    is_underway: bool,
+    /// The folded targets of grants that may be the new names of other targets.
+    doubted: BTreeSet<String>,
     /// Where the accesses of a renamed target are now, by its old folded name.
     renames: BTreeMap<String, String>,
 }
@@ -53,11 +53,10 @@ pub(crate) struct Unread {
 impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
     pub fn problem(&self, member: &Member) -> Option<Problem> {
-        // A grant waits for a slow read, but not for a repository that cannot be reached.
         if member.request.action == Action::Grant {
-            let why = "this target has no access yet, and Muster is still reading commits that may have renamed another target to it. \
-                       Send the request again in a moment. If this lasts, `muster status` shows the cause";
-            return self.is_underway.then(|| problems::try_again(why));
+            let why = "this target has no access yet, and Muster could not read the newest commits in time. They may have renamed \
+                       another target to it. Send the request again in a moment. If this lasts, `muster doctor` shows the cause";
+            return self.doubted.contains(&member.request.target.folded()).then(|| problems::try_again(why));
         }
 
         if let Some(rename) = self.renames.get(&member.request.target.folded()) {
@@ -102,6 +101,16 @@ async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) 
 /// Waits until the entries of the members' targets are recorded, and leaves time for an admission before `deadline`.
 pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<Unread, StoreError> {
     let mut unread = Box::pin(wait_for_reader(state, members, deadline)).await?;
+
+    // For a target with accesses, the grant is safe without the read: its round rejects it if the entry has another name.
+    let granted = members.iter().filter(|member| member.request.action == Action::Grant).map(|member| &member.request.target);
+    for (number, target) in granted.enumerate() {
+        let is_unread =
+            if number < GRANTED_TARGETS_MAX { unread.partitions.contains_key(&target.folded()) } else { !unread.partitions.is_empty() };
+        if is_unread && !unread.doubted.contains(&target.folded()) && !has_accesses(&state.store, target).await? {
+            unread.doubted.insert(target.folded());
+        }
+    }
 
     let revoked: BTreeSet<&TargetKey> =
         members.iter().filter(|member| member.request.action == Action::Revoke).map(|member| &member.request.target).collect();
@@ -150,24 +159,13 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     }
     store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
     let mut unread = Unread::default();
-    for partition in &open {
-        let is_awaited = awaited.iter().any(|(_, other)| other.key == partition.key);
-        unread.is_underway |= is_awaited && is_being_read(store, partition).await?;
-    }
     for (target, partition) in awaited {
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
     }
     Ok(unread)
 }
 
-/// Whether a reader waits for the forge, or has seen commits that it has not searched for moved files yet.
-async fn is_being_read(store: &Store, partition: &Partition) -> Result<bool, StoreError> {
-    let project = &partition.settings.project;
-    let branch = &partition.settings.target_branch;
-    if branches::position(store, project, branch).await?.is_some_and(|position| position.is_leased) {
-        return Ok(true);
-    }
-
-    let rows = unread::of_branch(store, project, branch).await?;
-    Ok(rows.iter().any(|row| matches!(row.work.kind, WorkKind::Commits | WorkKind::Comparison | WorkKind::Moves)))
+async fn has_accesses(store: &Store, target: &TargetKey) -> Result<bool, StoreError> {
+    let filter = AccessFilter { target: Some(target.clone()), ..AccessFilter::default() };
+    Ok(!accesses(store, &filter, &Page { after: None, limit: 1 }).await?.items.is_empty())
 }

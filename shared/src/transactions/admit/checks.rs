@@ -16,6 +16,13 @@ use super::decide::{Admitted, Cleared};
 use super::stored_state::{Access, Partition, StoredState, Target};
 use super::{AdmitOutcome, Member, Terms};
 
+/// A list without any access may be a renamed one. An entry of a person with several names may have another one of them now.
+fn may_be_renamed(request: &Request, target: &Target, state: &StoredState) -> bool {
+    let access = state.accesses.get(&(request.subject.clone(), request.target.clone()));
+    let changes_entry = request.change.is_none() && access.is_some_and(Access::is_changeable);
+    !target.has_accesses || (changes_entry && state.persons.is_linked(request.subject.as_str()))
+}
+
 /// Checks a request, and finds the change that it makes.
 pub(super) fn judge<'m>(member: &'m Member, state: &StoredState, terms: Terms) -> Result<Admitted<'m>, AdmitOutcome> {
     let routed = Routed::of(member, state, terms)?;
@@ -51,7 +58,7 @@ impl<'m, 's> Routed<'m, 's> {
         }
         let is_callers_grant = request.action == Action::Grant && member.caller.is_some();
         let has_lists = state.partitions.get(&key).is_some_and(|partition| partition.layout.listing.is_some());
-        if terms.doubts_unused_targets && is_callers_grant && has_lists && !target.has_accesses {
+        if terms.doubts_stored_names && is_callers_grant && has_lists && may_be_renamed(request, target, state) {
             return Err(AdmitOutcome::UnknownTarget);
         }
         let access = (request.subject.clone(), request.target.clone());

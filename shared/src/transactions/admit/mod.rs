@@ -79,14 +79,14 @@ pub struct Terms {
     pub strict_targets: bool,
     /// A request for a partition with a free slot asks for a round. Set it only if the caller of the transaction then starts the round.
     pub asks_rounds: bool,
-    /// A caller's grant for a list without any access is refused as `UnknownTarget`, because an unread commit may have renamed a target
-    /// to this name. Set it only if the caller of the transaction then has the branch read, and admits the grant again without it.
-    pub doubts_unused_targets: bool,
+    /// A caller's grant is refused as `UnknownTarget` if an unread commit may have renamed its target or its entry.
+    /// Set it only if the caller of the transaction then has the branch read, and admits the grant again without it.
+    pub doubts_stored_names: bool,
 }
 
 impl Terms {
     /// For Muster's own revokes: they create no target, and ask for no round.
-    pub const STRICT_TARGETS: Self = Self { strict_targets: true, asks_rounds: false, doubts_unused_targets: false };
+    pub const STRICT_TARGETS: Self = Self { strict_targets: true, asks_rounds: false, doubts_stored_names: false };
 }
 
 /// The stored facts of an admitted request.

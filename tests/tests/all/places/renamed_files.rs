@@ -35,7 +35,7 @@ async fn set_capacity(journey: &Journey, capacity: u64) {
 }
 
 #[tokio::test]
-async fn an_access_keeps_its_expiry_its_approval_and_its_seat_and_the_log_shows_no_revoke() {
+async fn an_access_keeps_its_expiry_approval_and_seat_and_the_log_shows_no_revoke() {
     let journey = promoted().await;
     set_capacity(&journey, 1).await;
     rename(&journey, CORE, BILLING).await;
@@ -136,7 +136,7 @@ async fn a_revoke_and_a_grant_follow_their_file_into_another_partition() {
 }
 
 #[tokio::test]
-async fn a_revert_after_a_rename_raises_the_alarm_and_a_new_team_with_the_old_name_does_not() {
+async fn after_a_rename_a_revert_raises_the_alarm_and_a_new_team_does_not() {
     let journey = adopted("ann: reader, ben: reader").await;
     ended(&journey, revoke("ben", "core")).await;
     rename(&journey, CORE, BILLING).await;
@@ -145,6 +145,26 @@ async fn a_revert_after_a_rename_raises_the_alarm_and_a_new_team_with_the_old_na
     assert_eq!(problem(&journey, "returned_entries").await, "");
     revert(&journey, &[(BILLING, Some(&team("ann: reader, ben: reader")))]).await;
     assert!(problem(&journey, "returned_entries").await.contains("ben on billing"));
+}
+
+/// Its grants wait for the reader of the branch, as those of a server do.
+fn waiting_api(journey: &Journey, rounds: Rounds) -> Api {
+    let mut api = Api::of(&journey.world);
+    api.state.rounds = Some(Arc::new(rounds));
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+    api
+}
+
+fn longer_admin(person: &str, target: &str) -> Value {
+    json!({
+        "action": "grant", "subject_id": person, "target_key": target, "attributes": { "role": "admin" },
+        "expires_at": "2098-06-01T00:00:00Z", "temporary": true,
+    })
+}
+
+async fn read_when_asked(journey: &Journey) {
+    until("a due comparison", async || (journey.world.count("due_comparison").await > 0).then_some(())).await;
+    follow_all(&journey.relay).await;
 }
 
 #[tokio::test]
@@ -173,27 +193,16 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
     let journey = promoted().await;
     push_move(&journey, CORE, BILLING).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let mut api = Api::of(&journey.world);
-    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
-    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_unused_targets: true, ..Terms::default() }, None);
+    let mut api = waiting_api(&journey, Rounds::within(runner));
+    let longer = longer_admin("ann", "billing");
 
-    let longer = json!({
-        "action": "grant", "subject_id": "ann", "target_key": "billing", "attributes": { "role": "admin" },
-        "expires_at": "2098-06-01T00:00:00Z", "temporary": true,
-    });
-    // Muster has seen the commit, but nobody reads its files in time.
-    let project = pipeline::branch::followed(&journey.relay.store).await.expect("the database answers").remove(0);
-    pipeline::branch::head(&journey.relay, &project).await.expect("the forge answers");
+    // Muster does not even learn of the commit, as if the forge refused each call.
     let call_limit = std::mem::replace(&mut api.state.call_limit, std::time::Duration::from_secs(2));
     let early = api.post(OLGA, "longer", &longer).await;
     assert!(early.status == 503 && early.text("detail").contains("may have renamed"), "{early:?}");
     api.state.call_limit = call_limit;
 
-    let reading = async {
-        until("a due comparison", async || (journey.world.count("due_comparison").await > 0).then_some(())).await;
-        follow_all(&journey.relay).await;
-    };
-    let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), reading);
+    let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), read_when_asked(&journey));
     assert_eq!(answer.status, 201, "{answer:?}");
 
     finish(&journey).await;
@@ -201,6 +210,37 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
         expire(&journey, "ann").await;
     }
     assert_eq!(file(&journey, BILLING), team("ann: reader"));
+}
+
+#[tokio::test]
+async fn a_change_of_an_access_finds_the_linked_login_of_an_unread_commit() {
+    let journey = promoted().await;
+    order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
+    push(&journey, &[(CORE, &team("owl42: admin"))]).await;
+    let (runner, _asked) = tokio::sync::mpsc::channel(8);
+    let api = waiting_api(&journey, Rounds::within(runner));
+
+    let longer = longer_admin("ann", "core");
+    let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), read_when_asked(&journey));
+    assert_eq!((answer.status, answer.text("subject_id")), (201, "owl42"), "{answer:?}");
+
+    finish(&journey).await;
+    for _ in 0..2 {
+        expire(&journey, "owl42").await;
+    }
+    assert_eq!(file(&journey, CORE), team("owl42: reader"));
+}
+
+#[tokio::test]
+async fn a_change_of_a_linked_person_is_admitted_although_the_branch_is_not_read() {
+    let journey = promoted().await;
+    order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
+    let (runner, _asked) = tokio::sync::mpsc::channel(8);
+    let mut api = waiting_api(&journey, Rounds::within(runner));
+    api.state.call_limit = std::time::Duration::from_secs(4);
+
+    let answer = api.post(OLGA, "longer", &longer_admin("ann", "core")).await;
+    assert_eq!(answer.status, 201, "{answer:?}");
 }
 
 #[tokio::test]
