@@ -811,6 +811,9 @@ paths:
                     description: The partitions in which unread commits may have changed accesses. Omitted if there is none.
                     type: array
                     items: { $ref: "#/components/schemas/Behind" }
+                  renamed_to:
+                    description: The new name of `target`, if a commit has renamed its file and you may see an access there.
+                    type: string
             text/csv:
               schema: { type: string }
         "400": { $ref: "#/components/responses/InvalidRequest" }

@@ -15,6 +15,9 @@ pub struct AccessPage<Entry = Access> {
     /// The partitions in which unread commits may have changed accesses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<Behind>,
+    /// The new name of the wanted target, if a commit has renamed its file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub renamed_to: Option<String>,
 }
 
 impl<Entry> From<AccessPage<Entry>> for Listed<Entry> {

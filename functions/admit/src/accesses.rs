@@ -13,6 +13,7 @@ use model::moment::Moment;
 use model::state::AccessStatus;
 use serde_json::json;
 use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
+use shared::read::access::renames;
 use shared::read::operate::behind;
 use shared::read::partitions::partitions;
 use shared::read::view::Page;
@@ -61,7 +62,18 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
         return table(state, &sight, &filter, &behind, after, limit).await;
     }
     let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
-    answer::ok(&AccessPage { accesses: items, next_cursor, behind })
+    let renamed_to = if items.is_empty() { new_name(state, &sight, &filter).await? } else { None };
+    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to })
+}
+
+/// Only for a caller who would see an access under that name.
+async fn new_name(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter) -> Result<Option<String>, Problem> {
+    let Some(old) = &filter.target else { return Ok(None) };
+    let Some(new) = renames::new_name(&state.store, old).await.map_err(problems::store)? else { return Ok(None) };
+
+    let renamed = AccessFilter { target: Some(new.clone()), scope: sight.scope_of_accesses(Some(&new)), ..filter.clone() };
+    let seen = page(state, sight, &renamed, None, 1).await?;
+    Ok((!seen.items.is_empty()).then(|| new.to_string()))
 }
 
 async fn page(

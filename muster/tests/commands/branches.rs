@@ -192,6 +192,20 @@ async fn a_revoke_finds_a_new_entry_and_adopt_asks_before_it_comes_back() {
 }
 
 #[tokio::test]
+async fn the_list_of_a_renamed_target_has_its_new_name() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    expect(set_places(&server, PLACES).await, 0, "Changed the partition");
+    let team = Some("members: [ann, ben]\n");
+    push(&journey, "teams/core.yaml", team).await;
+    expect(server.run(&["adopt", "-m", "first"]).await, 0, "Adopted 2 accesses");
+
+    journey.forge.push_as("dora", "main", &[("teams/core.yaml", None), ("teams/base.yaml", team)], "Rename").await.expect("a push");
+    expect(server.run(&["revoke", "ben", "base", "--wait"]).await, 0, "MERGED");
+    expect(server.run(&["accesses", "--target", "core"]).await, 0, "muster accesses --target base");
+}
+
+#[tokio::test]
 async fn a_revoke_and_an_offboard_reach_the_end_of_a_chain_beside_an_empty_item() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;

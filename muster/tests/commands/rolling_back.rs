@@ -262,6 +262,9 @@ async fn each_command_names_the_new_path_of_a_moved_file() {
     shop.expect("job", "get FILE tag", 4, &moved).await;
     shop.expect("job", "history FILE", 4, &moved).await;
     shop.expect("job", &format!("history {store}"), 0, &moved).await;
+    for command in ["release FILE", "release FILE tag --reset-sequence -m again"] {
+        shop.expect("olga", command, 4, &format!("has moved to {store}")).await;
+    }
     shop.expect("job", "set FILE tag=v3 --wait", 1, &moved).await;
     shop.expect("job", "set FILE tag=v4 --create --wait", 0, &format!("Warning: {moved}")).await;
 }

@@ -58,6 +58,9 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     for behind in &all.behind {
         screen.progress(&behind.to_string());
     }
+    if let Some(new) = &all.renamed_to {
+        screen.progress(&format!("A commit has renamed this target to {new}. List its accesses: muster accesses --target {new}"));
+    }
     if wanted.csv {
         put(&access_table(&all));
         return Ok(());

@@ -23,7 +23,7 @@ pub fn access_table(all: &AccessPage<Value>) -> String {
 /// # Errors
 /// If a call fails.
 pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>)]) -> Result<AccessPage<Value>, Failure> {
-    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new() };
+    let mut all = AccessPage { accesses: Vec::new(), next_cursor: None, behind: Vec::new(), renamed_to: None };
     let mut cursor = None;
     loop {
         let mut query: Vec<(&str, String)> = filters.iter().filter_map(|(name, value)| Some((*name, value.clone()?))).collect();
@@ -34,6 +34,7 @@ pub async fn all_pages(client: &Client, filters: &[(&'static str, Option<String>
         let page: AccessPage<Value> = serde_json::from_value(answer)
             .map_err(|why| Failure::new(Kind::Usage, format!("this version of muster cannot read the list of accesses ({why})")))?;
         all.accesses.extend(page.accesses);
+        all.renamed_to = page.renamed_to;
         for behind in page.behind {
             if all.behind.iter().all(|known| known.partition != behind.partition) {
                 all.behind.push(behind);

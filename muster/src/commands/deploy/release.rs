@@ -12,12 +12,13 @@ use reqwest::Method;
 
 use super::held::{call, keys};
 use super::location::Location;
+use super::past::new_path;
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::ids::{Candidate, check_length, only};
 use crate::commands::base::orders::Signed;
-use crate::commands::base::repository::{Files, Label, Served, WhichBranch};
+use crate::commands::base::repository::{Destination, Files, Label, Served, WhichBranch};
 use crate::commands::base::send::order;
 use crate::screen::Screen;
 
@@ -62,12 +63,19 @@ fn holder_by_id(holds: &[Answer<Hold>], typed: &str) -> Result<Option<String>, F
     only(&part, found).map(Some)
 }
 
-async fn reset(client: &Client, reset: &ResetSequence, label: &Label, signed: &Signed, screen: &Screen) -> Result<(), Failure> {
-    let place = label.after(format!("{} {}", reset.path, reset.keys.join(", ")).trim_end());
+/// `None`: the file has not moved.
+async fn where_to_go(client: &Client, to: &Destination, path: &str) -> Option<String> {
+    let new = new_path(client, to, path).await?;
+    Some(format!("The file has moved to {new}, with its holds and numbers. Run the command for that path"))
+}
+
+async fn reset(client: &Client, reset: &ResetSequence, to: &Destination, signed: &Signed, screen: &Screen) -> Result<(), Failure> {
+    let place = to.label.after(format!("{} {}", reset.path, reset.keys.join(", ")).trim_end());
     let mut answer = order(client, reset, signed).await?;
-    label.add_to(&mut answer.json);
+    to.label.add_to(&mut answer.json);
     if answer.outcome == Outcome::Already {
-        return Err(Failure::new(Kind::NotFound, format!("{place} has no sequence, so nothing was changed")));
+        let advice = where_to_go(client, to, &reset.path).await.map(|advice| format!(". {advice}")).unwrap_or_default();
+        return Err(Failure::new(Kind::NotFound, format!("{place} has no sequence, so nothing was changed{advice}")));
     }
     let number = answer.before.as_ref().and_then(|before| before.sequence).map(|number| format!(" {number}")).unwrap_or_default();
     screen.answer(&answer.json, |screen| {
@@ -90,8 +98,9 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
     let wanted = wanted.iter().map(spelled).collect::<Result<Vec<_>, _>>()?;
     if reset_sequence {
         let to = which.choose(client, Files(&[without_document.as_str()]), screen).await?;
-        let asked = ResetSequence { target_key: to.target, path: without_document, document: document.map(str::to_owned), keys: wanted };
-        return reset(client, &asked, &to.label, &Signed { reason: reason.unwrap_or_default(), dry_run }, screen).await;
+        let asked =
+            ResetSequence { target_key: to.target.clone(), path: without_document, document: document.map(str::to_owned), keys: wanted };
+        return reset(client, &asked, &to, &Signed { reason: reason.unwrap_or_default(), dry_run }, screen).await;
     }
     let mut holds = call(client, Call::get("/holds")).await?;
     let id = if holds.iter().any(|hold| hold.path == path) { None } else { holder_by_id(&holds, &held)? };
@@ -110,7 +119,12 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
     }
     if holds.is_empty() {
         let place = label.after(&[&[path][..], &wanted[..]].concat().join(" "));
-        return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. List the holds: muster holds")));
+        let advice = match which.choose(client, Files(&[without_document.as_str()]), screen).await {
+            Ok(to) => where_to_go(client, &to, &without_document).await,
+            Err(_) => None,
+        };
+        let advice = advice.unwrap_or_else(|| "List the holds: muster holds".to_owned());
+        return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. {advice}")));
     } else if holds.iter().any(|hold| hold.partition != holds[0].partition) {
         return Err(wrong(format!(
             "{path} is held in several partitions; add --repo and --branch, or give the id of the request, which `muster holds` shows"

@@ -19,8 +19,8 @@ const FIND_NEW_NAME: &str = sql!(
     ORDER BY at DESC LIMIT 1"
 );
 
-/// Says where the accesses of this target are now. `None`: it was not renamed, or it has this name again.
-pub async fn in_words(store: &Store, target: &TargetKey) -> Result<Option<String>, StoreError> {
+/// The target that has the accesses of this one now. `None`: it was not renamed, or it has this name again.
+pub async fn new_name(store: &Store, target: &TargetKey) -> Result<Option<TargetKey>, StoreError> {
     let old = spellings::target(store, target).await?;
     let mut name = old.clone();
     for _ in 0..RENAMES_MAX {
@@ -30,5 +30,11 @@ pub async fn in_words(store: &Store, target: &TargetKey) -> Result<Option<String
         }
         name = next;
     }
-    Ok((name != old).then(|| format!("a commit has renamed the file of {old}, and its accesses are now those of {name}")))
+    Ok((name != old).then_some(name))
+}
+
+/// [`new_name`] as a sentence.
+pub async fn in_words(store: &Store, target: &TargetKey) -> Result<Option<String>, StoreError> {
+    let name = new_name(store, target).await?;
+    Ok(name.map(|name| format!("a commit has renamed the file of {target}, and its accesses are now those of {name}")))
 }
