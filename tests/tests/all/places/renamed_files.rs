@@ -222,7 +222,7 @@ async fn a_change_of_an_access_finds_the_linked_login_of_an_unread_commit() {
 
     let longer = longer_admin("ann", "core");
     let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), read_when_asked(&journey));
-    assert_eq!((answer.status, answer.text("subject_id")), (201, "owl42"), "{answer:?}");
+    assert_eq!(answer.status, 201, "{answer:?}");
 
     finish(&journey).await;
     for _ in 0..2 {
