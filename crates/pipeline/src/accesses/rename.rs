@@ -191,9 +191,12 @@ async fn left_behind<'m>(
 }
 
 async fn share(relay: &Relay, project: &ProjectRef, file: &FileMove, moved: &Moved<'_>, rest: Option<&Part>) -> Result<Share, EffectError> {
-    let Some(rest) = rest.filter(|_| !moved.changes_only_path()) else {
-        return Ok(Share::Persons { names: BTreeSet::new(), is_last: false, is_own_file: false });
-    };
+    let nobody = Share::Persons { names: BTreeSet::new(), is_last: false, is_own_file: false };
+    if moved.changes_only_path() {
+        return Ok(nobody);
+    }
+    let Some(rest) = rest else { return Ok(nobody) };
+
     let Rename { from, to } = &moved.rename;
     let old_target = from.target.folded();
 

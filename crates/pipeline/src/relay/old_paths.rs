@@ -143,7 +143,10 @@ impl OldPaths<'_> {
     ) -> Result<Option<Expelled>, EffectError> {
         let mut paths = BTreeMap::new();
         for mark in &self.marks {
-            let Some(file) = moved.get(&mark.path).filter(|_| mark.operation_id == *operation) else { continue };
+            if mark.operation_id != *operation {
+                continue;
+            }
+            let Some(file) = moved.get(&mark.path) else { continue };
             match self.fate(mark, change, file).await? {
                 Fate::Follows => paths.insert(mark.path.clone(), file.last.to.clone()),
                 Fate::Creates => continue,
