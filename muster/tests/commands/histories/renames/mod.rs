@@ -14,7 +14,7 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
-use self::ends::{End, Ends};
+use self::ends::{Aspect, End, Ends, Moment};
 use self::stories::{Move, State, Story};
 use super::on_own_thread;
 
@@ -39,20 +39,25 @@ fn name_of(story: Story, read: Read) -> String {
     format!("{story}-{read:?}").to_lowercase()
 }
 
-/// Whether the manual says that this cell ends in another way than without its move.
-fn is_known_limit(story: Story, read: Read) -> bool {
-    match (story.kind, story.state) {
-        // A change that has not merged does not follow its file into another partition.
-        (Move::OtherPartition, State::ChangeWaits) => true,
-        (Move::OtherPartition, State::ChangeInBatch) => read != Read::AfterMerge,
-        // An edit of an entry wins against a change of that access if Muster reads the edit later.
-        (Move::Login, State::Active | State::Temporary | State::Expiring) => read == Read::AfterRequest,
-        _ => false,
-    }
+/// A change that has not merged does not follow its file into another partition, because that one has not admitted it.
+fn loses_its_change(story: Story, read: Read) -> bool {
+    let is_unmerged = story.state == State::ChangeWaits || (story.state == State::ChangeInBatch && read != Read::AfterMerge);
+    story.kind == Move::OtherPartition && is_unmerged
 }
 
-fn stories_for(read: Read) -> impl Iterator<Item = Story> {
-    Story::all().filter(move |story| !is_known_limit(*story, read))
+fn twin_of(story: Story, read: Read) -> Story {
+    if loses_its_change(story, read) { Story { state: State::ChangeNotSent, ..story.twin() } } else { story.twin() }
+}
+
+/// The end of the twin. If the story loses its change, the job must also have been told the new path.
+fn wanted_end(story: Story, read: Read, twins: &Ends) -> End {
+    let mut end = twins.stories[&twin_of(story, read)].clone();
+    if loses_its_change(story, read) {
+        for moment in [Moment::AfterMove, Moment::AtEnd] {
+            end.insert((moment, Aspect::ToldNewPath), vec!["Some(20) REJECTED changed_by_others".to_owned()]);
+        }
+    }
+    end
 }
 
 fn play(stories: &[Story], read: Read) -> Result<Ends, String> {
@@ -79,7 +84,8 @@ fn common_faults(moved: &Ends, twins: &Ends) -> Vec<String> {
 
 /// Plays the stories of each column, and once more without their moves.
 fn check(columns: &[(Read, Vec<Story>)]) {
-    let twins: BTreeSet<Story> = columns.iter().flat_map(|(_, stories)| stories).map(|story| story.twin()).collect();
+    let twins: BTreeSet<Story> =
+        columns.iter().flat_map(|(read, stories)| stories.iter().map(move |story| twin_of(*story, *read))).collect();
     let (twins, played) = std::thread::scope(|scope| {
         let running: Vec<_> = columns.iter().map(|(read, stories)| scope.spawn(move || play(stories, *read))).collect();
         let twins = play(&Vec::from_iter(twins), Read::AtOnce);
@@ -100,7 +106,7 @@ fn check(columns: &[(Read, Vec<Story>)]) {
         faults.extend(common_faults(&moved, &twins).into_iter().map(|fault| format!("{read:?}: {fault}")));
 
         for story in stories {
-            let mut lines = differences(*story, &moved.stories[story], &twins.stories[&story.twin()]);
+            let mut lines = differences(*story, &moved.stories[story], &wanted_end(*story, *read, &twins));
             lines.extend(moved.checks_that_name(*story, &twins));
             if !lines.is_empty() {
                 failing += 1;
@@ -119,7 +125,7 @@ fn check(columns: &[(Read, Vec<Story>)]) {
 /// One column is enough for the sample, because each installation costs more than its stories.
 #[test]
 fn a_few_stories_end_as_without_their_moves() {
-    let mut stories: Vec<Story> = stories_for(Read::AfterRequest).collect();
+    let mut stories: Vec<Story> = Story::all().collect();
     stories.shuffle(&mut StdRng::seed_from_u64(SEED));
     stories.truncate(STORIES_IN_SAMPLE);
     check(&[(Read::AfterRequest, stories)]);
@@ -130,7 +136,7 @@ fn a_few_stories_end_as_without_their_moves() {
 fn each_story_ends_as_without_its_move() {
     let wanted = variable("CELLS").unwrap_or_default();
     let is_wanted = |name: String| wanted.split_whitespace().all(|word| name.contains(word));
-    let column = |read| (read, stories_for(read).filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
+    let column = |read| (read, Story::all().filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
     let columns: Vec<_> = READS.into_iter().map(column).filter(|(_, stories)| !stories.is_empty()).collect();
     assert!(!columns.is_empty(), "no cell has all words of CELLS");
     check(&columns);

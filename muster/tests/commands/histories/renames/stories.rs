@@ -57,6 +57,8 @@ pub enum State {
     Closed,
     ChangeWaits,
     ChangeInBatch,
+    /// Only for twins: as `ChangeWaits`, without the change that waits.
+    ChangeNotSent,
     Numbered,
     Held,
     RolledBack,
@@ -152,7 +154,7 @@ impl Story {
     }
 
     pub fn is_about_key(self) -> bool {
-        OF_KEYS.contains(&self.state)
+        !OF_ACCESSES.contains(&self.state)
     }
 
     /// Whether the text has a path or a target of this story.
@@ -261,7 +263,7 @@ impl Story {
             (Held, Turn::Second) => with(with(set("safe".to_owned()), "hold", json!(true)), "reason", json!("incident")),
             (RolledBack, Turn::Second) => build(11),
             (ChangeWaits, Turn::Waiting) | (ChangeInBatch, Turn::InBatch) | (Held | RolledBack, Turn::Next) => build(20),
-            (ChangeWaits | ChangeInBatch, Turn::Next) => build(15),
+            (ChangeWaits | ChangeInBatch | ChangeNotSent, Turn::Next) => build(15),
             (Numbered, Turn::Next) => build(5),
             (_, Turn::Last) if self.is_about_key() => build(30),
             _ => return None,
@@ -280,6 +282,7 @@ impl Story {
             RevokeWaits | RevokeInBatch | Full | Closed => [None, None],
             Ended | LockedOut => [None, Some("reader")],
             ChangeWaits | ChangeInBatch => [Some("v20"), Some("v30")],
+            ChangeNotSent => [Some("v15"), Some("v30")],
             Numbered => [Some("v10"), Some("v30")],
             Held => [Some("safe"), Some("safe")],
             RolledBack => [Some("v10"), Some("v10")],
