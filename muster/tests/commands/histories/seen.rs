@@ -143,6 +143,8 @@ pub struct Seen {
     pub accesses: BTreeMap<Place, Access>,
     /// The accesses whose end has come, until a request for them is merged.
     pub due: BTreeSet<Place>,
+    /// When the end of each access last came.
+    pub ended_at: BTreeMap<Place, Time>,
     /// When the team last made a request of this access fail.
     pub setbacks: BTreeMap<Place, Time>,
     /// When each name was last offboarded.
@@ -174,6 +176,7 @@ impl Seen {
             runs: Vec::new(),
             requests: BTreeMap::new(),
             due: BTreeSet::new(),
+            ended_at: BTreeMap::new(),
             setbacks: BTreeMap::new(),
             offboarded: BTreeMap::new(),
             locked_out: BTreeSet::new(),

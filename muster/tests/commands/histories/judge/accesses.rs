@@ -3,6 +3,7 @@
 use api::requests::RequestAnswer;
 use model::state::{Action, OperationStatus};
 
+use super::by_hand::EXPIRY;
 use super::{DONE, FAILED, Verdict, fault};
 use crate::histories::files::Place;
 use crate::histories::seen::{Access, Batch, Run, Seen, Wish};
@@ -22,6 +23,24 @@ pub fn is_predictable(seen: &Seen, access: Place) -> bool {
     !is_edited && !seen.runs.iter().any(is_undone) && names.count() < 2
 }
 
+/// Whether Muster knew that the entry was gone when its end came, and people have since added it with roles that it never had.
+fn has_new_role_after_end(seen: &Seen, access: Place) -> bool {
+    let Some(&ended) = seen.ended_at.get(&access) else { return false };
+    let branch = &seen.branch;
+    let rest = seen.rest_before(ended);
+    let is_disturbed = seen.entries_of(access).len() > 1 || seen.had_setback(access, 0) || branch.was_rewritten(0);
+    let was_asked = seen.accepted().any(|run| run.values.contains_key(&access) && (run.sent > rest || run.waits()));
+    if is_disturbed || was_asked || !seen.due.contains(&access) || branch.has_lacked(access.file, 0) {
+        return false;
+    }
+
+    let earlier: Vec<&str> = branch.0.iter().filter(|state| state.at <= ended).filter_map(|state| state.files.value(access)).collect();
+    let later: Vec<&str> = branch.after(ended).filter_map(|state| state.files.value(access)).collect();
+    let was_gone = branch.0.iter().rfind(|state| state.at <= ended).is_some_and(|state| state.files.value(access).is_none());
+    let is_known = branch.after(rest).all(|state| state.at > ended || !state.changed.contains(&access));
+    was_gone && is_known && !later.is_empty() && later.iter().all(|role| !earlier.contains(role))
+}
+
 /// Muster shows a grant or a revoke for the first time that no run has sent.
 pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     let details = format!("{} {} {} by {}", request.action, request.subject_id, request.target_key, request.requested_by);
@@ -35,6 +54,9 @@ pub fn judge_own_request(seen: &Seen, request: &RequestAnswer) -> Verdict {
     let is_revoked = seen
         .accepted()
         .any(|run| run.wish == Wish::Revoke && run.sent > rest && run.places().any(|own| own != access && entries.contains(&own)));
+    if is_revoke && request.requested_by == EXPIRY && has_new_role_after_end(seen, access) {
+        return fault("a past end removes a later entry with another role", details);
+    }
     if (is_revoke && (is_offboarded || is_revoked)) || !is_predictable(seen, access) {
         return Ok(());
     }

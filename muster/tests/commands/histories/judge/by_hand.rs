@@ -12,7 +12,7 @@ use crate::histories::installation::{Caller, Installation};
 use crate::histories::seen::Seen;
 
 /// The caller of the requests that an expiry causes.
-const EXPIRY: &str = "muster:expiry";
+pub const EXPIRY: &str = "muster:expiry";
 
 /// Whether the request only records what is on the branch. It changes no file.
 pub fn is_record(request: &RequestAnswer) -> bool {

@@ -131,6 +131,8 @@ impl Team {
             self.act(&format!("the end of {access} has come"));
             self.muster.bring_ends_forward(access.key, &format!("{}%", access.file.name)).await;
             self.seen.due.insert(access);
+            let now = self.seen.tick();
+            self.seen.ended_at.insert(access, now);
         }
         Ok(())
     }
