@@ -1,13 +1,13 @@
 //! The answers of the routes below `/values`. Each value is a text for people, and `(none)` stands for a missing key.
 
-use model::decide::values::{NO_VALUE, environments, versions};
+use model::decide::values::{NO_VALUE, stages, versions};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
-pub use model::decide::values::environments::Difference;
 pub use model::decide::values::rollback::Meaning;
+pub use model::decide::values::stages::Difference;
 pub use model::decide::values::summary::SummaryLine;
 
 /// The value that Muster has seen last in one key.
@@ -82,7 +82,7 @@ pub struct Environment {
 
 impl Environment {
     pub fn named(name: &str) -> Self {
-        let (rank, stage) = environments::stage(name).unzip();
+        let (rank, stage) = stages::stage(name).unzip();
         Self { rank, stage: stage.map(str::to_owned), name: name.to_owned() }
     }
 }
@@ -120,7 +120,7 @@ impl ValueRow {
             let value = cell.value.as_deref().filter(|value| *value != NO_VALUE);
             known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value))));
         }
-        let differs = environments::differences(&known);
+        let differs = stages::differences(&known);
         let is_version = self.cells().any(|(_, cell)| versions::is_version(&cell.path, &cell.key));
         Self { is_version, differs, ..self }
     }

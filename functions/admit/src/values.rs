@@ -14,6 +14,7 @@ use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::environments::{self, Row};
+use model::decide::values::stages;
 use model::ids::OperationId;
 use shared::StoreError;
 use shared::read::marks;
@@ -118,7 +119,7 @@ async fn section(
     let open = Open::read(store, &newest.collect::<Vec<_>>()).await?;
     let row = |((row, branch), cells): &((Row, &str), Cells<'_>)| {
         let mut cells = Vec::from_iter(cells);
-        cells.sort_by_key(|(environment, _)| environment.and_then(environments::stage));
+        cells.sort_by_key(|(environment, _)| environment.and_then(stages::stage));
         let value = |key: &KnownKey| Some(open.shown(sight, &branches, present.get(branch, &key.path, &key.key_name)?));
         ValueRow {
             service: row.service(),

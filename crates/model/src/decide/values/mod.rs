@@ -10,6 +10,7 @@ pub mod recording;
 pub mod rollback;
 pub mod secrets;
 pub mod services;
+pub mod stages;
 pub mod summary;
 pub mod versions;
 

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::changed::ChangedValue;
-use super::environments::{Location, locate, stage};
+use super::environments::{Location, locate};
+use super::stages::stage;
 use super::versions::is_version;
 
 const SEPARATOR: &str = " · ";

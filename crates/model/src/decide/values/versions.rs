@@ -1,6 +1,6 @@
 //! Tells the keys that hold a version from those that hold a setting.
 
-use super::environments;
+use super::stages::stage;
 
 /// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
 const NAMES: [&str; 10] =
@@ -25,7 +25,7 @@ pub fn is_version(path: &str, key: &str) -> bool {
 
     let file = path.rsplit('/').next().unwrap_or(path).to_lowercase();
     let is_collection = file.split('.').next().is_some_and(|stem| COLLECTIONS.contains(&stem));
-    let is_environment = |step: &str| environments::stage(step).is_some();
+    let is_environment = |step: &str| stage(step).is_some();
     is_collection && (parent.is_none_or(is_environment) || is_environment(last))
 }
 
