@@ -36,7 +36,7 @@ pub enum NotAvailable {
     /// Secrets Manager is slow, or throttles its callers. The next try can succeed.
     #[error("{0}")]
     NoAnswer(String),
-    /// Somebody must correct the stack.
+    /// An operator must correct the stack.
     #[error("{0}")]
     Wrong(String),
 }

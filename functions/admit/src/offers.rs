@@ -3,9 +3,8 @@
 use adapters::Request;
 use api::lists::Listed;
 use api::offers::{Offer, OfferPage, OfferedRule};
-use model::decide::route::NO_TARGET;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
-use model::rules::{Pattern, Rule, SELF, are_enough};
+use model::rules::{Rule, SELF, are_enough};
 use model::state::Action;
 use shared::read::admit::offers::{self as read, Candidate};
 use shared::read::partitions::{Partition, partitions};
@@ -69,9 +68,7 @@ impl Asking<'_> {
     fn named_targets(&self) -> Vec<TargetKey> {
         let rules = self.sight.rule_set(PartitionKey::default_partition().as_str()).into_iter().flat_map(|set| &set.rules.rules);
         let rules = rules.filter(|rule| !self.is_for_review || rule.actions.contains(&Action::Grant));
-        // A short rule for changes has this target, although its author has named none.
-        let rules = rules.filter(|rule| rule.actions != [Action::Change] || rule.targets != [Pattern::new(NO_TARGET)]);
-        let names = rules.flat_map(|rule| &rule.targets).filter(|pattern| pattern.is_literal());
+        let names = rules.filter(|rule| !rule.names_no_target()).flat_map(|rule| &rule.targets).filter(|pattern| pattern.is_literal());
         names.filter_map(|name| TargetKey::parse(name.as_str()).ok()).collect()
     }
 

@@ -135,6 +135,11 @@ impl Rule {
         Pattern::any_name(&self.targets, name)
     }
 
+    /// A rule for changes without `targets` is stored with the target of a change that names none. 0.4.0 reads this.
+    pub fn names_no_target(&self) -> bool {
+        !self.is_for_accesses() && self.targets.iter().all(|target| target.as_str() == NO_TARGET)
+    }
+
     pub fn is_for_accesses(&self) -> bool {
         self.actions.iter().any(|action| *action != Action::Change)
     }

@@ -88,7 +88,10 @@ impl NamedFile {
         let target = spellings::target(store, &self.target).await?;
         let Some(home) = targets::home(store, &target).await? else { return Ok(Vec::new()) };
         let Ok(key) = route(&target, &home, &siblings::of_target(store, &target).await?, &[path]) else { return Ok(Vec::new()) };
-        let Some(found) = partition(store, &key).await?.filter(|_| sight.reads_values(&key, &target, path)) else { return Ok(Vec::new()) };
+        if !sight.reads_values(&key, &target, path) {
+            return Ok(Vec::new());
+        }
+        let Some(found) = partition(store, &key).await? else { return Ok(Vec::new()) };
 
         let (project, branch) = (&found.settings.project, &found.settings.target_branch);
         let mut all = moves::backwards(store, project, branch, &[path].into()).await?.remove(path).unwrap_or_default();
