@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::promotions::{PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
-use model::decide::order::Mark;
+use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::changed::Landed;
 use model::decide::values::promotion::{self, Copied, Direction, File, Files, Pair, Plan, Selection, State};
 use model::decide::values::services::UnclearName;
@@ -15,7 +15,6 @@ use model::input_error::InputError;
 use model::request::{FileEdit, subject};
 use model::rules::Identity;
 use model::settings::apply_checks::checks_of;
-use model::state::OperationStatus;
 use pipeline::contents::{Text, file_ids, texts};
 use pipeline::forge::{At, ForgeResult, PathQuery, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
@@ -87,7 +86,7 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
     let paths: BTreeSet<&str> = services.values().flatten().flat_map(|Pair { from, to }| [from.path.as_str(), to.path.as_str()]).collect();
     let readable: Vec<&str> = paths.iter().copied().filter(|path| reach.partition_of(path).is_some()).collect();
     // Before the head, because a rollback can merge between both reads.
-    let holds = marks::holds(store).await?;
+    let marks = marks::of_paths(store, &readable.iter().copied().collect()).await?;
     // An unread commit may have rolled a version back.
     let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
     let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
@@ -104,7 +103,7 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
         if is_only_elsewhere && order.services.is_empty() {
             continue;
         }
-        refuse_during_rollback(&reach, &holds, &mut plan);
+        refuse_during_rollback(&reach, &marks, &mut plan);
         raise_doubts(store, &order, &reach, &present, &mut plan).await?;
         answers.push(answer(service, plan, &order.target));
     }
@@ -165,19 +164,21 @@ fn plans(
 }
 
 /// Until a rollback of the source has merged, its file still has the bad version.
-fn refuse_during_rollback(reach: &Reach<'_>, holds: &[Mark], plan: &mut Plan) {
-    let is_rolling_back = |path: &&String| {
-        let owner = reach.partition_of(path).map(|partition| &partition.key);
-        holds.iter().any(|hold| hold.path == **path && Some(&hold.partition_key) == owner && hold.status != Some(OperationStatus::Merged))
-    };
-    let source = plan.values.iter().map(|copied| &copied.pair.from.path).find(is_rolling_back);
-
-    if let Some(path) = source
-        && plan.state == State::Ready
-    {
-        plan.reason = Some(format!("a rollback or a hold of {path} has not merged yet; wait for it, and promote again"));
-        plan.state = State::Refused;
+fn refuse_during_rollback(reach: &Reach<'_>, marks: &[Mark], plan: &mut Plan) {
+    if plan.state != State::Ready {
+        return;
     }
+
+    let replaces = |mark: &Mark, source: &FileEdit| {
+        let is_in_file = mark.path == source.path && reach.partition_of(&source.path).is_some_and(|owner| owner.key == mark.partition_key);
+        is_in_file && mark.each_place().any(|place| place.touches(ChangedPlace(Some(&source.edit))))
+    };
+    let mut open = marks.iter().filter(|mark| mark.holds && matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
+    let Some(hold) = open.find(|mark| plan.values.iter().any(|copied| replaces(mark, &copied.pair.from))) else { return };
+
+    let state = if hold.stage() == Stage::Proposed { "waits for an approval" } else { "has not merged yet" };
+    plan.reason = Some(format!("a rollback or a hold of {} {state}; wait for its result, and promote again", hold.path));
+    plan.state = State::Refused;
 }
 
 /// A doubt stops the service. If the caller has allowed it, it becomes a note.

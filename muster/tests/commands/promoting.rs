@@ -13,6 +13,7 @@ use crate::running::{Done, Server, muster, run};
 const RULES: &str = "rules:
   - {name: on-call, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:olga@x.org', hold: true}
   - {name: reviewed, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:ann@x.org', approvers: bob@x.org}
+  - {name: asked, paths: envs/, callers: 'person:di@x.org', approvers: bob@x.org, hold: true}
   - {name: cart, actions: change, targets: default, subjects: '*', paths: [envs/prod/cart/, envs/staging/cart/], callers: 'person:cy@x.org'}
 ";
 const DIRECTION: &str = "--from staging --to prod";
@@ -147,6 +148,22 @@ async fn a_version_that_the_source_is_rolling_back_is_not_promoted() {
 
     shop.promote("olga", "cart --yes", 1, "envs/staging/cart/values.yaml has not merged yet").await;
     assert_eq!(shop.journey.world.count("operation").await, 2);
+}
+
+#[tokio::test]
+async fn a_rollback_of_the_source_stops_a_promotion_while_it_waits_for_an_approval() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v1\nlevel: info\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    let staging = path("staging/cart");
+    shop.expect("olga", &format!("set {staging} imageTag=v2 --wait"), 0, "").await;
+    shop.expect("di", &format!("set {staging} level=debug --hold"), 0, "is OPEN").await;
+    shop.promote("olga", "cart --dry-run", 0, "would promote 1 service").await;
+
+    let asked = shop.expect("di", &format!("rollback {staging} imageTag --yes --json"), 0, "").await.json();
+    shop.promote("olga", "cart --yes", 1, "envs/staging/cart/values.yaml waits for an approval").await;
+    assert_eq!(shop.journey.world.count("operation").await, 1);
+
+    shop.expect("bob", &format!("deny {} --yes", asked["proposal_id"].as_str().expect("a proposal")), 0, "").await;
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
 }
 
 #[tokio::test]
