@@ -28,6 +28,8 @@ use crate::fields::Fields;
 use crate::get::refused;
 use reach::Reach;
 
+const NO_SERVICE: &str = "Muster knows no service that you may read; `muster adopt` records those of the branch";
+
 /// What the caller asks for.
 struct Order {
     target: TargetKey,
@@ -68,19 +70,30 @@ impl Order {
     }
 }
 
-/// `caller` is `None` for an operator.
-pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> Answered {
+/// `caller` is `None` for an operator. An order that names only the target records the new services of the branch, and plans nothing.
+pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
+    if !["from", "to", "services", "all"].iter().any(|name| fields.has(name)) {
+        let target = fields.needed_id("target_key", TargetKey::parse);
+        let target = fields.checked(target)?;
+        let reach = read_reach(&relay.store, caller, &target).await?;
+        let head = pipeline::branch::follow(relay, &ProjectRef::of(&reach.home.settings)).await.map_err(unread)?;
+        return Ok(OpsAnswer::done(&json!({ "commit": head })));
+    }
+
     let order = Order::of(fields)?;
     let store = &relay.store;
     let mut reach = read_reach(store, caller, &order.target).await?;
     let project = ProjectRef::of(&reach.home.settings);
-    if order.services.is_empty() {
+    let mut present = reach.present(store).await?;
+    if order.services.is_empty() || promotion::select(&present, order.selection(), order.direction()).is_err() {
         // Any unread file may have a new service.
         pipeline::branch::follow(relay, &project).await.map_err(unread)?;
-        reach = read_reach(store, caller, &order.target).await?;
+        reach.read_keys(store).await?;
+        present = reach.present(store).await?;
     }
-
-    let present = reach.present(store).await?;
+    if reach.is_empty() {
+        return Ok(refused(NoValue::NotFound, NO_SERVICE));
+    }
     let services = promotion::select(&present, order.selection(), order.direction()).map_err(unclear)?;
 
     let paths: BTreeSet<&str> = services.values().flatten().flat_map(|Pair { from, to }| [from.path.as_str(), to.path.as_str()]).collect();
@@ -90,8 +103,7 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
     // An unread commit may have rolled a version back.
     let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
     let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
-    // The secret patterns of a moved file may have changed by that.
-    let reach = read_reach(store, caller, &order.target).await?;
+    reach.read_files_again(store, &paths).await?;
     let read = match read_files(project.at(&*relay.forge, &head), &readable).await {
         Ok(read) => read,
         Err(error) => return Ok(refused(NoValue::Unavailable, error)),
@@ -113,8 +125,8 @@ pub async fn run(relay: &Relay, fields: Fields, caller: Option<&Identity>) -> An
 /// A caller who may read nothing causes no call of the forge.
 async fn read_reach<'c>(store: &Store, caller: Option<&'c Identity>, target: &TargetKey) -> Answered<Reach<'c>> {
     let why = match Reach::of(store, caller, target).await? {
-        Some(reach) if !reach.is_empty() => return Ok(reach),
-        Some(_) => "Muster knows no service that you may read; `muster adopt` records those of the branch".to_owned(),
+        Some(reach) if reach.may_read_something() => return Ok(reach),
+        Some(_) => NO_SERVICE.to_owned(),
         None => format!("there is no target {target}"),
     };
     Err(Halt::Refused(refused(NoValue::NotFound, why)))

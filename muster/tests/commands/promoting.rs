@@ -122,6 +122,19 @@ async fn the_services_that_differ_are_promoted_in_one_merge_request() {
 }
 
 #[tokio::test]
+async fn a_service_that_was_pushed_a_moment_ago_is_found() {
+    let shop = Shop::new(&[]).await;
+    shop.push("staging/cart", "imageTag: v2\n").await;
+    shop.push("prod/cart", "imageTag: v1\n").await;
+    shop.promote("cy", "cart --dry-run", 0, "imageTag v1 → v2").await;
+
+    shop.push("staging/mail", "imageTag: v5\n").await;
+    shop.expect("ann", "deploys mail", 0, "mail\tstaging\tv5").await;
+    shop.expect("ann", "deploys mial", 4, "the closest names are: mail").await;
+    shop.expect("eve", "deploys mail", 4, "that you may read").await;
+}
+
+#[tokio::test]
 async fn a_promotion_keeps_a_value_that_the_destination_has_got_since() {
     let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", "imageTag: v1\n")]).await;
     let sent = shop.promote("ann", "cart --yes --json --key release-7", 0, "").await.json();

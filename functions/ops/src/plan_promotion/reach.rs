@@ -1,13 +1,14 @@
 //! The files and keys of one branch that the caller of a promotion may read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::route::{Sibling, route};
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;
 use model::paths::is_allowed;
 use model::rules::Identity;
-use model::rules::rights::Rights;
+use model::rules::rights::{About, Act, Rights};
+use model::state::Action;
 use shared::StoreError;
 use shared::read::partitions::{Partition, partition};
 use shared::read::rules::rule_sets;
@@ -52,9 +53,26 @@ impl<'c> Reach<'c> {
         Ok(Some(reach))
     }
 
-    async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
+    pub async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
+        self.keys.clear();
+        self.add_keys(store, values::keys(store).await?).await
+    }
+
+    /// New commits can add keys to these files. A move can also change the secret patterns of their partitions.
+    pub async fn read_files_again(&mut self, store: &Store, paths: &BTreeSet<&str>) -> Result<(), StoreError> {
+        for known in &mut self.partitions {
+            if let Some(now) = partition(store, &known.key).await? {
+                known.settings.secrets = now.settings.secrets;
+            }
+        }
+
+        self.keys.retain(|path, _| !paths.contains(path.as_str()));
+        self.add_keys(store, values::keys_of_files(store, paths).await?).await
+    }
+
+    async fn add_keys(&mut self, store: &Store, keys: Vec<KnownKey>) -> Result<(), StoreError> {
         let branches = Branches::read(store).await?;
-        for key in values::keys(store).await? {
+        for key in keys {
             if branches.of(&key.partition_key) == branches.of(&self.home.key) {
                 self.keys.entry(key.path.clone()).or_default().push(key);
             }
@@ -69,6 +87,15 @@ impl<'c> Reach<'c> {
 
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
+    }
+
+    /// Whether the caller may read a known file, or one that a commit can add.
+    pub fn may_read_something(&self) -> bool {
+        let Some(rights) = &self.rights else { return true };
+        let may_read_in = |partition: &Partition| {
+            rights.may(Act::ReadValue, &About { action: Some(Action::Change), ..About::target(partition.key.as_str(), &self.target) })
+        };
+        !self.is_empty() || self.partitions.iter().any(may_read_in)
     }
 
     /// `None`: no partition has the file, or the caller may not read it. As in `GET /values`, the target of a change of the file counts too.

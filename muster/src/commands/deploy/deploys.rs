@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::StatusView;
 use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
 use clap::Args;
-use model::decide::values::{NO_VALUE, services};
+use model::decide::values::NO_VALUE;
+use model::decide::values::services::{self, UnclearName};
 use model::state::ApplyStatus;
 use serde_json::{Value, json};
 
 use super::past::{for_shell, state_in_words};
+use super::present;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::base::lists::PAGE;
@@ -32,19 +34,16 @@ struct Line {
 }
 
 pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Result<(), Failure> {
-    let mut lines = read_lines(client).await?;
+    let served = Served::for_labels(client).await;
+    let mut lines = match &deploys.service {
+        Some(typed) => read_service(client, &served, typed).await?,
+        None => read_lines(client, &served).await?,
+    };
     // The list is of use also for a caller who may not read the status.
     if let Ok(status) = client.read::<StatusView>(Call::get("/status")).await {
         status.behind.iter().for_each(|behind| screen.progress(&behind.to_string()));
     }
 
-    if let Some(typed) = &deploys.service {
-        let all: BTreeSet<&str> = lines.iter().map(|line| line.row.service.as_str()).collect();
-        let named = services::named(typed, &all)
-            .map_err(|unclear| Failure::new(if unclear.is_ambiguous { Kind::Usage } else { Kind::NotFound }, unclear.in_words()))?;
-        let named: BTreeSet<String> = named.into_iter().map(str::to_owned).collect();
-        lines.retain(|line| named.contains(&line.row.service));
-    }
     if deploys.differing {
         lines.retain(|line| !line.row.differs.is_empty());
     }
@@ -68,9 +67,41 @@ pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Res
     Ok(())
 }
 
+/// A person may have pushed the service a moment ago. So for an unclear name, the server reads the newest commits first.
+async fn read_service(client: &Client, served: &Served, typed: &str) -> Result<Vec<Line>, Failure> {
+    if let Ok(lines) = of_service(read_lines(client, served).await?, typed) {
+        return Ok(lines);
+    }
+
+    let mut outage = None;
+    for target in served.branch_targets() {
+        let read = client.read_order::<Value>(&json!({ "action": "plan_promotion", "target_key": target })).await;
+        // A branch that the caller may not read has none of their services. 0.4.0 refuses the action.
+        if let Err(failure) = read.map_err(present::explained)
+            && failure.kind() == Kind::Unavailable
+        {
+            outage = Some(failure);
+        }
+    }
+
+    of_service(read_lines(client, served).await?, typed).map_err(|unclear| match outage {
+        _ if unclear.is_ambiguous => Failure::new(Kind::Usage, unclear.in_words()),
+        Some(outage) => {
+            Failure::new(Kind::Unavailable, format!("{}\nMuster cannot read the newest commits: {}", unclear.in_words(), outage.message()))
+        }
+        None => Failure::new(Kind::NotFound, unclear.in_words()),
+    })
+}
+
+fn of_service(mut lines: Vec<Line>, typed: &str) -> Result<Vec<Line>, UnclearName> {
+    let all: BTreeSet<&str> = lines.iter().map(|line| line.row.service.as_str()).collect();
+    let named: BTreeSet<String> = services::named(typed, &all)?.into_iter().map(str::to_owned).collect();
+    lines.retain(|line| named.contains(&line.row.service));
+    Ok(lines)
+}
+
 /// The server reads a large repository in sections, so the parts of one row can be on different pages.
-async fn read_lines(client: &Client) -> Result<Vec<Line>, Failure> {
-    let served = Served::for_labels(client).await;
+async fn read_lines(client: &Client, served: &Served) -> Result<Vec<Line>, Failure> {
     let mut lines = BTreeMap::<_, Line>::new();
     let mut cursor = None;
     loop {

@@ -441,8 +441,7 @@ async fn the_database_user_of_ops_can_run_every_action() {
     assert_eq!(order(json!({"action": "get", "target_key": "new", "path": "access/a.yaml", "at": ["tag"]})).await["value"], "v1");
     let versions = [("access/staging/cart.yaml", Some("imageTag: v2\n")), ("access/prod/cart.yaml", Some("imageTag: v1\n"))];
     all.journey.forge.push_as("dora", "main", &versions, "By hand").await.expect("a push");
-    // A plan needs at least one known key.
-    order(json!({"action": "try_rollback", "target_key": "new", "path": "access/staging/cart.yaml"})).await;
+    assert_eq!(order(json!({"action": "plan_promotion", "target_key": "new"})).await["outcome"], "done");
     let promotion = order(json!({"action": "plan_promotion", "target_key": "new", "from": "staging", "to": "prod", "all": true})).await;
     assert_eq!(promotion["services"][0]["state"], "ready");
     assert_eq!(order(json!({"action": "adopt", "target_key": "new"})).await["after"]["adopted"], 1);

@@ -1,5 +1,7 @@
 //! The repositories of the server.
 
+use std::collections::BTreeMap;
+
 use api::StatusView;
 use api::ops::orders::ListPartitions;
 use api::repositories::{Repositories, RepositoryPart, TargetHome};
@@ -96,6 +98,13 @@ impl Served {
 
     pub fn has_several_branches(&self) -> bool {
         self.0.partitions.windows(2).any(|pair| branch_of(&pair[0]) != branch_of(&pair[1]))
+    }
+
+    /// One target for each open branch.
+    pub fn branch_targets(&self) -> Vec<&str> {
+        let open = self.0.partitions.iter().filter(|part| is_open(part));
+        let targets: BTreeMap<_, &str> = open.filter_map(|part| Some((branch_of(part), part.target_key.as_deref()?))).collect();
+        targets.into_values().collect()
     }
 
     pub(super) fn names(&self) -> Vec<&str> {
