@@ -135,6 +135,16 @@ async fn a_service_that_was_pushed_a_moment_ago_is_found() {
 }
 
 #[tokio::test]
+async fn the_version_of_a_database_is_a_setting_and_stays() {
+    let production = "imageTag: v1\npostgres:\n  version: pg14\n";
+    let shop = Shop::new(&[("staging/cart", production), ("prod/cart", production)]).await;
+    shop.expect("olga", &format!("set {} imageTag=v2 postgres.version=pg16 --wait", path("staging/cart")), 0, "").await;
+
+    shop.promote("olga", "cart --yes --wait", 0, "Note: postgres.version is a setting").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v2\npostgres:\n  version: pg14");
+}
+
+#[tokio::test]
 async fn a_promotion_keeps_a_value_that_the_destination_has_got_since() {
     let shop = Shop::new(&[("staging/cart", "imageTag: v2\n"), ("prod/cart", "imageTag: v1\n")]).await;
     let sent = shop.promote("ann", "cart --yes --json --key release-7", 0, "").await.json();

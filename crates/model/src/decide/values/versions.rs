@@ -3,12 +3,15 @@
 use super::stages::stage;
 
 /// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
-const NAMES: [&str; 10] =
-    ["tag", "newtag", "version", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::TAG, edits::REF];
+const NAMES: [&str; 9] =
+    ["tag", "newtag", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::TAG, edits::REF];
 /// Of a whole `image`, only the tag is the version.
 const ENDS: [&str; 4] = ["imagetag", "image_tag", "digest", "image"];
 /// Each entry of a map or a file with one of these names is a version.
 const COLLECTIONS: [&str; 2] = ["version", "versions"];
+
+/// The key `version` of such a map, or of an item of such a list, is that of the service or of a chart. Other maps have settings.
+const VERSIONED: [&str; 7] = ["app", "image", "chart", "chart.spec", "helmcharts", "dependencies", "releases"];
 
 /// `key` is written as in the history of values.
 pub fn is_version(path: &str, key: &str) -> bool {
@@ -26,7 +29,22 @@ pub fn is_version(path: &str, key: &str) -> bool {
     let file = path.rsplit('/').next().unwrap_or(path).to_lowercase();
     let is_collection = file.split('.').next().is_some_and(|stem| COLLECTIONS.contains(&stem));
     let is_environment = |step: &str| stage(step).is_some();
+    if last == "version" {
+        return is_collection || parent.is_none_or(is_environment) || has_versioned_parent(&key);
+    }
     is_collection && (parent.is_none_or(is_environment) || is_environment(last))
+}
+
+/// A key such as `cart.version` is a version only if its file has a chart or an image beside it.
+pub(super) fn may_be_version(path: &str, key: &str) -> bool {
+    is_version(path, key) || key.ends_with(".version")
+}
+
+fn has_versioned_parent(key: &str) -> bool {
+    // The key follows the name of a document.
+    let Some(parent) = key.strip_suffix(".version") else { return true };
+    let parent = parent.strip_suffix(']').and_then(|item| item.rsplit_once('[')).map_or(parent, |(list, _)| list);
+    VERSIONED.iter().filter_map(|name| parent.strip_suffix(name)).any(|before| before.is_empty() || before.ends_with(['.', ' ']))
 }
 
 /// The part of a value that a promotion copies. Of a whole image, that is not its name.
@@ -63,7 +81,8 @@ mod tests {
             ("values.yaml", "image.tag imageTag image.digest spec.chart.spec.version versions.cart", "replicas labels.envTag cart"),
             ("kustomization.yaml", "images[name=a.b/c].newTag resources[^=a].|ref", "images[name=a].newName resources[tag] apiVersion"),
             ("all.yaml", "containers[name=a].image.|tag containers[name=a].image", "db.engine_version imagePullPolicy"),
-            ("versions.yaml", "cart prod.cart services.cart.prod", "prod.cart.replicas cart.image.repository"),
+            ("values.yaml", "version app.version dependencies[name=a.b].version", "postgres.version spec.version flowchart.version"),
+            ("versions.yaml", "cart cart.version prod.cart services.cart.prod", "prod.cart.replicas cart.image.repository"),
         ] {
             assert!(versions.split(' ').all(|key| is_version(path, key)), "{versions}");
             assert!(!settings.split(' ').any(|key| is_version(path, key)), "{settings}");

@@ -10,10 +10,13 @@ use super::{Direction, Pair, State};
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::ChangedValue;
 use crate::decide::values::deployed::is_literal;
-use crate::decide::values::versions::{includes, split_image};
+use crate::decide::values::versions::{includes, is_version, split_image};
 use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
 use crate::secrets::Patterns;
+
+/// A `version` beside a text with one of these keys is that of a chart or an image.
+const VERSIONED_BY: [&str; 4] = ["chart", "repository", "image", "digest"];
 
 /// A file at the head of the branch, with the settings of its partition.
 pub struct File<'f> {
@@ -89,6 +92,11 @@ impl Plan {
         let mut lacking = BTreeSet::new();
         let mut is_in_both = false;
         for pair in pairs {
+            if is_setting(pair, files) {
+                self.notes.extend(differing_setting(pair, files, direction));
+                continue;
+            }
+
             let mut version = with_partners(pair, files)?;
             version.retain(|one| !seen.iter().any(|other| is_same_place(other, &one.pair.to)));
             seen.extend(version.iter().map(|one| one.pair.to.clone()));
@@ -203,6 +211,27 @@ fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
         }
         kept => Ok(kept),
     }
+}
+
+/// Whether the key is a `version` of neither a chart nor an image, such as `postgres.version`.
+fn is_setting(pair: &Pair, files: &Files<'_>) -> bool {
+    let source = &pair.from;
+    if is_version(&source.path, &ChangedPlace(Some(&source.edit)).key()) {
+        return false;
+    }
+    // `with_partners` says why the file is not available.
+    if matches!(files.get(source.path.as_str()), Some(Err(_))) {
+        return false;
+    }
+
+    let Some(map) = pair.parent() else { return false };
+    !VERSIONED_BY.iter().any(|key| read(&map.below(key).from, files).is_ok_and(|name| is_set(&name)))
+}
+
+fn differing_setting(pair: &Pair, files: &Files<'_>, Direction { to, .. }: Direction<'_>) -> Option<String> {
+    let setting = Copied::read(pair.clone(), files).ok()?;
+    let differs = is_set(&setting.old) && !setting.stays();
+    differs.then(|| format!("{} is a setting, and no version of an image or a chart. It stays in {to}.", setting.shown().key))
 }
 
 /// The key, and the digest or the tag beside it in one of the files.

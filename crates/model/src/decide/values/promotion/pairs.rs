@@ -8,7 +8,7 @@ use super::Direction;
 use crate::decide::values::changed::Landed;
 use crate::decide::values::environments::{self, Row};
 use crate::decide::values::services::{self, UnclearName};
-use crate::decide::values::versions::is_version;
+use crate::decide::values::versions::may_be_version;
 use crate::request::FileEdit;
 
 #[derive(Debug, Clone, Copy)]
@@ -62,7 +62,7 @@ fn rows_of_versions(present: &[Landed]) -> BTreeMap<Row, Cells<'_>> {
     let mut rows = BTreeMap::<Row, Cells<'_>>::new();
     for (change, (row, environment)) in present.iter().zip(environments::rows(&names)) {
         let (Some(environment), Some(place)) = (environment, &change.place) else { continue };
-        if place.action == Action::Unset && is_version(&change.path, &change.key) {
+        if place.action == Action::Unset && may_be_version(&change.path, &change.key) {
             rows.entry(row).or_default().insert(environment, FileEdit { path: change.path.clone(), edit: place.clone() });
         }
     }

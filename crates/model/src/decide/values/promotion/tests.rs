@@ -68,7 +68,7 @@ fn in_words((name, plan): &(String, Plan)) -> String {
 
 #[test]
 fn a_promotion_copies_versions_and_nothing_else() {
-    let cases: [(&str, &str, &[&str], &str); 15] = [
+    let cases: [(&str, &str, &[&str], &str); 16] = [
         ("image: {tag: v2}\nreplicas: 1", "image: {tag: v1}\nreplicas: 9", &["replicas"], "Ready: image.tag v1 → v2"),
         ("image: {tag: 1.10}", "image: {tag: 1.1}", &[], "Ready: image.tag 1.1 → 1.10"),
         ("image: {tag: 1.10}", "image: {tag: '1.10'}", &[], "Same: "),
@@ -106,6 +106,7 @@ fn a_promotion_copies_versions_and_nothing_else() {
             "Ready: chart.version 1.0.0 → 2.0.0; worker.image.tag v1 → v2",
         ),
         ("image: cart@x:2", "image: cart:v1", &["image"], "Ready: image cart:v1 → cart@x:2"),
+        ("cart: {chart: a, version: 2.0.0}", "cart: {chart: a, version: 1.0.0}", &[], "Ready: cart.version 1.0.0 → 2.0.0"),
         ("tag: v2", "tag: v1", &["tag"], "Ready: tag v1 → v2"),
         ("image: {tag: v2}", "replicas: 1", &[], "Missing: prod lacks envs/prod/cart/values.yaml image.tag"),
         ("image: {tag: v2}", "image: {tag: $TAG}", &[], "Refused: envs/prod/cart/values.yaml image.tag is no version, but $TAG"),
