@@ -9,7 +9,7 @@ use serde_json::Value;
 /// A heading with the JSON member of its column. Times have a form that spreadsheets recognise, without a zone.
 pub type Column = (&'static str, &'static str);
 
-const COLUMNS: [Column; 25] = [
+const COLUMNS: [Column; 26] = [
     ("subject_id", "/subject_id"),
     ("target_key", "/target_key"),
     ("status", "/status"),
@@ -35,6 +35,7 @@ const COLUMNS: [Column; 25] = [
     ("by_hand_commit", "/by_hand/commit"),
     ("by_hand_author", "/by_hand/author"),
     ("by_hand_confirmed", "/by_hand/confirmed"),
+    ("asked_by", "/asked_by"),
 ];
 /// The decisions of reviews.
 pub const DECISIONS: [Column; 15] = [
@@ -71,7 +72,13 @@ pub fn headings(columns: &[Column]) -> String {
 
 /// An access, as the API answers it in JSON.
 pub fn row(access: &Value) -> String {
-    cells(&COLUMNS, access)
+    let mut access = access.clone();
+    // `requested_by` can be the number of an account, and a job has no `requester`.
+    let asked_by = access["requester"].as_str().or_else(|| access["requested_by"].as_str()).map(Value::from);
+    if let Some(name) = asked_by {
+        access["asked_by"] = name;
+    }
+    cells(&COLUMNS, &access)
 }
 
 /// The line of one entry in a file with these columns.
@@ -164,12 +171,19 @@ mod tests {
     }
 
     #[test]
+    fn the_last_column_names_the_person_or_else_the_caller() {
+        assert!(start().ends_with(",\"asked_by\"\r\n"));
+        assert!(row(&json!({ "requested_by": "2", "requester": "ann" })).ends_with(",\"ann\"\r\n"));
+        assert!(row(&json!({ "requested_by": "hr-sync" })).ends_with(",\"hr-sync\"\r\n"));
+    }
+
+    #[test]
     fn a_csv_row_shows_an_access_with_its_umlauts() {
         let access = json!({ "subject_id": "ann", "target_key": "db", "attributes": { "role": "Prüfer \"x\"", "level": 3 },
             "since": "2027-01-31T09:00:00.000000Z", "expires_at": null, "approvers": ["bob", "cy"],
             "merge_request": { "iid": "1", "url": "https://forge/1" } });
         let line = "\"ann\",\"db\",\"\",\"level: 3, role: Prüfer \"\"x\"\"\",\"\",\"\",\"2027-01-31 09:00:00\",\"\",\"\",\"\",\"https://forge/1\",\
-                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
+                    \"\",\"\",\"\",\"bob, cy\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\",\"\"\r\n";
         assert_eq!(row(&access), line);
         assert!(start().starts_with("\u{feff}\"subject_id\",\"target_key\",") && start().ends_with("\"\r\n"));
     }
