@@ -87,6 +87,24 @@ async fn a_number_and_a_boolean_keep_their_types_also_when_the_job_runs_again() 
 }
 
 #[tokio::test]
+async fn a_text_that_does_not_get_the_expected_type_is_refused_or_named() {
+    let (journey, server) = serving(&[(SHOP, "replicas: 2\nenabled: false\nport: 81\nzip: 12345\nworkerCount: few\n")]).await;
+    let outside = tempfile::tempdir().expect("a folder");
+    let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP], words].concat()).await;
+
+    assert_fails(&set(&["replicas=three"]).await, 1, r#"replicas: the value is a number, and "three" is a text"#);
+    assert_fails(&set(&["enabled=yes", "--sequence", "1", "--json"]).await, 1, "the value is a boolean");
+    assert_eq!(journey.world.count("operation").await, 0);
+
+    let clean = set(&["port=080", "replicas=03", "workerCount=many", "--wait"]).await;
+    assert!(clean.code == Some(0) && !clean.err.contains("Warning"), "{clean:?}");
+    assert_fails(&set(&["zip=01234", "--wait"]).await, 0, "a value that begins with 0 or + is a text");
+    assert_fails(&set(&["threads=3", "--wait"]).await, 0, "a new key gets a text. For a number or a boolean, write threads:=VALUE");
+    let after = "replicas: 3\nenabled: false\nport: 80\nzip: \"01234\"\nworkerCount: many\nthreads: \"3\"";
+    assert_eq!(journey.file_on_main(SHOP).as_deref(), Some(after));
+}
+
+#[tokio::test]
 async fn in_the_checkout_of_another_repository_a_path_starts_at_the_root() {
     let (journey, server) = serving(&[(SHOP, "tag: v1\n")]).await;
     let application = checkout(&[("services/cart/main.go", "")]);

@@ -12,7 +12,7 @@ use crate::{Action, Edit, Format, Step, documents, number, syntax};
 pub fn may_keep_type(edit: &Edit) -> bool {
     let (Some(Step::Key(key)), Some(text)) = (edit.at.last(), new_text(edit)) else { return false };
     let is_part = key.starts_with('|');
-    !is_part && !ends(key, "tag version") && (number(text).is_some() || boolean(text).is_some())
+    !is_part && !ends(key, "tag version") && (number(text).is_some() || text.parse::<i64>().is_ok() || boolean(text).is_some())
 }
 
 /// The edits, with a number or a boolean instead of each text that fits the value at its place. It reads the file once.
@@ -70,7 +70,9 @@ impl EditSite<'_> {
         }
 
         let key = self.key();
-        let value = number(new)?;
+        // Under another key, a leading zero can have a meaning, as in a file's mode or a postal code.
+        let is_counted = ends(&key, "count replicas port") && !ends(&key, "account");
+        let value = number(new).or_else(|| if is_counted { new.parse::<i64>().ok().map(Value::from) } else { None })?;
         if self.loses_number(&key, old, new) {
             return Some(value);
         }

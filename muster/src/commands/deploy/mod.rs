@@ -21,6 +21,7 @@ pub mod release;
 pub mod rollback;
 pub mod set;
 pub mod submit;
+mod types;
 mod variables;
 mod working_tree;
 

@@ -12,8 +12,8 @@ use crate::client::failure::{Failure, Kind};
 use crate::commands::base::options;
 
 /// Most keys that `set` looks up, and the time for all of them. Each costs calls of the forge.
-const CHECKED_KEYS: usize = 3;
-const CHECK_LIMIT: Duration = Duration::from_secs(5);
+pub const CHECKED_KEYS: usize = 3;
+pub const CHECK_LIMIT: Duration = Duration::from_secs(5);
 
 /// The server's sentence about the first of these keys that the target branch lacks. `None` also if the caller may not read it.
 pub async fn first_missing(client: &Client, target: &str, keys: &[FileEdit]) -> Option<String> {

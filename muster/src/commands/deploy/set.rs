@@ -14,7 +14,7 @@ use super::assignment::{Assignment, list_edit, place, text_value, without_value,
 use super::location::Location;
 use super::operands::Reading;
 use super::ordered::is_ordered;
-use super::{KEEP_TYPE, Options, dry_run, past, variables, wrong};
+use super::{KEEP_TYPE, Options, dry_run, past, types, variables, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
@@ -76,6 +76,15 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         let is_expected = |file: &&FileEdit| !set.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
+        let findings = types::check(&client, &to.target, &change).await;
+        // With --wait, the round's rejection is the result.
+        if !set.options.sending.wait
+            && let Some(refusal) = findings.refusal
+        {
+            return Err(refusal);
+        }
+        findings.warnings.iter().for_each(|warning| screen.progress(warning));
+
         set.options.send(&client, &to, body, &asked, &expected, screen).await?;
         if set.create {
             for &path in paths.iter().take(CHECKED_PATHS) {

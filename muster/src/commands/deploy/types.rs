@@ -1,0 +1,131 @@
+//! Tells the user of `muster set` early if a text does not get the type that they expect. The round still decides.
+
+use api::values::{FoundValue, NoValue, RefusedValue};
+use edits::{Action, Cause, Edit, Format, Refusal, Step};
+use model::request::{Change, FileEdit};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
+
+use super::present::{self, CHECK_LIMIT, CHECKED_KEYS};
+use crate::client::failure::{Failure, Kind};
+use crate::client::{Answer, Client};
+use crate::commands::base::options;
+
+const SAMPLE_PATH: &str = "sample.json";
+
+/// An edit that writes a text into a file with types.
+struct Text<'c> {
+    file: &'c FileEdit,
+    text: &'c str,
+    keeps_type: bool,
+}
+
+#[derive(Default)]
+pub struct Findings {
+    pub warnings: Vec<String>,
+    /// Why a round would reject the change.
+    pub refusal: Option<Failure>,
+}
+
+/// Looks up the keys whose present type matters. It finds nothing for a key that the server does not show in time.
+pub async fn check(client: &Client, target: &str, change: &Change) -> Findings {
+    let texts = change.edits().iter().enumerate().filter_map(|(at, file)| Text::of(file, change.keep_type().contains(&at)));
+    let doubtful: Vec<Text<'_>> = texts.filter(Text::depends_on_old_type).take(CHECKED_KEYS).collect();
+    let deadline = Instant::now() + CHECK_LIMIT;
+
+    let mut findings = Findings::default();
+    for text in doubtful {
+        let order = present::order(target, text.file.clone());
+        let Ok(answer) = timeout_at(deadline, client.order_by_api(&order)).await else { break };
+        match answer.and_then(Answer::<FoundValue>::of) {
+            Ok(found) => findings.compare(&text, &found.typed.value),
+            Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::NotFound) => {
+                findings.note_new_key(&text);
+            }
+            Err(_) => {}
+        }
+    }
+    findings
+}
+
+/// The messages omit the text, because a new value may be a secret.
+impl Findings {
+    fn note_new_key(&mut self, text: &Text<'_>) {
+        if text.keeps_type {
+            let key = text.key();
+            self.warnings.push(format!(
+                "Warning: {} has no {key} yet, and a new key gets a text. For a number or a boolean, write {key}:=VALUE.",
+                text.file.path
+            ));
+        }
+    }
+
+    fn compare(&mut self, text: &Text<'_>, old: &Value) {
+        if old.is_string() {
+            return;
+        }
+
+        let key = text.key();
+        match text.written_over(old) {
+            Err(cause) => {
+                let refusal = Refusal { file: text.file.path.clone(), place: key, cause };
+                self.refusal = Some(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&refusal.to_string()))));
+            }
+            Ok(Action::Set(Value::String(_))) if old.is_number() && text.has_leading_zero() => self.warnings.push(format!(
+                "Warning: {key} of {} is a number, but a value that begins with 0 or + is a text. For a number, write it without them.",
+                text.file.path
+            )),
+            Ok(_) => {}
+        }
+    }
+}
+
+impl<'c> Text<'c> {
+    fn of(file: &'c FileEdit, keeps_type: bool) -> Option<Self> {
+        let Action::Set(Value::String(text)) = &file.edit.action else { return None };
+        let format = file.edit.format.or_else(|| Format::of(&file.path))?;
+        let has_types = matches!(format, Format::Yaml | Format::Json | Format::Toml | Format::Hcl);
+        let has_key = file.edit.at.last().and_then(plain_key).is_some();
+        (has_types && has_key).then_some(Self { file, text, keeps_type })
+    }
+
+    fn key(&self) -> String {
+        edits::place(&self.file.edit.at)
+    }
+
+    /// Or a leading plus sign.
+    fn has_leading_zero(&self) -> bool {
+        self.keeps_type && self.text.parse::<i64>().is_ok() && edits::number(self.text).is_none()
+    }
+
+    /// A tag or a commit is a text in each case, so a usual deploy costs no call of the forge.
+    fn depends_on_old_type(&self) -> bool {
+        let over_text = self.written_over(&json!("text"));
+        self.has_leading_zero() || [json!(-1), json!(true)].iter().any(|old| self.written_over(old) != over_text)
+    }
+
+    /// What a round does in a file that has only this key, with this value.
+    fn written_over(&self, old: &Value) -> Result<Action, Cause> {
+        let keys: Vec<&str> = self.file.edit.at.iter().rev().map_while(plain_key).collect();
+        let sample = keys.iter().fold(old.clone(), |inner, &key| json!({ key: inner })).to_string();
+        let at = keys.iter().rev().map(|&key| Step::Key(key.to_owned())).collect();
+
+        let mut edit = Edit { at, format: None, document: None, named: None, ..self.file.edit.clone() };
+        if self.keeps_type {
+            edit = edits::with_kept_types(SAMPLE_PATH, &sample, &[&edit]).remove(0);
+        }
+        match edits::mistakes(SAMPLE_PATH, &sample, &[std::slice::from_ref(&edit)]).pop().flatten() {
+            Some(refusal) => Err(refusal.cause),
+            None => Ok(edit.action),
+        }
+    }
+}
+
+/// `None`: the step selects an item, or a part of a text.
+fn plain_key(step: &Step) -> Option<&str> {
+    match step {
+        Step::Key(key) if !key.starts_with('|') => Some(key),
+        _ => None,
+    }
+}
