@@ -895,10 +895,10 @@
   killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
 
 - id: R-rename-unread-target
-  what: "a grant for a list without any access is not admitted before the branch is read"
+  what: "a grant for a list without any access is not admitted while the branch is being read"
   file: functions/admit/src/unseen_entry.rs
-  text: "!has_accesses(&state.store, target).await?"
-  replacement: "has_accesses(&state.store, target).await?"
+  text: "is_awaited && is_being_read(store, partition).await?"
+  replacement: "is_awaited && !is_being_read(store, partition).await?"
   killers: [places::renamed_files::a_grant_for_the_new_name_waits_for_the_read_of_the_rename]
 
 - id: R-leaver-older-grant

@@ -12,6 +12,8 @@ use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::access::comparisons::{self, Comparison};
 use shared::read::access::renames;
 use shared::read::partitions::{Partition, partitions};
+use shared::read::sweep::branches;
+use shared::read::sweep::unread::{self, WorkKind};
 use shared::read::view::Page;
 use shared::read::{spellings, targets};
 use shared::store::Store;
@@ -54,8 +56,8 @@ impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
     pub fn problem(&self, member: &Member) -> Option<Problem> {
         if member.request.action == Action::Grant {
-            let why = "this target has no access yet, and Muster could not read the newest commits in time. They may have renamed \
-                       another target to it. Send the request again in a moment. If this lasts, `muster doctor` shows the cause";
+            let why = "this target has no access yet, and Muster is still reading commits that may have renamed another target to it. \
+                       Send the request again in a moment. If this lasts, `muster status` shows the cause";
             return self.doubted.contains(&member.request.target.folded()).then(|| problems::try_again(why));
         }
 
@@ -101,16 +103,6 @@ async fn searched<'p>(store: &Store, members: &[Member], open: &'p [Partition]) 
 /// Waits until the entries of the members' targets are recorded, and leaves time for an admission before `deadline`.
 pub(crate) async fn look_for(state: &AdmitState, members: &[Member], deadline: Instant) -> Result<Unread, StoreError> {
     let mut unread = Box::pin(wait_for_reader(state, members, deadline)).await?;
-
-    // For a target with accesses, the grant is safe without the read: its round rejects it if the entry has another name.
-    let granted = members.iter().filter(|member| member.request.action == Action::Grant).map(|member| &member.request.target);
-    for (number, target) in granted.enumerate() {
-        let is_unread =
-            if number < GRANTED_TARGETS_MAX { unread.partitions.contains_key(&target.folded()) } else { !unread.partitions.is_empty() };
-        if is_unread && !unread.doubted.contains(&target.folded()) && !has_accesses(&state.store, target).await? {
-            unread.doubted.insert(target.folded());
-        }
-    }
 
     let revoked: BTreeSet<&TargetKey> =
         members.iter().filter(|member| member.request.action == Action::Revoke).map(|member| &member.request.target).collect();
@@ -159,13 +151,46 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     }
     store.run(&NoteComparison::Made { comparisons, read_at: None }).await?;
     let mut unread = Unread::default();
+
+    // A grant waits for a slow read, but not for a repository that cannot be reached.
+    let mut is_underway = false;
+    for partition in &open {
+        let is_awaited = awaited.iter().any(|(_, other)| other.key == partition.key);
+        is_underway |= is_awaited && is_being_read(store, partition).await?;
+    }
+    if is_underway {
+        unread.doubted = granted_without_accesses(store, members).await?;
+    }
+
     for (target, partition) in awaited {
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
     }
     Ok(unread)
 }
 
-async fn has_accesses(store: &Store, target: &TargetKey) -> Result<bool, StoreError> {
-    let filter = AccessFilter { target: Some(target.clone()), ..AccessFilter::default() };
-    Ok(!accesses(store, &filter, &Page { after: None, limit: 1 }).await?.items.is_empty())
+/// Whether a reader waits for the forge, or has seen commits that it has not searched for moved files yet.
+async fn is_being_read(store: &Store, partition: &Partition) -> Result<bool, StoreError> {
+    let project = &partition.settings.project;
+    let branch = &partition.settings.target_branch;
+    if branches::position(store, project, branch).await?.is_some_and(|position| position.is_leased) {
+        return Ok(true);
+    }
+
+    let rows = unread::of_branch(store, project, branch).await?;
+    Ok(rows.iter().any(|row| matches!(row.work.kind, WorkKind::Commits | WorkKind::Comparison | WorkKind::Moves)))
+}
+
+/// A grant for any other target is safe without the read: its round rejects it if the entry has another name.
+async fn granted_without_accesses(store: &Store, members: &[Member]) -> Result<BTreeSet<String>, StoreError> {
+    let granted: BTreeSet<&TargetKey> =
+        members.iter().filter(|member| member.request.action == Action::Grant).map(|member| &member.request.target).collect();
+
+    let mut unused = BTreeSet::new();
+    for target in granted {
+        let filter = AccessFilter { target: Some(target.clone()), ..AccessFilter::default() };
+        if accesses(store, &filter, &Page { after: None, limit: 1 }).await?.items.is_empty() {
+            unused.insert(target.folded());
+        }
+    }
+    Ok(unused)
 }

@@ -14,7 +14,7 @@ use pipeline::relay::Relay;
 use shared::transactions::admit::proposals::DecideOutcome;
 use shared::transactions::admit::{Admissions, Terms};
 
-use super::by_hand::{BILLING, admin_for_a_time, adopted, commit, edit, listed, problem, promoted, revert, team};
+use super::by_hand::{BILLING, admin_for_a_time, adopt_all, adopted, commit, edit, listed, problem, promoted, revert, team};
 use super::*;
 use crate::http::{Api, OLGA};
 use crate::operate::ops::rules::proposals::{decided, proposed};
@@ -162,6 +162,12 @@ fn longer_admin(person: &str, target: &str) -> Value {
     })
 }
 
+/// Muster has seen the commits, but nobody reads their files.
+async fn see_commits(journey: &Journey) {
+    let project = pipeline::branch::followed(&journey.relay.store).await.expect("the database answers").remove(0);
+    pipeline::branch::head(&journey.relay, &project).await.expect("the forge answers");
+}
+
 async fn read_when_asked(journey: &Journey) {
     until("a due comparison", async || (journey.world.count("due_comparison").await > 0).then_some(())).await;
     follow_all(&journey.relay).await;
@@ -196,7 +202,7 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
     let mut api = waiting_api(&journey, Rounds::within(runner));
     let longer = longer_admin("ann", "billing");
 
-    // Muster does not even learn of the commit, as if the forge refused each call.
+    see_commits(&journey).await;
     let call_limit = std::mem::replace(&mut api.state.call_limit, std::time::Duration::from_secs(2));
     let early = api.post(OLGA, "longer", &longer).await;
     assert!(early.status == 503 && early.text("detail").contains("may have renamed"), "{early:?}");
@@ -210,6 +216,31 @@ async fn a_grant_for_the_new_name_waits_for_the_read_of_the_rename() {
         expire(&journey, "ann").await;
     }
     assert_eq!(file(&journey, BILLING), team("ann: reader"));
+}
+
+#[tokio::test]
+async fn doctor_names_the_end_that_a_grant_during_an_outage_has_lost() {
+    let journey = promoted().await;
+    push_move(&journey, CORE, BILLING).await;
+    let (runner, _asked) = tokio::sync::mpsc::channel(8);
+    let mut api = waiting_api(&journey, Rounds::within(runner));
+    api.state.call_limit = std::time::Duration::from_secs(4);
+
+    // No reader gets as far as the head, as in an outage of the forge.
+    let answer = api.post(OLGA, "longer", &longer_admin("ann", "billing")).await;
+    assert_eq!(answer.status, 201, "{answer:?}");
+    finish(&journey).await;
+    follow_all(&journey.relay).await;
+    assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
+
+    // The cure that `doctor` names.
+    let with_end = json!({ "attributes": { "role": "admin" }, "expires_at": "2098-01-01T00:00:00Z" });
+    assert!(ended(&journey, grant_with("ann", "billing", with_end)).await.starts_with("MERGED"));
+    adopt_all(&journey).await;
+    assert_eq!(problem(&journey, "ends_without_file").await, "");
+    expire(&journey, "ann").await;
+    assert!(!file(&journey, BILLING).contains("admin"), "{}", file(&journey, BILLING));
+    journey.world.assert_invariants().await;
 }
 
 #[tokio::test]
@@ -238,6 +269,8 @@ async fn a_change_of_a_linked_person_is_admitted_although_the_branch_is_not_read
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
     let mut api = waiting_api(&journey, Rounds::within(runner));
     api.state.call_limit = std::time::Duration::from_secs(4);
+    push(&journey, &[(BILLING, &team("cy: reader"))]).await;
+    see_commits(&journey).await;
 
     let answer = api.post(OLGA, "longer", &longer_admin("ann", "core")).await;
     assert_eq!(answer.status, 201, "{answer:?}");
