@@ -54,14 +54,14 @@ const READ_LAST_ENTRY: &str = "/* record_found.read_last_entry */ \
     SELECT CAST(SUBSTRING_INDEX(operation_id, '-', -1) AS UNSIGNED) FROM value_change FORCE INDEX (PRIMARY) \
     WHERE batch_id = 0 AND operation_id < 'outside' ORDER BY operation_id DESC LIMIT 1";
 
-/// An empty text stands for NULL.
+/// An empty text stands for NULL. MySQL 9.6 reads the result of NULLIF as an integer if it needs a time.
 const INSERT_VALUES: &str = sql!(
     "/* record_found.insert_values */ \
     INSERT INTO value_change (batch_id, operation_id, number, path, first_path, partition_key, target_key, key_name, place, old_value, \
         new_value, is_hold, old_sha, commit_sha, author, seen_at) \
     SELECT 0, listed.entry, listed.number, listed.path, NULLIF(listed.first_path, ''), ?, ?, listed.key_name, listed.place, listed.old_value, \
         listed.new_value, 0, listed.old_sha, listed.sha, NULLIF(listed.author, ''), \
-        COALESCE(CAST(NULLIF(listed.seen_at, '') AS DATETIME(6)), CURRENT_TIMESTAMP(6)) \
+        COALESCE(IF(listed.seen_at = '', NULL, CAST(listed.seen_at AS DATETIME(6))), CURRENT_TIMESTAMP(6)) \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (entry {UUID} PATH '$.entry', number INT UNSIGNED PATH '$.number', path {FILE_PATH} PATH '$.path', \
         first_path {FILE_PATH} PATH '$.first_path', key_name {FILE_PATH} PATH '$.key', old_sha {KEY} PATH '$.old_sha', sha {KEY} PATH '$.sha', \
         seen_at {KEY} PATH '$.at', author TEXT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin PATH '$.author', \

@@ -48,3 +48,12 @@ pub fn transactions() -> BTreeSet<String> {
         .map(str::to_owned)
         .collect()
 }
+
+/// MySQL 9.6 refuses that with error 1292. The server of the tests takes it.
+#[test]
+fn no_statement_casts_the_result_of_nullif_to_a_time() {
+    for Statement { name, sql, .. } in statements::all() {
+        let mut types = sql.split("CAST(NULLIF(").skip(1).filter_map(|cast| cast.split(" AS ").nth(1));
+        assert!(!types.any(|to| to.starts_with("DATE") || to.starts_with("TIME")), "{name}: cast the text inside an IF");
+    }
+}
