@@ -6,7 +6,13 @@ use model::ids::OperationId;
 use model::input_error::InputError;
 use model::request::{BODY_BYTES_MAX, check_reason, text_of};
 use model::rules::Kind;
-use model::state::{OwnerVerdict, ProposalStatus};
+use model::state::{Action, OwnerVerdict, ProposalStatus};
+use shared::StoreError;
+use shared::read::admit::proposal_view::ProposalRow;
+use shared::read::sweep::branches;
+use shared::read::sweep::rules_files::rules_files;
+use shared::read::sweep::unread::{self, WorkKind};
+use shared::store::Store;
 use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::{Decide, DecideOutcome};
 
@@ -34,6 +40,10 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
     if row.status == ProposalStatus::Open && !sight.may(Act::DecideProposal, &about) {
         return Err(problems::refused(if sight.is_party(&about) { OWN_REQUEST } else { NOT_AN_APPROVER }));
     }
+    if verdict == OwnerVerdict::Approve && may_be_half_renamed(&state.store, &sight, &row).await.map_err(problems::store)? {
+        return Err(problems::try_again("Muster is still reading a commit that may have renamed the target and changed its rule"));
+    }
+
     let proposal = row.proposal_id;
     let actor = caller.principal.clone();
     let terms = state.admissions.terms();
@@ -63,6 +73,27 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
         DecideOutcome::Preempted => return Err(problems::try_again("other decisions or requests changed the state first")),
     }
     proposals::current(state, &sight, id).await
+}
+
+/// One commit can rename a target and correct its rule, but Muster stores these one after the other. An approval between them would end
+/// the proposal as REFUSED.
+async fn may_be_half_renamed(store: &Store, sight: &Sight<'_>, row: &ProposalRow) -> Result<bool, StoreError> {
+    let rule = sight.rule_set(&row.partition).and_then(|set| set.rules.named(&row.rule));
+    let lacks_target = rule.is_some_and(|rule| !rule.has_target(&row.target_key));
+    if row.status != ProposalStatus::Open || row.action != Action::Grant || !lacks_target {
+        return Ok(false);
+    }
+
+    let files = rules_files(store).await?;
+    let Some(file) = files.iter().find(|file| file.partition.as_str() == row.partition) else { return Ok(false) };
+    let position = branches::position(store, &file.project, &file.target_branch).await?;
+    let Some(head) = position.and_then(|position| position.head_sha) else { return Ok(false) };
+    if file.commit_sha != head && file.checked_sha.as_ref() != Some(&head) {
+        return Ok(true);
+    }
+
+    let rows = unread::of_branch(store, &file.project, &file.target_branch).await?;
+    Ok(rows.iter().any(|row| matches!(row.work.kind, WorkKind::Commits | WorkKind::Comparison | WorkKind::Moves)))
 }
 
 /// The verdict, the hash and the comment.

@@ -11,6 +11,7 @@ use muster_tests::probes::{At, Pause};
 use muster_tests::{grant, revoke, with_role, withdraw};
 use pipeline::branch::follow_all;
 use pipeline::relay::Relay;
+use shared::read::sweep::rules_files::rules_files;
 use shared::transactions::admit::proposals::DecideOutcome;
 use shared::transactions::admit::{Admissions, Terms};
 
@@ -321,6 +322,45 @@ async fn a_name_with_accesses_of_its_own_is_taken() {
     assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, 0);
     assert_eq!(journey.world.count("file_move WHERE state = 2").await, 1, "the move is doubtful");
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn an_approval_waits_until_the_rename_and_its_rule_are_both_stored() {
+    let rules = |target: &str| {
+        format!("rules: [{{name: team, actions: [grant], targets: [{target}], callers: [everyone], roles: [reader], approvers: [bob]}}]\n")
+    };
+    for (ruled_target, is_rule_first, end) in [("billing", false, "APPROVED"), ("billing", true, "APPROVED"), ("core", false, "REFUSED")] {
+        let journey = adopted("ann: reader").await;
+        let store = &journey.world.store();
+        set_fence(&journey.world, Fence::On).await;
+        push(&journey, &[(FILE, &rules("core"))]).await;
+        assert_eq!(order(&journey, "set_rules", json!({ "partition": "default", "on": true })).await["outcome"], "done");
+        follow_all(&journey.relay).await;
+        let open = proposed(store, "cy", with_role("cy", "core", "reader")).await;
+
+        let (text, rule) = (file(&journey, CORE), rules(ruled_target));
+        let files = [(CORE, None), (BILLING, Some(text.as_str())), (FILE, Some(rule.as_str()))];
+        journey.forge.push_as("dora", "main", &files, "Rename").await.expect("a push");
+        if is_rule_first {
+            let project = pipeline::branch::followed(store).await.expect("the database answers").remove(0);
+            let stored = rules_files(store).await.expect("the database answers");
+            let head = pipeline::branch::head(&journey.relay, &project).await.expect("the forge answers");
+            pipeline::rules_file::refresh(store, project.at(&*journey.relay.forge, &head), &stored).await.expect("the rules");
+        } else {
+            follow_all(&journey.relay).await;
+        }
+
+        let api = Api::of(&journey.world);
+        let bob = muster_tests::rules::person("bob");
+        let path = format!("/proposals/{open}/decisions");
+        let approval = json!({ "verdict": "approve", "hash": journey.world.hash_of(&open).await });
+        let early = api.call(&bob, "POST", &path, Some(&approval)).await;
+        assert!(early.status == 503 && early.text("detail").contains("may have renamed"), "{early:?}");
+
+        journey.sweep().await;
+        let answer = api.call(&bob, "POST", &path, Some(&approval)).await;
+        assert_eq!(answer.body["status"], end, "{answer:?}");
+    }
 }
 
 #[tokio::test]
