@@ -82,6 +82,21 @@ async fn only_the_edit_in_a_renamed_file_is_by_hand() {
     assert_eq!(listed(&journey).await, ["ann billing reader", "ben billing reader", "cy billing reader", "eve billing admin by dora?"]);
 }
 
+#[tokio::test]
+async fn a_typing_error_in_a_renamed_file_ends_no_access() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    assert_eq!(ended(&journey, admin_for_a_time("ann")).await, "MERGED");
+    let text = file(&journey, CORE);
+
+    commit(&journey, &[(CORE, None), (BILLING, Some(&text.replace('}', "")))]).await;
+    assert_eq!(listed(&journey).await, ["ann billing admin 2098 T-1", "ben billing reader"]);
+
+    commit(&journey, &[(BILLING, Some(&text))]).await;
+    assert_agree(&journey).await;
+    expire(&journey, "ann").await;
+    assert_eq!(file(&journey, BILLING), team("ann: reader, ben: reader"));
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Waiting,

@@ -19,31 +19,49 @@ pub(super) struct Texts<'t> {
     relay: &'t Relay,
     project: &'t ProjectRef,
     places: Vec<Places>,
+    /// Those who have an access by the texts that were read so far.
+    persons: BTreeSet<String>,
     pub outlines: Outlines,
 }
 
 impl<'t> Texts<'t> {
     pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
         let places = partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect();
-        Self { relay, project, places, outlines: Outlines::new() }
+        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new() }
     }
 
     /// Reads each content once. A file that is no text gets no outline.
     pub async fn read(&mut self, commit: &str, mut files: Vec<File>) -> ForgeResult<()> {
-        let Self { relay, project, places, outlines } = self;
+        let Self { relay, project, places, persons: known, outlines } = self;
         let mut seen = BTreeSet::new();
         files.retain(|(_, id)| !outlines.contains_key(id) && seen.insert(id.clone()));
 
         each_text(project.at(&*relay.forge, commit), &files, |number, text| {
             let (path, id) = &files[number];
             if let Ok(text) = text {
-                let entries = places.iter().flat_map(|places| places.read(path, &text).entries);
-                let persons = entries.map(|entry| entry.access.subject.to_lowercase()).collect();
+                let persons = persons_of(places, path, &text, known);
+                known.extend(persons.iter().cloned());
                 outlines.insert(id.clone(), Outline::of(path, &text, persons));
             }
         })
         .await
     }
+}
+
+/// A typing error can make a renamed team file unreadable. It then has those of the `known` persons whom its text names.
+fn persons_of(places: &[Places], path: &str, text: &str, known: &BTreeSet<String>) -> BTreeSet<String> {
+    let mut persons = BTreeSet::new();
+    let mut is_unreadable = false;
+    for reading in places.iter().map(|places| places.read(path, text)) {
+        persons.extend(reading.entries.iter().map(|entry| entry.access.subject.to_lowercase()));
+        is_unreadable |= !reading.unreadable.is_empty();
+    }
+
+    if is_unreadable && persons.is_empty() {
+        let words = text.split(|letter: char| !letter.is_alphanumeric() && !"@._+-".contains(letter));
+        persons.extend(words.map(str::to_lowercase).filter(|word| known.contains(word)));
+    }
+    persons
 }
 
 /// Whether the file at the old path of a move is the moved one again. It may also be another file, or there may be none.
