@@ -40,8 +40,10 @@ pub struct Situation {
     /// The request was admitted at this very moment, so a round does not see it yet.
     #[serde(deserialize_with = "truth")]
     pub is_too_new: bool,
-    /// The commits up to this one are unread, and may have moved a file of the request.
+    /// The request waits until Muster has read the commits up to this one.
     pub unread_commit: Option<String>,
+    /// The forge does not give this file of the request. `None`: one of those commits may have moved a file.
+    pub unread_file: Option<String>,
     /// The end of the request, if it has passed.
     pub expired_at: Option<String>,
 }
@@ -159,7 +161,10 @@ pub fn freeze_reason(situation: &Situation, frozen: &Frozen) -> String {
 }
 
 /// Why a request waits for the reader of the branch.
-pub fn unread_reason(commit: &str) -> String {
+pub fn unread_reason(situation: &Situation, commit: &str) -> String {
+    if situation.unread_file.is_some() {
+        return "Muster could not read a file of this request from the forge yet".to_owned();
+    }
     format!("Muster could not read the commits up to {commit:.8} yet, and one of them may have moved a file of this request")
 }
 
@@ -188,7 +193,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{who} paused the partition; {end}"), after(pause_s.map(|seconds| seconds.max(freeze_s)))).with_pause(pause)
         }
         Wait::Freeze(frozen) => say(freeze_reason(situation, frozen), after(Some(frozen.left_s))),
-        Wait::Reader(commit) => say(unread_reason(commit), None),
+        Wait::Reader(commit) => say(unread_reason(situation, commit), None),
         _ if situation.is_forge_away => {
             let forge = words.map_or("the forge", |words| words.name);
             let reason = format!("{forge} does not answer, or limits the calls; Muster continues when {forge} accepts calls again");
@@ -207,7 +212,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{what} is being made again, because one of its requests was withdrawn or replaced"), None)
         }
         Wait::Withdrawal if batch.is_some_and(|batch| batch.fail_code.as_deref() == Some(FILE_UNREAD)) => {
-            say(format!("{what} is being made again, because one of its requests must wait until Muster has read a commit"), None)
+            say(format!("{what} is being made again, because one of its requests must wait until Muster has read its file"), None)
         }
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
             say(format!("{what} has failed and is being withdrawn; then the next round begins"), None)

@@ -5,6 +5,7 @@
 
 mod accesses;
 mod changed;
+mod failing_files;
 mod file;
 mod left;
 mod line;
@@ -37,6 +38,7 @@ use shared::{BoxFuture, StoreError};
 
 use crate::forge::{ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
+pub(crate) use failing_files::await_failing_files;
 pub use file::ChangedFile;
 pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;

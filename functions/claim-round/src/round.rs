@@ -50,7 +50,7 @@ pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, 
         Prospect::SlotOccupied { batch, .. } => return occupied(relay, partition, batch).await,
         Prospect::NothingToClaim => return Ok(Round::new(partition, "nothing_to_claim")),
         Prospect::WaitsForReader { .. } => {
-            let reason = Some("a commit that Muster could not read yet may have moved the files of the waiting requests".to_owned());
+            let reason = Some("the waiting requests need a file or a commit that Muster could not read yet".to_owned());
             return Ok(Round { reason, ..Round::new(partition, ClaimOutcome::HeldBack.name()) });
         }
         Prospect::Claimable { members } => members,

@@ -25,14 +25,14 @@ pub(crate) enum Followed {
 }
 
 /// The files that some requests may change.
-struct Files<'p> {
+pub(super) struct Files<'p> {
     places: &'p Places,
-    paths: BTreeSet<String>,
+    pub paths: BTreeSet<String>,
     wishes: Vec<Wish>,
 }
 
 impl<'p> Files<'p> {
-    fn of(places: &'p Places, changes: &[&Change]) -> Self {
+    pub fn of(places: &'p Places, changes: &[&Change]) -> Self {
         let mut paths = BTreeSet::new();
         let mut wishes: Vec<Wish> = Vec::new();
         for change in changes {
@@ -46,7 +46,7 @@ impl<'p> Files<'p> {
     }
 
     /// Whether a place with a wildcard may have an entry of one of the requests in this file.
-    fn matches(&self, path: &str) -> bool {
+    pub fn matches(&self, path: &str) -> bool {
         self.places.is_source(path, None) && self.wishes.iter().any(|wish| self.places.is_source(path, Some(wish)))
     }
 }

@@ -10,7 +10,7 @@ pub(super) const PART_FILES: usize = 100;
 const LEASE_S: i64 = 60;
 /// The same for a reader that a request waits for. Each step can be repeated, so a wrong guess only costs calls.
 const SHORT_LEASE_S: i64 = 15;
-const PAUSE_MAX_S: u32 = 300;
+const PAUSE_MAX_S: u32 = 60;
 
 /// The files of a request.
 #[derive(Clone, Copy)]

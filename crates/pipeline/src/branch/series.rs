@@ -20,7 +20,7 @@ use crate::relay::EffectError;
 const COMPARISONS_MAX: usize = 24;
 /// A longer series is halved. A shorter one is divided into its commits.
 const SHORT_SERIES: usize = 4;
-/// So many attempts of the sweep take more than ten minutes.
+/// So many attempts of the sweep take at least five minutes.
 const REFUSALS_MAX: u32 = 10;
 /// The columns for a path have this size.
 const PATH_BYTES_MAX: usize = 1_024;

@@ -25,7 +25,7 @@ use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fa
 use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
-use crate::forge::{CommitAnswer, CommitPlan, FileAction, MergeRequestPlan, ProjectRef};
+use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeRequestPlan, ProjectRef};
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;
@@ -148,7 +148,7 @@ impl Relay {
 
     /// Fails a batch, so that the next one is made without the members that wait for the reader of the branch.
     async fn postpone(&self, batch: &Batch, awaited_work: Vec<(OperationId, u64)>) -> Effected {
-        let message = "only the requests whose files may have moved wait until Muster has read the commit".to_owned();
+        let message = "a request needs a file or a commit that Muster could not read; only that request waits".to_owned();
         let failing = begin_fail(batch.id, FailCause::Infrastructure, FILE_UNREAD, message);
         self.fail_unopened(batch, BeginFail { awaited_work, ..failing }).await
     }
@@ -196,7 +196,15 @@ impl Relay {
                     allowed_prefixes: &batch.allowed_prefixes,
                     secrets: &batch.secrets,
                 };
-                let Draft { base, rendered: first, skipping } = Box::pin(self.draft(&scope, &head, &mut members)).await?;
+                let drafted = Box::pin(self.draft(&scope, &head, &mut members)).await;
+                if let Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. })) = &drafted {
+                    let work = branch::await_failing_files(self, project, &head, &places, &members).await?;
+                    if !work.is_empty() {
+                        self.postpone(batch, work).await?;
+                        return Ok(Start::Ended);
+                    }
+                }
+                let Draft { base, rendered: first, skipping } = drafted?;
                 let values =
                     Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first, &batch.secrets)))
                         .await?;

@@ -107,7 +107,8 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
         }
         (Wait::Reader(commit), _) => {
             let next = "Muster tries again by itself, and other requests go first; `muster status` shows the last error";
-            held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), unread_reason(commit), next)
+            let file = situation.unread_file.as_ref().map(|path| format!(": {path}")).unwrap_or_default();
+            held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), unread_reason(situation, commit) + &file, next)
         }
         (_, Some((holder, details))) => {
             let why = batch::active(relay, holder, details).await?;

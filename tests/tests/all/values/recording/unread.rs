@@ -45,6 +45,18 @@ async fn rows(journey: &Journey) -> Vec<Unread> {
     unread::of_branch(&journey.relay.store, "acme/access", "main").await.expect("an answer")
 }
 
+/// Runs rounds until this request is merged. Others may still wait.
+async fn merge_only(journey: &Journey, operation: &OperationId) {
+    until("the merge of a request", async || {
+        match active_batches(&journey.relay.store).await.expect("an answer").pop() {
+            Some(batch) => assert_ne!(journey.settle(batch).await, pipeline::settlement::Progress::Blocked),
+            None => drop(journey.round().await),
+        }
+        (journey.status_of(operation).await == "MERGED").then_some(())
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     let journey = shop().await;
@@ -63,14 +75,7 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     let bad_build = sent(&journey, build(43, STORE)).await;
     let other = journey.world.admitted(grant("ben", "db")).await;
     assert_eq!(journey.round().await["members"], json!([bad_build, other]));
-    until("the merge of the other request", async || {
-        match active_batches(&journey.relay.store).await.expect("an answer").pop() {
-            Some(batch) => assert_ne!(journey.settle(batch).await, pipeline::settlement::Progress::Blocked),
-            None => drop(journey.round().await),
-        }
-        (journey.status_of(&other).await == "MERGED").then_some(())
-    })
-    .await;
+    merge_only(&journey, &other).await;
 
     assert_eq!(journey.round().await["outcome"], "held_back");
     let waiting = get(&journey.world, &format!("/requests/{bad_build}"), "").await;
@@ -178,6 +183,23 @@ async fn a_file_that_always_fails_holds_up_only_itself() {
     journey.forge.clear_faults();
     follow_all(&journey.runner_in(300).await).await;
     assert_eq!((recorded_with_author(&journey).await, rows(&journey).await.len()), (3, 0));
+}
+
+#[tokio::test]
+async fn only_the_request_for_a_file_that_the_forge_does_not_give_waits() {
+    let journey = with_apps(1).await;
+    let stopped = sent(&journey, set("000", &[("imageTag", "v9")])).await;
+    let other = sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.inject(Fault::bad_gateway("GET", "000.yaml").times(u32::MAX));
+
+    merge_only(&journey, &other).await;
+    assert_eq!(journey.round().await["outcome"], "held_back");
+    let why = crate::places::order(&journey, "why", json!({ "operation_id": stopped })).await;
+    assert!(why["why"]["reason"].as_str().is_some_and(|reason| reason.ends_with(&app(0))), "{why}");
+
+    journey.forge.clear_faults();
+    follow_all(&journey.runner_in(60).await).await;
+    assert_ends(&journey, &stopped, "MERGED").await;
 }
 
 #[tokio::test]
