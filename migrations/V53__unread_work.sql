@@ -3,7 +3,7 @@ CREATE TABLE unread_work (
   id            BIGINT UNSIGNED NOT NULL AUTO_INCREMENT,
   project       VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
   target_branch VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-  kind          VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin NOT NULL COMMENT 'commits, comparison, moves, all_files or file',
+  kind          VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin NOT NULL COMMENT 'commits, comparison, moves, all_files, lost_merges or file',
   number        BIGINT UNSIGNED NOT NULL COMMENT 'of the position that has left this work; with step, the order of the commits',
   step          INT UNSIGNED NOT NULL,
   since_sha     VARCHAR(64) CHARACTER SET ascii COLLATE ascii_bin NOT NULL COMMENT 'the position before',

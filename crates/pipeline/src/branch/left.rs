@@ -25,10 +25,20 @@ pub(super) struct Found<'f> {
     pub recent: &'f [RecentBatch],
     /// Of the new position.
     pub number: u64,
+    /// The read has looked for lost merges.
+    pub has_searched: bool,
 }
 
 impl Found<'_> {
     pub async fn work(&self, store: &Store) -> Result<Vec<Work>, StoreError> {
+        let mut work = self.work_for_files(store).await?;
+        if !self.has_searched {
+            work.push(self.row(WorkKind::LostMerges, 0, self.moved.head, self.moved.head));
+        }
+        Ok(work)
+    }
+
+    async fn work_for_files(&self, store: &Store) -> Result<Vec<Work>, StoreError> {
         let Self { moved, position, .. } = *self;
         let Some(from) = moved.from else {
             return Ok(self.files(values::known_files(store, moved.project).await?));

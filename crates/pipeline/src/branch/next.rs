@@ -149,7 +149,7 @@ fn has_turn(row: &Unread, earlier: &[&Unread]) -> bool {
             let paths: BTreeSet<&String> = row.work.paths().collect();
             !earlier.iter().flat_map(|earlier| earlier.work.paths()).any(|path| paths.contains(path))
         }
-        WorkKind::Commits | WorkKind::AllFiles | WorkKind::File => true,
+        WorkKind::Commits | WorkKind::AllFiles | WorkKind::LostMerges | WorkKind::File => true,
     }
 }
 

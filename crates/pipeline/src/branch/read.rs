@@ -21,7 +21,7 @@ use crate::relay::{EffectError, Relay};
 
 /// A read begins again if another process has moved the position to another head.
 const ATTEMPTS: usize = 3;
-/// After so many failed reads, the position moves without the list of commits, or without the search for lost merges.
+/// After so many failed reads, the position moves without the list of commits, and the search for lost merges becomes a row.
 const FAILURES_MAX: u32 = 2;
 /// A transaction stores its time before it commits, so a batch can become visible this much later.
 const COMMIT_DELAY_US: i64 = 10_000_000;
@@ -150,7 +150,7 @@ impl<'r> Reading<'r> {
 
         Evidence { moved: &moved, recent: &self.recent, answered_at }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
-        self.search_lost_merges(&moved).await?;
+        let has_searched = self.search_lost_merges(&moved).await?;
         self.tell_of_omitted(head).await?;
         Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
 
@@ -163,7 +163,7 @@ impl<'r> Reading<'r> {
 
         let commits = moved.to_store();
         let number = position.last_number + commits.len() as u64;
-        let work = Found { moved: &moved, position: &position, recent: &self.recent, number }.work(&relay.store).await?;
+        let work = Found { moved: &moved, position: &position, recent: &self.recent, number, has_searched }.work(&relay.store).await?;
         let transaction = AdvanceBranch {
             project: project.path.clone(),
             branch: project.target_branch.clone(),
@@ -202,16 +202,12 @@ impl<'r> Reading<'r> {
         Ok(own::identify(&self.relay.store, moved, &self.recent).await?)
     }
 
-    async fn search_lost_merges(&mut self, moved: &Moved<'_>) -> Result<(), EffectError> {
+    /// Returns `false` if a row must do that later.
+    async fn search_lost_merges(&mut self, moved: &Moved<'_>) -> Result<bool, EffectError> {
         let searched = rewrites::check(self.relay, moved, &self.recent, &mut self.omitted).await;
         match searched {
-            Err(EffectError::Forge(error)) if self.may_go_past(&error) => {
-                let ProjectRef { path, target_branch, .. } = self.project;
-                tracing::error!(event = "alarm", alarm = "merges_not_checked", project = path, branch = target_branch, head = moved.head);
-                self.omitted.push(format!("the search for lost merges ({error})"));
-                Ok(())
-            }
-            searched => searched,
+            Err(EffectError::Forge(error)) if self.may_go_past(&error) => Ok(false),
+            searched => searched.map(|()| true),
         }
     }
 

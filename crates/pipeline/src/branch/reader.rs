@@ -161,6 +161,7 @@ impl<'r> Reader<'r> {
             WorkKind::Comparison => Box::pin(self.find_moves(row, rows)).await,
             WorkKind::Moves => Box::pin(self.carry_moves(row, rows)).await,
             WorkKind::AllFiles => Box::pin(self.list_all_files(row)).await,
+            WorkKind::LostMerges => Box::pin(self.search_lost_merges(row)).await,
             WorkKind::File => Err(StoreError::corrupt("the row of a file was taken as one of commits".to_owned()).into()),
         };
         if self.finish(&[row], result).await? == Attempt::NotDone {

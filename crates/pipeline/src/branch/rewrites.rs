@@ -3,6 +3,7 @@
 use api::PauseCause;
 use api::older::pauses::LOST_MERGES_REASON;
 use model::ids::{BatchId, PartitionKey, Principal};
+use model::moment::Moment;
 use model::state::Action;
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -17,7 +18,7 @@ use shared::transactions::operate::record_command::RecordCommand;
 
 use super::{Moved, lost_batches, partitions_of};
 use crate::forge::trailer::carries;
-use crate::forge::{Containment, ForgeError};
+use crate::forge::{Containment, ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 use crate::settlement::carried;
 
@@ -45,7 +46,7 @@ pub(super) async fn check(relay: &Relay, moved: &Moved<'_>, recent: &[RecentBatc
     let is_continued = moved.from.is_some_and(|from| moved.contains(from));
     if !is_continued {
         for partition in partitions_of(&relay.store, moved.project).await? {
-            if !check_newest(relay, moved, &partition.key).await? {
+            if !check_newest(relay, moved, &partition.key, &[]).await? {
                 skipped.push(format!("the older merges of {}", partition.key));
             }
         }
@@ -62,11 +63,36 @@ pub(super) async fn check(relay: &Relay, moved: &Moved<'_>, recent: &[RecentBatc
     Ok(())
 }
 
-/// Goes back to the first merge that is untouched. Returns whether it came that far.
-async fn check_newest(relay: &Relay, moved: &Moved<'_>, key: &PartitionKey) -> Result<bool, EffectError> {
+/// Makes the search that a read at this time has left. A later merge says nothing about the earlier ones, and later reads check it.
+pub(super) async fn check_until(relay: &Relay, moved: &Moved<'_>, read_at: Moment) -> Result<(), EffectError> {
+    let ProjectRef { path, target_branch, .. } = moved.project;
+    let recent = branches::recent_batches(&relay.store, path, target_branch, read_at).await?;
+    let later: Vec<BatchId> = recent.iter().filter(|batch| batch.ended_at > Some(read_at)).map(|batch| batch.id).collect();
+
+    for partition in partitions_of(&relay.store, moved.project).await? {
+        if !check_newest(relay, moved, &partition.key, &later).await? {
+            let skipped = format!("the older merges of {}", partition.key);
+            tracing::warn!(
+                event = "commits_skipped",
+                project = path,
+                branch = target_branch,
+                from = moved.from,
+                head = moved.head,
+                skipped
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Goes back to the first merge that is untouched, and leaves out the batches `later`. Returns whether it came that far.
+async fn check_newest(relay: &Relay, moved: &Moved<'_>, key: &PartitionKey, later: &[BatchId]) -> Result<bool, EffectError> {
     let merges = branches::merges(&relay.store, key, MERGES_MAX).await?;
     let mut rebased = 0;
     for (id, merge) in &merges {
+        if later.contains(id) {
+            continue;
+        }
         if rebased >= COMPARED_MAX && batch::find(&relay.store, *id).await?.is_some_and(|batch| is_listed(moved, &batch.token.hex())) {
             continue;
         }

@@ -12,7 +12,7 @@ use super::line::{Line, parts};
 use super::moves::{self, Comparison};
 use super::next::{PART_FILES, is_unlisted};
 use super::reader::Reader;
-use super::{Moved, accesses, own, partitions_of, values};
+use super::{Moved, accesses, own, partitions_of, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::EffectError;
 
@@ -187,6 +187,13 @@ impl Reader<'_> {
 
         accesses::record_all(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), &partitions).await?;
         Ok(file_rows(&row.work, paths.into_iter().map(UnreadFile::at), &partitions))
+    }
+
+    pub(super) async fn search_lost_merges(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
+        let head = self.head.clone();
+        let moved = self.commits_since(row, &head).await?;
+        rewrites::check_until(self.relay, &moved, row.work.found_at).await?;
+        Ok(Vec::new())
     }
 
     /// `None`: the forge has lost one of the two commits.

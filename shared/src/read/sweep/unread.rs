@@ -19,6 +19,8 @@ pub enum WorkKind {
     Moves,
     /// Any file may have changed, so list them all.
     AllFiles,
+    /// Look for merges that a force-push has removed. The read could not do that.
+    LostMerges,
     /// Record the values and the entries of one file.
     File,
 }

@@ -69,6 +69,26 @@ async fn a_merge_is_missed_also_if_no_read_has_seen_it() {
 }
 
 #[tokio::test]
+async fn a_force_push_during_an_outage_is_found_after_it() {
+    let journey = Journey::new().await;
+    let (before, _) = revoked(&journey).await;
+    follow(&journey).await;
+    force_push(&journey, &before);
+    push(&journey, &[("notes.txt", "later")]).await;
+    let head = git(&journey, &["rev-parse", "main"]);
+    journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "/merge_requests").times(u32::MAX));
+    for _ in 0..3 {
+        pipeline::branch::follow_all(&journey.runner(|_| {})).await;
+    }
+    assert_eq!(journey.world.scalar::<String>("SELECT head_sha FROM branch_position", ()).await, head);
+    assert_eq!(journey.world.count("merge_partition WHERE pause_reason IS NOT NULL").await, 0);
+
+    journey.forge.clear_faults();
+    pipeline::branch::follow_all(&journey.runner_in(60).await).await;
+    assert_eq!(named(&journey).await.len(), 1);
+}
+
+#[tokio::test]
 async fn a_rebase_loses_a_request_only_if_it_changes_its_files() {
     let journey = Journey::new().await;
     let (before, _) = revoked(&journey).await;
