@@ -74,7 +74,9 @@ pub struct ByHand {
 
 impl std::fmt::Display for ByHand {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "by hand: commit {:.8}", self.commit)?;
-        self.author.as_ref().map_or(Ok(()), |author| write!(f, " of {author}"))
+        match &self.author {
+            Some(author) => write!(f, "by hand: commit {:.8} of {author}", self.commit),
+            None => write!(f, "by hand: an unknown commit up to {:.8}", self.commit),
+        }
     }
 }

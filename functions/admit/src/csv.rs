@@ -78,6 +78,12 @@ pub fn row(access: &Value) -> String {
     if let Some(name) = asked_by {
         access["asked_by"] = name;
     }
+    // Without an author, an earlier commit may have made the edit.
+    if access["by_hand"]["author"].is_null()
+        && let Some(commit) = access.pointer_mut("/by_hand/commit")
+    {
+        *commit = Value::Null;
+    }
     cells(&COLUMNS, &access)
 }
 

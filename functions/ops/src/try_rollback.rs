@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
+use api::values::NoValue;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths::check_path;
@@ -11,14 +12,14 @@ use model::rules::Identity;
 use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
-use pipeline::forge::ProjectRef;
+use pipeline::forge::{ForgeError, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
-use crate::get::readable_partition;
+use crate::get::{readable_partition, refused};
 
 /// `caller` is `None` for an operator.
 pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
@@ -41,6 +42,7 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
     let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
     match Box::pin(trial(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
         Ok(tried) => Ok(OpsAnswer::done(&tried)),
+        Err(EffectError::Forge(error @ ForgeError::Unread { .. })) => Ok(refused(NoValue::Unavailable, error)),
         Err(EffectError::Forge(error)) => Err(Halt::refused(error)),
         Err(EffectError::Store(error)) => Err(error.into()),
     }

@@ -67,6 +67,18 @@ impl Shop {
 }
 
 #[tokio::test]
+async fn while_a_commit_in_its_file_is_unread_history_warns_and_rollback_sends_nothing() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.deploy("tag=v2").await;
+    shop.journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "shop.yaml").times(u32::MAX));
+    shop.push("tag: bad\n").await;
+
+    shop.expect("olga", "rollback FILE tag --yes", 5, "nothing was sent: Muster has not read the commits").await;
+    assert_eq!(shop.journey.world.count("place_mark WHERE holds = 1").await, 0);
+    shop.expect("olga", "history FILE tag", 0, "may be out of date").await;
+}
+
+#[tokio::test]
 async fn each_rollback_goes_further_back_and_holds_the_key() {
     let shop = Shop::new("tag: v1\n").await;
     shop.deploy("tag=v2 --sequence 2").await;

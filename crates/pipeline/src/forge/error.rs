@@ -4,7 +4,7 @@
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ForgeError {
     /// The effect of the call is unknown; ask again.
-    #[error("the forge could not be reached ({detail}); it is unknown whether the call had an effect, so Muster tries again")]
+    #[error("the forge could not be reached ({detail}); a later attempt may work")]
     Unreachable { symptom: Symptom, detail: String },
     #[error("the forge limits the rate of calls; Muster tries again in {retry_after_s} s")]
     RateLimited { retry_after_s: u64 },

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::StatusView;
 use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
 use clap::Args;
 use model::decide::values::NO_VALUE;
@@ -10,7 +9,7 @@ use model::decide::values::services::{self, UnclearName};
 use model::state::ApplyStatus;
 use serde_json::{Value, json};
 
-use super::past::{for_shell, state_in_words};
+use super::past::{for_shell, state_in_words, tell_if_behind};
 use super::present;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
@@ -39,10 +38,7 @@ pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Res
         Some(typed) => read_service(client, &served, typed).await?,
         None => read_lines(client, &served).await?,
     };
-    // The list is of use also for a caller who may not read the status.
-    if let Ok(status) = client.read::<StatusView>(Call::get("/status")).await {
-        status.behind.iter().for_each(|behind| screen.progress(&behind.to_string()));
-    }
+    tell_if_behind(client, screen).await;
 
     if deploys.differing {
         lines.retain(|line| !line.row.differs.is_empty());

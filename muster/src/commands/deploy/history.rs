@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
 use clap::Args;
 
-use super::past::{file_and_key, file_and_key_for_shell, for_shell, state_in_words};
+use super::past::{file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::apply;
@@ -30,6 +30,7 @@ pub struct History {
 pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
     let (named, to) = file_and_key(client, &history.file, history.key.as_deref(), &history.which, screen).await?;
     to.label.tell(screen);
+    tell_if_behind(client, screen).await;
     let mut changes: Vec<Answer<HistoryEntry>> = Vec::new();
     let mut cursor = None;
     let (present, moves) = loop {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use api::StatusView;
 use api::apply::Apply;
 use api::deploys::HistoryPage;
 use edits::Format;
@@ -72,5 +73,12 @@ pub(super) fn state_in_words(apply: &Apply) -> String {
         _ if apply.has_failed() => "failed to apply".to_owned(),
         Some(ApplyStatus::Pending) => "not applied yet".to_owned(),
         _ => apply.status.to_string().to_lowercase().replace('_', " "),
+    }
+}
+
+/// Warns if a list may be out of date. The list is of use also for a caller who may not read the status.
+pub(super) async fn tell_if_behind(client: &Client, screen: &Screen) {
+    if let Ok(status) = client.read::<StatusView>(Call::get("/status")).await {
+        status.behind.iter().for_each(|behind| screen.progress(&behind.to_string()));
     }
 }

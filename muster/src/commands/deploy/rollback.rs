@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest};
 use api::deploys::{self, ChangedValue, TriedRollback};
+use api::values::{NoValue, RefusedValue};
 use clap::Args;
 use model::ids::IdPart;
 use model::request::exact_json;
@@ -182,6 +183,10 @@ async fn checked_plan(
             // The trial has read the newest commits, so a new plan can name the one that is in the way.
             read_plan(client, query, None).await.map_err(with_next_step)?;
             return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));
+        }
+        // A commit has changed the file, so the plan may have the wrong values.
+        Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::Unavailable) => {
+            return Err(Failure::new(Kind::Unavailable, format!("nothing was sent: {}", failure.message())).then(NEXT_STEP));
         }
         // In an outage of the forge, the hold must still begin.
         Err(failure) => notes.push(format!("Not checked: whether the target branch still has these values ({}).", failure.message())),

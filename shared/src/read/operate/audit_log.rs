@@ -180,7 +180,7 @@ impl HandEdit {
         let author = self.edit_author;
         record.reason = Some(match &author {
             Some(author) => format!("{what} by hand in commit {commit:.8} by {author}"),
-            None => format!("{what} by hand; commit {commit:.8} has this edit"),
+            None => format!("{what} by hand in an unknown commit up to {commit:.8}"),
         });
         record.after = json!({ "action": action.name(), "by_hand": { "commit": commit, "author": author } });
     }

@@ -105,6 +105,26 @@ async fn muster_is_behind_since_the_first_failed_read_of_the_head_until_a_read_w
 }
 
 #[tokio::test]
+async fn no_list_names_a_commit_for_an_edit_whose_commit_is_unknown() {
+    let journey = with_ann().await;
+    let api = Api::of(&journey.world);
+    push(&journey, &[(CORE, "reader: [ann, zed]\n")]).await;
+    for number in 0..10 {
+        push(&journey, &[(CORE, &format!("reader: [ann, zed] # {number}\n"))]).await;
+    }
+    pipeline::branch::follow_all(&journey.relay).await;
+    let head = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+
+    let table = api.table(OLGA, "/accesses?format=csv").await;
+    assert!(table.contains("zed") && !table.contains(&format!("\"{head}\"")), "{table}");
+    let listed = api.get(OLGA, "/accesses").await.body["accesses"][1]["by_hand"].take();
+    let edit: api::accesses::ByHand = serde_json::from_value(listed).expect("an edit by hand");
+    assert_eq!(edit.to_string(), format!("by hand: an unknown commit up to {head:.8}"));
+    let log = order(&journey, "log", json!({ "subject_id": "zed" })).await.to_string();
+    assert!(log.contains("added by hand in an unknown commit up to"), "{log}");
+}
+
+#[tokio::test]
 async fn doctor_names_a_team_file_that_it_cannot_read() {
     let journey = with_ann().await;
     assert_eq!(check(&journey, "files.default").await, None);
