@@ -2185,6 +2185,13 @@
   replacement: "new_owner(&branch[..1], &mark.path, new)"
   killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
 
+- id: R-move-replaced
+  what: "a file that gets the content of another one for the same image has not moved"
+  file: crates/pipeline/src/branch/moves/replaced.rs
+  text: "old.is_other_than(new)"
+  replacement: "old.is_other_than(new) || old_id != new_id"
+  killers: [values::recording::replaced_files::a_promotion_by_copying_moves_no_file]
+
 - id: R-move-copy
   what: "doctor does not name the hold of a copied file"
   file: crates/pipeline/src/branch/moves/reused.rs

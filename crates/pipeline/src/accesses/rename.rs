@@ -14,8 +14,7 @@ use shared::transactions::access::by_hand::Committed;
 use shared::transactions::access::rename_target::{RENAME, RenameOutcome, RenameTarget, Share};
 use shared::transactions::command::Command;
 
-use crate::branch::partitions_of;
-use crate::contents::texts;
+use crate::branch::{self, partitions_of};
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 use crate::survey::{Known, Part, Selection};
@@ -110,7 +109,7 @@ async fn text_of(relay: &Relay, project: &ProjectRef, file: &FileMove, places: &
         return Ok(String::new());
     }
     let at = project.at(&*relay.forge, &file.commit_sha);
-    Ok(texts(at, &[(file.to.clone(), file.blob_id.clone())]).await?.pop().and_then(Result::ok).unwrap_or_default())
+    Ok(branch::moves::text(at, (file.to.clone(), file.blob_id.clone())).await?)
 }
 
 /// Each target of the file, with its name before and after the move.
@@ -181,11 +180,13 @@ async fn left_behind<'m>(
         selected.insert((moved.rename.from.target.clone(), None));
     }
 
+    // Another file may have an old path now. Its entries are not those of the old target.
+    let gone: Known = targets.iter().map(|moved| (moved.rename.from.path.clone(), None)).collect();
     let mut parts = BTreeMap::new();
     for (key, (home, selected)) in groups {
         let prefixes = &home.partition.settings.allowed_prefixes;
         let selection = Selection { places: &home.places, prefixes, selected: &selected, recorded: &[] };
-        parts.insert(key, selection.read(project.at(&*relay.forge, key.0), &Known::new()).await?);
+        parts.insert(key, selection.read(project.at(&*relay.forge, key.0), &gone).await?);
     }
     Ok(parts)
 }

@@ -2,6 +2,7 @@
 
 mod carry;
 mod halves;
+mod replaced;
 mod reused;
 mod texts;
 
@@ -22,7 +23,9 @@ use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 pub(super) use carry::carry;
 pub(crate) use carry::carry_batch;
+pub(super) use replaced::with_moved_contents;
 pub use texts::has_returned;
+pub(crate) use texts::text;
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
 const COMPARED_TEXTS_MAX: usize = 300;
@@ -79,7 +82,7 @@ struct Search<'s> {
 /// Extends the secret patterns, and then stores the moves. Returns the sure ones, also if an earlier call has stored them.
 pub(super) async fn find(relay: &Relay, project: &ProjectRef, comparison: &Comparison<'_>) -> Result<Vec<FileMove>, EffectError> {
     let unpaired = comparison.unpaired();
-    if unpaired.added.is_empty() && unpaired.deleted.is_empty() {
+    if unpaired.added.is_empty() && unpaired.deleted.is_empty() && with_moved_contents(comparison.files).is_empty() {
         return Ok(Vec::new());
     }
 
@@ -101,6 +104,7 @@ async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comp
     let added = left.added.clone();
     let mut search = Search { relay, project, partitions, comparison, texts, left, added, rows: Vec::new(), possible: Vec::new() };
 
+    Box::pin(search.pair_replaced_files()).await?;
     search.pair_equal_files();
     search.pair_edited_files().await?;
     search.find_reused_paths().await?;

@@ -37,14 +37,14 @@ enum Change {
     Elsewhere,
     /// All files have kept their paths.
     Edits,
-    /// A file was added or deleted, so it may have moved.
+    /// A file was added or deleted, or has the former content of another one. So it may have moved.
     Paths,
 }
 
 fn classify(files: &[FileDifference], partitions: &[Partition]) -> Change {
     if !files.iter().any(|file| is_owned(&file.path, partitions)) {
         Change::Elsewhere
-    } else if files.iter().all(|file| file.before.is_some() && file.after.is_some()) {
+    } else if files.iter().all(|file| file.before.is_some() && file.after.is_some()) && moves::with_moved_contents(files).is_empty() {
         Change::Edits
     } else {
         Change::Paths

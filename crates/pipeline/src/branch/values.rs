@@ -13,6 +13,7 @@ use model::ids::BatchId;
 use model::moment::Moment;
 use model::paths::is_allowed;
 use shared::StoreError;
+use shared::read::moves;
 use shared::read::partitions::Partition;
 use shared::read::sweep::unread::Work;
 use shared::read::values::current::{self, CurrentRow, RowId};
@@ -178,7 +179,7 @@ impl<'r> Recorder<'r> {
         Err(outrun(moved.project))
     }
 
-    async fn follow(&mut self, pass: Pass, line: &Line<'_>, files: &mut Files<'_>) -> ForgeResult<Vec<FileCommit>> {
+    async fn follow(&mut self, pass: Pass, line: &Line<'_>, files: &mut Files<'_>) -> Result<Vec<FileCommit>, EffectError> {
         let contents = &mut self.contents;
         let paths = files.keys().map(ToString::to_string).collect();
         let ranges = line.ranges(|commit| files.values().any(|file| file.has_row_of(commit, line)));
@@ -186,6 +187,16 @@ impl<'r> Recorder<'r> {
         // A file that has come back, here or at another path, has not lost its values.
         let has_file = |commit: &str, path: &str| contents.at(commit).contains_key(path);
         steps.retain(|step| has_file(line.id(step.after), &step.path) || pass == Pass::Commits && !has_file(line.head(), &step.path));
+
+        let ProjectRef { path, target_branch, .. } = self.moved.project;
+        let changed: BTreeSet<&str> = steps.iter().map(|step| step.path.as_str()).collect();
+        for (old_path, chain) in moves::onwards(&self.relay.store, path, target_branch, &changed).await? {
+            if let (Some(file), Some(first), Some(last)) = (files.get_mut(old_path.as_str()), chain.first(), chain.last())
+                && last.to != old_path
+            {
+                file.since = line.number_of(&first.commit_sha).unwrap_or(0);
+            }
+        }
         Ok(steps.iter().filter_map(|step| files.get_mut(step.path.as_str())?.follow(step, line, contents)).collect())
     }
 

@@ -24,6 +24,8 @@ use crate::branch;
 use crate::contents::{file_ids, texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
 
+const SEND_AGAIN: &str = "send the change again with the new path";
+
 /// A file that the head has only at another path.
 struct MovedAway {
     /// Its last move.
@@ -54,9 +56,14 @@ struct OldPaths<'o> {
 /// Gives the new paths to the members that follow their files, and returns those that must not land.
 pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
     let at = scope.project.at(&*relay.forge, head);
-    let moved = moved_away(relay, at, members).await?;
+    let left = left_paths(relay, at, members).await?;
+    let present = ids_of(at, &left.iter().map(String::as_str).collect()).await?;
+    let (taken, gone): (BTreeSet<&str>, BTreeSet<&str>) = left.iter().map(String::as_str).partition(|path| present.contains_key(*path));
+
+    let mut refused = Box::pin(at_taken_paths(relay, at, members, &taken)).await?;
+    let moved = moved_away(relay, at, &gone).await?;
     if moved.is_empty() {
-        return Ok(Vec::new());
+        return Ok(refused);
     }
 
     let paths = moved.iter().flat_map(|(old, file)| [old.as_str(), file.last.to.as_str()]).collect();
@@ -65,26 +72,69 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
     marks.retain(|mark| branch.contains(&mark.partition_key));
     let old_paths = OldPaths { relay, scope, head: at, marks };
 
-    let mut refused = Vec::new();
     for (operation, change) in members {
-        refused.extend(old_paths.check_member(operation, change, &moved).await?);
+        if refused.iter().all(|gone| gone.operation != *operation) {
+            refused.extend(old_paths.check_member(operation, change, &moved).await?);
+        }
     }
     Ok(refused)
 }
 
-/// By the old paths. It asks the forge only if a file has left one of the paths at some time.
-async fn moved_away(relay: &Relay, head: At<'_>, members: &Members) -> Result<BTreeMap<String, MovedAway>, EffectError> {
+/// The paths of the changes that a file has left at some time.
+async fn left_paths(relay: &Relay, head: At<'_>, members: &Members) -> Result<BTreeSet<String>, StoreError> {
     let changes = members.iter().map(|(_, change)| change).filter(|change| change.sets_values());
     let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
     let earlier = moves::from_paths(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
-    let mut gone: BTreeSet<&str> = earlier.iter().filter(|moved| moved.is_sure()).map(|moved| moved.from.as_str()).collect();
-    let present = ids_of(head, &gone).await?;
-    gone.retain(|path| !present.contains_key(*path));
+    Ok(earlier.into_iter().filter(FileMove::is_sure).map(|moved| moved.from).collect())
+}
+
+/// Rejects the changes that were sent for a file whose path has another file now.
+async fn at_taken_paths(relay: &Relay, head: At<'_>, members: &Members, paths: &BTreeSet<&str>) -> Result<Vec<Expelled>, EffectError> {
+    let mut refused: Vec<Expelled> = Vec::new();
+    if paths.is_empty() {
+        return Ok(refused);
+    }
+
+    let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, paths).await?;
+    for mark in marks::of_paths(&relay.store, paths).await? {
+        let is_member = members.iter().any(|(operation, _)| *operation == mark.operation_id);
+        if !is_member || refused.iter().any(|gone| gone.operation == mark.operation_id) {
+            continue;
+        }
+        let chain = chains.get(&mark.path).map(Vec::as_slice).unwrap_or_default();
+        let (Some(first), Some(last)) = (chain.first(), chain.last()) else { continue };
+
+        if last.to != mark.path && was_sent_before(head, &mark, first).await? && !branch::moves::has_returned(head, first).await? {
+            let moved = last.in_words(&mark.path);
+            let reason = format!("{moved}, after this change was first sent, and another file has the old path now; {SEND_AGAIN}");
+            refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });
+        }
+    }
+    Ok(refused)
+}
+
+async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeResult<bool> {
+    let Some(noted) = &mark.head_sha else { return Ok(false) };
+    if noted == head.commit || moved.found_at < mark.asked_at {
+        return Ok(false);
+    }
+    if *noted == moved.before_sha {
+        return Ok(true);
+    }
+
+    match head.forge.commits_between(head.project, noted, head.commit).await {
+        Err(ForgeError::NotFound { .. }) => Ok(false),
+        commits => Ok(commits?.iter().any(|commit| commit.id == moved.before_sha)),
+    }
+}
+
+/// By the old paths, which the head does not have.
+async fn moved_away(relay: &Relay, head: At<'_>, gone: &BTreeSet<&str>) -> Result<BTreeMap<String, MovedAway>, EffectError> {
     if gone.is_empty() {
         return Ok(BTreeMap::new());
     }
 
-    let chains = branch::moves::follow_onwards(relay, head.project, &gone).await?;
+    let chains = branch::moves::follow_onwards(relay, head.project, gone).await?;
     let last_moves: Vec<(String, FileMove)> = chains.into_iter().filter_map(|(old, mut chain)| Some((old, chain.pop()?))).collect();
     let new_paths: BTreeSet<&str> = last_moves.iter().map(|(_, last)| last.to.as_str()).collect();
     let ids = ids_of(head, &new_paths).await?;
@@ -169,7 +219,6 @@ impl OldPaths<'_> {
 
     async fn fate(&self, mark: &Mark, change: &Change, file: &MovedAway) -> Result<Fate, EffectError> {
         let moved = file.last.in_words(&mark.path);
-        let send_again = "send the change again with the new path";
 
         if let Some(noted) = &mark.head_sha
             && let Some(old_id) = self.id_at(noted, &mark.path).await?
@@ -179,12 +228,12 @@ impl OldPaths<'_> {
                 return Ok(Fate::Follows);
             }
             let obstacle = obstacle.unwrap_or("a commit has also changed the value");
-            let reason = format!("{moved}, after this change was first sent, and {obstacle}; {send_again}");
+            let reason = format!("{moved}, after this change was first sent, and {obstacle}; {SEND_AGAIN}");
             return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason });
         }
 
         if !creates(change, &mark.path) {
-            return Ok(Fate::Refused { code: "edit_refused", reason: format!("{moved}; {send_again}") });
+            return Ok(Fate::Refused { code: "edit_refused", reason: format!("{moved}; {SEND_AGAIN}") });
         }
 
         // A new file at the old path would look like a deploy past the hold.

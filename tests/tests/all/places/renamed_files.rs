@@ -313,6 +313,34 @@ async fn a_revoke_and_a_grant_for_the_old_name_are_told_the_new_one() {
 }
 
 #[tokio::test]
+async fn teams_keep_their_accesses_and_requests_in_a_chain_of_renames_and_in_a_swap() {
+    for (path, target) in [("teams/third.yaml", "third"), (CORE, "core")] {
+        let journey = promoted().await;
+        commit(&journey, &[(BILLING, Some(&team("ben: reader, cy: reader")))]).await;
+        adopt_all(&journey).await;
+        let revoked = journey.world.admitted(revoke("ben", "billing")).await;
+        let granted = journey.world.admitted(with_role("dan", "billing", "writer")).await;
+
+        let [of_core, of_billing] = [file(&journey, CORE), file(&journey, BILLING)];
+        let mut files = vec![(BILLING, Some(of_core.as_str())), (path, Some(of_billing.as_str()))];
+        if path != CORE {
+            files.push((CORE, None));
+        }
+        commit(&journey, &files).await;
+        finish(&journey).await;
+
+        assert_eq!([journey.status_of(&revoked).await, journey.status_of(&granted).await], ["MERGED", "MERGED"]);
+        assert_eq!([file(&journey, BILLING), file(&journey, path)], [team("ann: admin"), team("cy: reader, dan: writer")]);
+        let wanted = ["ann billing admin 2098 T-1".to_owned(), format!("cy {target} reader"), format!("dan {target} writer")];
+        assert_eq!(listed(&journey).await, wanted);
+
+        expire(&journey, "ann").await;
+        assert_eq!(file(&journey, BILLING), team("ann: reader"));
+        assert_agree(&journey).await;
+    }
+}
+
+#[tokio::test]
 async fn a_name_with_an_access_of_the_same_person_is_taken() {
     let journey = promoted().await;
     journey.world.admitted(with_role("ann", "billing", "admin")).await;

@@ -6,6 +6,7 @@ mod first;
 mod moved_files;
 mod moving;
 mod old_paths;
+mod replaced_files;
 mod secrets;
 mod slow;
 mod unread;

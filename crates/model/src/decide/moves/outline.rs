@@ -125,6 +125,12 @@ impl Outline {
         self.is_like(added) && self.share(added) >= self.share(present)
     }
 
+    /// Whether `new` is for another image, another chart or mostly other persons.
+    pub fn is_other_than(&self, new: &Self) -> bool {
+        let is_other_team = !self.persons.is_empty() && new.is_parsed && share(&self.persons, &new.persons) <= SIMILAR_SHARE;
+        is_other_team || self.compare_values(new) == MoveEvidence::OtherImage
+    }
+
     /// What speaks for or against a move of this file to `new`. `None`: their texts are not similar.
     pub fn evidence(&self, new: &Self, has_same_name: bool) -> Option<MoveEvidence> {
         let evidence = self.compare_values(new);

@@ -23,6 +23,7 @@ impl Search<'_> {
         let added = self.comparable(&self.left.added);
         let both_ids = self.comparison.files.iter().filter_map(|file| Some((&file.path, file.before.clone()?, file.after.clone()?)));
         let mut edited: Vec<Edited> = both_ids.map(|(path, old_id, new_id)| Edited { path: path.clone(), old_id, new_id }).collect();
+        edited.retain(|file| self.rows.iter().all(|row| row.pair.from != file.path));
         if added.is_empty() || edited.is_empty() {
             return Ok(());
         }
@@ -42,7 +43,7 @@ impl Search<'_> {
         for file in &edited {
             let successors = self.successors(file, &added);
             self.possible.extend(successors.iter().map(|to| (file.path.clone(), to.clone())));
-            if let Some(to) = successors.into_iter().next()
+            if let Some(to) = successors.into_iter().find(|to| !self.is_other_file(file, to))
                 && self.puts_a_hold_in_doubt(file, &holds).await?
             {
                 self.add(Pair { from: file.path.clone(), to, evidence: MoveEvidence::PathReused });
@@ -60,6 +61,11 @@ impl Search<'_> {
 
         let fitting = added.iter().filter(|(_, id)| *id != file.new_id && continues(id));
         fitting.take(COMPARED_TEXTS_MAX).map(|(path, _)| path.clone()).collect()
+    }
+
+    fn is_other_file(&self, file: &Edited, added_path: &str) -> bool {
+        let outlines = &self.texts.outlines;
+        outlines.get(&file.old_id).zip(outlines.get(&self.added[added_path])).is_some_and(|(old, new)| old.is_other_than(new))
     }
 
     /// It does not if the file was only edited beside the held keys.

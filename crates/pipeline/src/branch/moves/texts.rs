@@ -9,7 +9,7 @@ use shared::read::moves::FileMove;
 use shared::read::partitions::Partition;
 
 use crate::contents::{each_text, file_ids, texts};
-use crate::forge::{At, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
 use crate::relay::Relay;
 
 /// A path, and the id of its content.
@@ -84,7 +84,10 @@ async fn outline(at: At<'_>, file: File) -> ForgeResult<Outline> {
     Ok(Outline::of(&file.0, &text(at, file.clone()).await?, BTreeSet::new()))
 }
 
-/// Empty if the file is no text.
-pub(super) async fn text(at: At<'_>, file: File) -> ForgeResult<String> {
-    Ok(texts(at, &[file]).await?.pop().and_then(Result::ok).unwrap_or_default())
+/// Empty if the file is no text, or if its path is the temporary one of a swap.
+pub(crate) async fn text(at: At<'_>, file: File) -> ForgeResult<String> {
+    match texts(at, &[file]).await {
+        Err(ForgeError::NotFound { .. }) => Ok(String::new()),
+        read => Ok(read?.pop().and_then(Result::ok).unwrap_or_default()),
+    }
 }

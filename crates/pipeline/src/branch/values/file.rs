@@ -32,6 +32,8 @@ pub(super) struct KnownFile<'f> {
     after: BatchId,
     /// A change undoes the newest row, or does not continue it. So that row may be newer than the head that was read.
     pub may_be_outrun: bool,
+    /// The commits of the line before this number have another file at this path.
+    pub since: usize,
 }
 
 impl<'f> KnownFile<'f> {
@@ -48,7 +50,7 @@ impl<'f> KnownFile<'f> {
         for &row in &rows {
             rows_by_key.entry(row.key_name.as_str()).or_default().push(row);
         }
-        Self { path, places, patterns, keys, values, shas, rows, rows_by_key, after: BatchId(0), may_be_outrun: false }
+        Self { path, places, patterns, keys, values, shas, rows, rows_by_key, after: BatchId(0), may_be_outrun: false, since: 0 }
     }
 
     pub fn has_values(&self) -> bool {
@@ -84,11 +86,11 @@ impl<'f> KnownFile<'f> {
     pub fn follow(&mut self, step: &Step, line: &Line<'_>, contents: &Contents<'_>) -> Option<FileCommit> {
         let commit = line.commit(step.after)?;
         let old_sha = line.id(step.before);
-        if self.is_unreadable(&commit.id, contents) {
+        if step.after < self.since || self.is_unreadable(&commit.id, contents) {
             return None;
         }
         // The history has passed over the version before, so the old values are its own.
-        let was_absent = !contents.at(old_sha).contains_key(self.path);
+        let was_absent = step.before < self.since || !contents.at(old_sha).contains_key(self.path);
         let was_unreadable = self.is_unreadable(old_sha, contents);
         let is_later =
             |row: &CurrentRow| [&row.commit_sha, &row.start_sha, &row.merge_sha].iter().any(|id| line.is_from(step, id.as_ref()));
