@@ -20,7 +20,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("conflict", "the batch conflicts with a newer commit on the target branch"),
     ("dropped_from_train", "the pipeline of the merge train failed, and the forge removed the batch from the train"),
     ("failed_alone", "a job failed for this request alone, maybe by chance, so Muster tries it again"),
-    ("file_unread", "a commit that Muster has not read yet may have moved the file of a request, so the other requests go first"),
+    ("file_unread", "a request needs a file or a commit that Muster could not read yet, so the other requests go first"),
     ("jobs_not_run", "the pipeline failed, but no script did: for example, a runner was lost"),
     ("lost_batches", "the target branch has batches that the database has lost, so Muster has paused the partition"),
     ("lost_merges", "a force-push has removed merged requests, so Muster has paused the partition"),
