@@ -123,7 +123,7 @@ async fn after_ten_refused_comparisons_all_files_are_read() {
     let journey = with_apps(1).await;
     let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
     let refusal = FaultEffect::json(400, r#"{"message":"400 Bad request"}"#);
-    for query in [format!("from={before}"), format!("ref={before}")] {
+    for query in [format!("from={before}"), format!("tree?ref={before}")] {
         journey.forge.inject(Fault::new("GET", &query, refusal.clone()).times(u32::MAX));
     }
     set_all(&journey, 2, "v2").await;
