@@ -881,10 +881,10 @@
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
 - id: R-move-away-values
-  what: "a value that a person has set while its file was away counts as a change of others"
-  file: crates/pipeline/src/history/away.rs
-  text: "there == self.values(newer, path, change).await?"
-  replacement: "true"
+  what: "the values of a file that was away are read at its other path"
+  file: crates/pipeline/src/history/moved.rs
+  text: "moved.from == path"
+  replacement: "moved.from == path && moved.to == path"
   killers: [values::recording::old_paths::a_value_that_a_person_has_set_while_the_file_was_away_stays]
 
 - id: R-leaver-renewed
@@ -2174,8 +2174,8 @@
 - id: R-redirect-hotfix
   what: "a waiting change does not replace a value that the move has set"
   file: crates/pipeline/src/relay/old_paths.rs
-  text: "value(&before) == at_head"
-  replacement: "value(&before).is_some()"
+  text: "history.changer(noted, &file.last.to, &following).await?.is_none()"
+  replacement: "history.changer(noted, &file.last.to, &following).await.is_ok()"
   killers: [values::recording::old_paths::a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key]
 
 - id: R-move-owner

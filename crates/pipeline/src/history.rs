@@ -1,7 +1,7 @@
 //! Finds out whether the places of a change have got other values on the target branch, and by whose commit.
 
-mod away;
 mod line;
+mod moved;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +12,14 @@ use model::request::{Change, blob_id};
 use serde_json::{Value, json};
 use shared::StoreError;
 use shared::read::marks::OwnCommits;
+use shared::read::moves::FileMove;
 use shared::read::values::current;
 use shared::store::Store;
 
 use crate::contents::texts;
 use crate::forge::trailer::carries;
 use crate::forge::{Commit, ExistingFile, Forge, ForgeError, ForgeResult, PathQuery, ProjectRef};
-use crate::relay::{EffectError, Relay};
+use crate::relay::Relay;
 
 pub enum Changer {
     Commit {
@@ -59,8 +60,10 @@ pub struct History<'h> {
     entries: BTreeMap<(String, String), Entries>,
     /// The result of [`line::former_heads`] for each start.
     lines: BTreeMap<String, Option<Vec<String>>>,
-    /// By two commits: the files that only the first one has, with their blob ids.
-    deleted: BTreeMap<(String, String), BTreeMap<String, String>>,
+    /// By the present path of a file: its moves, the oldest first.
+    moves: BTreeMap<String, Vec<FileMove>>,
+    /// By two commits: the blob ids of the files that only the first one has.
+    deleted: BTreeMap<(String, String), BTreeSet<String>>,
 }
 
 impl<'h> History<'h> {
@@ -95,6 +98,7 @@ impl<'h> History<'h> {
             texts: BTreeMap::new(),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
+            moves: BTreeMap::new(),
             deleted: BTreeMap::new(),
         }
     }
@@ -107,15 +111,17 @@ impl<'h> History<'h> {
     }
 
     pub async fn blob(&mut self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
-        if !self.files.contains_key(commit) {
-            self.files.insert(commit.to_owned(), self.forge.existing_paths(self.project, commit, &self.paths).await?);
+        let (commit, path) = self.locate(commit, path);
+        if !self.files.contains_key(&commit) {
+            self.files.insert(commit.clone(), self.forge.existing_paths(self.project, &commit, &self.paths).await?);
         }
-        Ok(self.files.get(commit).and_then(|files| files.get(path)).map(|file| file.blob_id.clone()))
+        Ok(self.files.get(&commit).and_then(|files| files.get(&path)).map(|file| file.blob_id.clone()))
     }
 
     async fn read_text(&mut self, commit: &str, path: &str, blob: &str) -> ForgeResult<()> {
         if !self.texts.contains_key(blob) {
-            let text = texts(self.project.at(self.forge, commit), &[(path.to_owned(), blob.to_owned())]).await?.pop().and_then(Result::ok);
+            let (commit, path) = self.locate(commit, path);
+            let text = texts(self.project.at(self.forge, &commit), &[(path, blob.to_owned())]).await?.pop().and_then(Result::ok);
             self.texts.insert(blob.to_owned(), text);
         }
         Ok(())
@@ -124,21 +130,10 @@ impl<'h> History<'h> {
     /// The values that the places of the change have in this file at a commit. `None`: they cannot be read.
     async fn values(&mut self, commit: &str, path: &str, change: &Change) -> ForgeResult<Option<Vec<Option<Value>>>> {
         let Some(blob) = self.blob(commit, path).await? else { return Ok(Some(Vec::new())) };
-        self.values_in(commit, (path, blob), path, change).await
-    }
-
-    /// As [`Self::values`], for a file that this commit has at `found_at`.
-    async fn values_in(
-        &mut self,
-        commit: &str,
-        (found_at, blob): (&str, String),
-        path: &str,
-        change: &Change,
-    ) -> ForgeResult<Option<Vec<Option<Value>>>> {
         if change.files().iter().any(|file| file.path == path) {
             return Ok(Some(vec![Some(json!(blob))]));
         }
-        self.read_text(commit, found_at, &blob).await?;
+        self.read_text(commit, path, &blob).await?;
         let (Some(text), Some(all)) = (&self.texts[&blob], self.edits.get(path)) else { return Ok(None) };
         let entries = self.entries.entry((path.to_owned(), blob)).or_insert_with(|| edits::entries_at(path, text, &Vec::from_iter(all)));
         let own = all.iter().zip(entries).filter(|(edit, _)| change.edits().iter().any(|file| file.edit == **edit && file.path == path));
@@ -214,7 +209,7 @@ impl<'h> History<'h> {
 
     /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
     /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
-    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> Result<Option<Changer>, EffectError> {
+    pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
         self.list(since).await?;
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
         let Some(line) = line.clone() else {
@@ -222,7 +217,7 @@ impl<'h> History<'h> {
             if !self.has_changed(since, path, change).await? {
                 return Ok(None);
             }
-            return Ok(self.changer_between(since, self.head, path, change).await?);
+            return self.changer_between(since, self.head, path, change).await;
         };
         let mut newer = 0;
         for older in line::compared(&line, &self.ours, &self.known) {
@@ -230,7 +225,7 @@ impl<'h> History<'h> {
             if !is_all_ours && self.blob(&line[older], path).await? != self.blob(&line[newer], path).await? {
                 let before = self.values(&line[older], path, change).await?;
                 // A syntax error and its repair change no value. Nor does a move away and back.
-                if line[older] != since && (before.is_none() || self.is_away(&line[older], &line[newer], path, change).await?) {
+                if line[older] != since && (before.is_none() || self.is_away(&line[older], &line[newer], path).await?) {
                     continue;
                 }
                 let may_differ = before.is_none() || before != self.values(&line[newer], path, change).await?;

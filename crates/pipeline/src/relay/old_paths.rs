@@ -5,33 +5,30 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Format;
-use model::decide::order::verdict::{Split, Verdict, held_by, held_in_words};
-use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling};
+use model::decide::order::verdict::{held_by, held_in_words};
+use model::decide::order::{CHANGED_BY_OTHERS, HELD, Mark};
 use model::decide::render::{Expelled, Members};
-use model::decide::values::Kept;
+use model::decide::reserved::Reserved;
 use model::ids::OperationId;
 use model::paths::{check_path, is_allowed};
-use model::request::Change;
+use model::request::{Change, Touched, place_of};
 use shared::StoreError;
 use shared::read::moves::{self, FileMove};
-use shared::read::values::Present;
 use shared::read::{marks, rules};
-use shared::store::Store;
 use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
 
 use super::{DraftScope, EffectError, Relay};
 use crate::branch;
-use crate::contents::{file_ids, texts};
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
+use crate::contents::file_ids;
+use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::history::History;
 
 const SEND_AGAIN: &str = "send the change again with the new path";
 
 /// A file that the head has only at another path.
 struct MovedAway {
-    /// Its last move.
+    earlier: Vec<FileMove>,
     last: FileMove,
-    /// Of its content at the head.
-    blob_id: String,
 }
 
 /// What a change does with one moved file.
@@ -51,6 +48,8 @@ struct OldPaths<'o> {
     head: At<'o>,
     /// Of the old and the new paths, on this branch.
     marks: Vec<Mark>,
+    /// By the old ones.
+    new_paths: BTreeMap<String, String>,
 }
 
 /// Gives the new paths to the members that follow their files, and returns those that must not land.
@@ -70,11 +69,25 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
     let mut marks = marks::of_paths(&relay.store, &paths).await?;
     let branch = shared::read::siblings::keys(&relay.store, scope.partition).await?;
     marks.retain(|mark| branch.contains(&mark.partition_key));
-    let old_paths = OldPaths { relay, scope, head: at, marks };
+    let new_paths: BTreeMap<String, String> = moved.iter().map(|(old, file)| (old.clone(), file.last.to.clone())).collect();
+
+    // The commits of others are judged as if the files had always had their new paths.
+    let mut following = members.clone();
+    following.retain(|(operation, _)| marks.iter().any(|mark| mark.operation_id == *operation && moved.contains_key(&mark.path)));
+    for (_, change) in &mut following {
+        change.move_files(&new_paths);
+    }
+    let own: Vec<&Mark> = marks.iter().filter(|mark| following.iter().any(|(operation, _)| *operation == mark.operation_id)).collect();
+    let mut history = relay.history_since(scope.batch, scope.project, head, &following, &own).await?;
+    for file in moved.values() {
+        history.follow(file.earlier.iter().chain([&file.last]).cloned().collect());
+    }
+
+    let old_paths = OldPaths { relay, scope, head: at, marks, new_paths };
 
     for (operation, change) in members {
         if refused.iter().all(|gone| gone.operation != *operation) {
-            refused.extend(old_paths.check_member(operation, change, &moved).await?);
+            refused.extend(old_paths.check_member(&mut history, operation, change, &moved).await?);
         }
     }
     Ok(refused)
@@ -135,10 +148,15 @@ async fn moved_away(relay: &Relay, head: At<'_>, gone: &BTreeSet<&str>) -> Resul
     }
 
     let chains = branch::moves::follow_onwards(relay, head.project, gone).await?;
-    let last_moves: Vec<(String, FileMove)> = chains.into_iter().filter_map(|(old, mut chain)| Some((old, chain.pop()?))).collect();
-    let new_paths: BTreeSet<&str> = last_moves.iter().map(|(_, last)| last.to.as_str()).collect();
-    let ids = ids_of(head, &new_paths).await?;
-    Ok(last_moves.into_iter().filter_map(|(old, last)| Some((old, MovedAway { blob_id: ids.get(&last.to)?.clone(), last }))).collect())
+    let mut moved: BTreeMap<String, MovedAway> = BTreeMap::new();
+    for (old, mut earlier) in chains {
+        moved.extend(earlier.pop().map(|last| (old, MovedAway { earlier, last })));
+    }
+
+    let new_paths: BTreeSet<&str> = moved.values().map(|file| file.last.to.as_str()).collect();
+    let present = ids_of(head, &new_paths).await?;
+    moved.retain(|_, file| present.contains_key(&file.last.to));
+    Ok(moved)
 }
 
 async fn ids_of(at: At<'_>, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, String>> {
@@ -146,37 +164,21 @@ async fn ids_of(at: At<'_>, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<Stri
     file_ids(at, &queries).await
 }
 
-/// A claim takes no two changes of one place. But one of them may have named the old path of the file, and then the later one stays.
-pub(super) async fn late_in_batch(
-    store: &Store,
-    project: &ProjectRef,
-    own: &[&Mark],
-    refused: &[Expelled],
-) -> Result<Vec<Expelled>, StoreError> {
-    let has_rival = |mark: &Mark| own.iter().any(|other| other.operation_id != mark.operation_id && other.touches(mark));
-    let stays = |mark: &Mark| refused.iter().all(|gone| gone.operation != mark.operation_id);
-    let mut rivals: Vec<Mark> = own.iter().copied().filter(|mark| stays(mark) && has_rival(mark)).cloned().collect();
-
-    let paths: BTreeSet<&str> = rivals.iter().map(|mark| mark.path.as_str()).collect();
-    let arrivals = moves::to_paths(store, &project.path, &project.target_branch, &paths).await?;
-    rivals.retain(|mark| arrivals.iter().any(|moved| moved.to == mark.path));
-
-    let mut late = Vec::new();
-    for operation in rivals.iter().map(|mark| &mark.operation_id).collect::<BTreeSet<_>>() {
-        let marks: Vec<&Mark> = own.iter().copied().filter(|mark| mark.operation_id == *operation).collect();
-        let split = Split::by_rulings(&marks, &rivals, &[Ruling::Behind]);
-        let Some(first) = split.overtaken.first() else { continue };
-
-        let cause = format!("the later request {} sets {}", first.by.operation_id, first.by.place());
-        let (code, reason) = match split.verdict() {
-            Verdict::Late => (LATE_SEQUENCE, cause),
-            Verdict::Lands | Verdict::PartlyLate => {
-                (PARTLY_LATE, format!("{cause}. These places have no value of either change: {}", split.without_value().join(", ")))
-            }
-        };
-        late.push(Expelled { operation: operation.clone(), code, reason });
+/// A claim takes no two changes of one place. But one of them may have named the old path of the file.
+pub(super) fn share_a_place(members: &Members) -> bool {
+    let mut reserved = Reserved::default();
+    for (_, change) in members.iter().filter(|(_, change)| change.sets_values()) {
+        let whole = change.files().iter().map(|file| Touched { path: file.path.clone(), places: None });
+        let edited = change.edits().iter().map(|file| Touched { path: file.path.clone(), places: Some(vec![place_of(file.edit.clone())]) });
+        let own: Vec<Touched> = whole.chain(edited).collect();
+        if own.iter().any(|touched| reserved.touches(touched)) {
+            return true;
+        }
+        for touched in &own {
+            reserved.insert(touched);
+        }
     }
-    Ok(late)
+    false
 }
 
 fn creates(change: &Change, path: &str) -> bool {
@@ -187,6 +189,7 @@ fn creates(change: &Change, path: &str) -> bool {
 impl OldPaths<'_> {
     async fn check_member(
         &self,
+        history: &mut History<'_>,
         operation: &OperationId,
         change: &mut Change,
         moved: &BTreeMap<String, MovedAway>,
@@ -197,7 +200,7 @@ impl OldPaths<'_> {
                 continue;
             }
             let Some(file) = moved.get(&mark.path) else { continue };
-            match self.fate(mark, change, file).await? {
+            match self.fate(history, mark, change, file).await? {
                 Fate::Follows => paths.insert(mark.path.clone(), file.last.to.clone()),
                 Fate::Creates => continue,
                 Fate::Refused { code, reason } => return Ok(Some(Expelled { operation: operation.clone(), code, reason })),
@@ -217,14 +220,16 @@ impl OldPaths<'_> {
         }
     }
 
-    async fn fate(&self, mark: &Mark, change: &Change, file: &MovedAway) -> Result<Fate, EffectError> {
+    async fn fate(&self, history: &mut History<'_>, mark: &Mark, change: &Change, file: &MovedAway) -> Result<Fate, EffectError> {
         let moved = file.last.in_words(&mark.path);
 
         if let Some(noted) = &mark.head_sha
-            && let Some(old_id) = self.id_at(noted, &mark.path).await?
+            && self.id_at(noted, &mark.path).await?.is_some()
         {
             let obstacle = self.obstacle(mark, change, &file.last.to).await?;
-            if obstacle.is_none() && (mark.overwrites || self.is_untouched(mark, noted, old_id, file).await?) {
+            let mut following = change.clone();
+            following.move_files(&self.new_paths);
+            if obstacle.is_none() && (mark.overwrites || history.changer(noted, &file.last.to, &following).await?.is_none()) {
                 return Ok(Fate::Follows);
             }
             let obstacle = obstacle.unwrap_or("a commit has also changed the value");
@@ -271,27 +276,5 @@ impl OldPaths<'_> {
         rule_sets.retain(|set| set.partition == *self.scope.partition);
         let has_other_rules = rule_sets.iter().any(|set| !set.rules.treat_alike(&mark.path, new));
         Ok(has_other_rules.then_some("the new path has other rules"))
-    }
-
-    /// Whether the places of the mark have the values that they had at its noted head, or values that Muster has set since.
-    async fn is_untouched(&self, mark: &Mark, noted: &str, old_id: String, file: &MovedAway) -> Result<bool, EffectError> {
-        if old_id == file.blob_id {
-            return Ok(true);
-        }
-        let Some(places) = &mark.places else { return Ok(false) };
-
-        let new = &file.last.to;
-        let before = texts(At { commit: noted, ..self.head }, &[(mark.path.clone(), old_id)]).await?.pop();
-        let now = texts(self.head, &[(new.clone(), file.blob_id.clone())]).await?.pop();
-        let (Some(Ok(before)), Some(Ok(now))) = (before, now) else { return Ok(false) };
-        let present = Present::in_files(&self.relay.store, self.scope.partition, &BTreeSet::from([new.as_str()])).await?;
-
-        Ok(places.iter().all(|place| {
-            let value = |text: &str| edits::entries_at(new, text, &[place]).pop().and_then(Result::ok);
-            let key = ChangedPlace(Some(place)).key();
-            let by_muster = present.iter().find(|known| known.key == key && known.operation_id.is_some());
-            let at_head = value(&now);
-            value(&before) == at_head || by_muster.is_some_and(|known| Some(&known.new) == at_head.flatten().map(Kept::Value).as_ref())
-        }))
     }
 }

@@ -21,7 +21,7 @@ use shared::transactions::settle::record_render::{RecordRender, RecordRenderOutc
 use shared::transactions::settle::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
 use super::description::description;
-use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, project_of, signature};
+use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, old_paths, project_of, signature};
 use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
@@ -205,6 +205,10 @@ impl Relay {
                     }
                 }
                 let Draft { base, rendered: first, skipping } = drafted?;
+                if old_paths::share_a_place(&members) {
+                    self.give_up_commit(batch, TARGET_MOVED, "two requests set one key of a moved file, so they take turns".into()).await?;
+                    return Ok(Start::Ended);
+                }
                 let values =
                     Box::pin(self.without_repeats(&batch.partition, recording::of_batch(&places, &members, &base, &first, &batch.secrets)))
                         .await?;

@@ -14,7 +14,7 @@ use shared::read::marks;
 use shared::read::sweep::branches;
 use shared::read::values::{Present, rollbacks};
 
-use super::{EffectError, Relay, old_paths};
+use super::{EffectError, Relay};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
@@ -57,21 +57,7 @@ impl Relay {
             Some(_) => all.iter().filter(|mark| mark.stage() == Stage::InBatch).collect(),
             None => all.iter().filter(|mark| ids.contains(&&mark.operation_id)).collect(),
         };
-        let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
-        let oldest = own.iter().filter(has_moved).map(|mark| mark.asked_at).min();
-        let ours = match oldest {
-            Some(oldest) => marks::own_commits(&self.store, &project.path, oldest).await?,
-            None => Vec::new(),
-        };
-        let mut history = History::new(self, project, head, members, ours);
-        if oldest.is_some() {
-            let position = match batch {
-                Some(_) => Some(crate::branch::position(&self.store, project).await?),
-                None => branches::position(&self.store, &project.path, &project.target_branch).await?,
-            };
-            history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
-            history.read_recorded().await?;
-        }
+        let mut history = self.history_since(batch, project, head, members, &own).await?;
         let removed = self.removed_values(project, &own).await?;
         // The commits since the oldest change also serve the later ones.
         let mut oldest_first = BTreeMap::new();
@@ -96,11 +82,33 @@ impl Relay {
                 }
             }
         }
-        if batch.is_some() {
-            let late = old_paths::late_in_batch(&self.store, project, &own, &ordered.refused).await?;
-            ordered.refused.extend(late);
-        }
         Ok(ordered)
+    }
+
+    /// The branch since the heads that these marks have noted.
+    pub(super) async fn history_since<'h>(
+        &'h self,
+        batch: Option<BatchId>,
+        project: &'h ProjectRef,
+        head: &'h str,
+        members: &Members,
+        own: &[&Mark],
+    ) -> Result<History<'h>, EffectError> {
+        let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
+        let Some(oldest) = own.iter().filter(has_moved).map(|mark| mark.asked_at).min() else {
+            return Ok(History::new(self, project, head, members, Vec::new()));
+        };
+
+        let ours = marks::own_commits(&self.store, &project.path, oldest).await?;
+        let position = match batch {
+            Some(_) => Some(crate::branch::position(&self.store, project).await?),
+            None => branches::position(&self.store, &project.path, &project.target_branch).await?,
+        };
+        let mut history = History::new(self, project, head, members, ours);
+        history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
+        history.read_recorded().await?;
+        history.follow_returned_files().await?;
+        Ok(history)
     }
 
     /// The values that arrived while these changes waited, and that a force-push has removed. No commit of the branch shows them.

@@ -12,7 +12,7 @@ use shared::transactions::settle::note_look::{Found, NoteLook};
 use crate::branch;
 use crate::contents::{base, base_ids};
 use crate::forge::trailer::carries;
-use crate::forge::{ForgeError, ProjectRef};
+use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 use crate::history::History;
 use crate::relay::{EffectError, Relay, project_of};
 
@@ -95,7 +95,7 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     Ok(Start::Fits)
 }
 
-async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> Result<bool, EffectError> {
+async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {
     for (_, change) in members {
         if !change.sets_values() {
             continue;

@@ -101,6 +101,33 @@ async fn a_slow_build_for_the_new_path_loses_to_a_later_one_for_the_old_path() {
 }
 
 #[tokio::test]
+async fn a_build_for_the_old_path_lands_although_a_later_one_for_the_new_path_fails() {
+    let journey = shop().await;
+    journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "v21".into(), after: Duration::ZERO });
+    let good = sent(&journey, job(20, &[("tag", "v20")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+    let bad = sent(&journey, build(21, STORE)).await;
+
+    assert_ends(&journey, &good, "MERGED").await;
+    assert_ends(&journey, &bad, "FAILED").await;
+    assert_eq!(file(&journey, STORE), text("v20", "one"));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_change_that_follows_its_file_does_not_replace_a_value_that_came_back_there() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+    for tag in ["hotfix", "v40"] {
+        push(&journey, &[(STORE, &text(tag, "one"))]).await;
+    }
+
+    assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
+    assert_eq!(file(&journey, STORE), text("v40", "one"));
+}
+
+#[tokio::test]
 async fn a_waiting_change_does_not_follow_to_a_path_with_other_rules() {
     let journey = shop().await;
     let rules =

@@ -1,0 +1,87 @@
+//! Finds a file in the commits in which it had another path.
+
+use std::collections::BTreeSet;
+
+use shared::StoreError;
+use shared::read::moves::{self, FileMove};
+
+use super::History;
+use crate::forge::{ForgeError, ForgeResult, PathQuery};
+
+impl History<'_> {
+    /// From now on, the last path of these moves stands for the file in each commit. Call it before any file is read.
+    pub fn follow(&mut self, chain: Vec<FileMove>) {
+        let Some(path) = chain.last().map(|last| last.to.clone()) else { return };
+        for moved in &chain {
+            if self.paths.iter().all(|query| query.path != moved.from) {
+                self.paths.push(PathQuery { path: moved.from.clone(), hash: false });
+            }
+        }
+
+        let known = self.moves.entry(path).or_default();
+        if chain.len() > known.len() {
+            *known = chain;
+        }
+    }
+
+    /// [Follows](Self::follow) the files that have moved away and back.
+    pub async fn follow_returned_files(&mut self) -> Result<(), StoreError> {
+        let paths: BTreeSet<&str> = self.edits.keys().map(String::as_str).collect();
+        let chains = moves::backwards(self.store, &self.project.path, &self.project.target_branch, &paths).await?;
+        for (path, mut chain) in chains {
+            if chain.iter().any(|moved| moved.from == path) {
+                chain.reverse();
+                self.follow(chain);
+            }
+        }
+        Ok(())
+    }
+
+    /// The commit and the path that have the file as it was at this commit. Between the two commits of a move, no path has it.
+    pub(super) fn locate(&self, commit: &str, path: &str) -> (String, String) {
+        let mut found = (commit, path);
+        for moved in self.moves.get(path).into_iter().flatten().rev() {
+            let is_later = self.commits.contains_key(&moved.commit_sha) && !self.contains(found.0, &moved.commit_sha);
+            if !is_later {
+                break;
+            }
+            let has_begun = self.contains(found.0, &moved.before_sha);
+            found = (if has_begun { moved.before_sha.as_str() } else { found.0 }, moved.from.as_str());
+        }
+        (found.0.to_owned(), found.1.to_owned())
+    }
+
+    /// Whether the listed commits lead from `tip` to `commit`.
+    fn contains(&self, tip: &str, commit: &str) -> bool {
+        let mut seen = BTreeSet::new();
+        let mut open = vec![tip];
+        while let Some(id) = open.pop() {
+            if id == commit {
+                return true;
+            }
+            if seen.insert(id) {
+                open.extend(self.commits.get(id).into_iter().flat_map(|listed| &listed.parents).map(String::as_str));
+            }
+        }
+        false
+    }
+
+    /// Whether `older` has the content of the file at `newer` only at another path. A deleted file has no such path.
+    ///
+    /// If the reader of the branch gets a move away and back at once, it sees no difference, and stores no move.
+    pub(super) async fn is_away(&mut self, older: &str, newer: &str, path: &str) -> ForgeResult<bool> {
+        let (None, Some(returned)) = (self.blob(older, path).await?, self.blob(newer, path).await?) else { return Ok(false) };
+
+        let commits = (older.to_owned(), newer.to_owned());
+        if !self.deleted.contains_key(&commits) {
+            // A forge can refuse a large comparison for good. The file then counts as deleted, so that no batch waits for ever.
+            let files = match self.forge.changed_files(self.project, older, newer).await {
+                Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. } | ForgeError::Unexpected { .. }) => Vec::new(),
+                files => files?,
+            };
+            let gone = files.into_iter().filter(|file| file.after.is_none());
+            self.deleted.insert(commits.clone(), gone.filter_map(|file| file.before).collect());
+        }
+        Ok(self.deleted[&commits].contains(&returned))
+    }
+}
