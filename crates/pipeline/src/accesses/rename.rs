@@ -109,7 +109,7 @@ async fn text_of(relay: &Relay, project: &ProjectRef, file: &FileMove, places: &
         return Ok(String::new());
     }
     let at = project.at(&*relay.forge, &file.commit_sha);
-    Ok(branch::moves::text(at, (file.to.clone(), file.blob_id.clone())).await?)
+    Ok(branch::moves::moved_text(at, file).await?)
 }
 
 /// Each target of the file, with its name before and after the move.

@@ -315,7 +315,8 @@ async fn a_revoke_and_a_grant_for_the_old_name_are_told_the_new_one() {
 #[tokio::test]
 async fn teams_keep_their_accesses_and_requests_in_a_chain_of_renames_and_in_a_swap() {
     for (path, target) in [("teams/third.yaml", "third"), (CORE, "core")] {
-        let journey = promoted().await;
+        let journey = adopted("ann: reader, zoe: reader").await;
+        ended(&journey, admin_for_a_time("ann")).await;
         commit(&journey, &[(BILLING, Some(&team("ben: reader, cy: reader")))]).await;
         adopt_all(&journey).await;
         let revoked = journey.world.admitted(revoke("ben", "billing")).await;
@@ -330,14 +331,23 @@ async fn teams_keep_their_accesses_and_requests_in_a_chain_of_renames_and_in_a_s
         finish(&journey).await;
 
         assert_eq!([journey.status_of(&revoked).await, journey.status_of(&granted).await], ["MERGED", "MERGED"]);
-        assert_eq!([file(&journey, BILLING), file(&journey, path)], [team("ann: admin"), team("cy: reader, dan: writer")]);
-        let wanted = ["ann billing admin 2098 T-1".to_owned(), format!("cy {target} reader"), format!("dan {target} writer")];
-        assert_eq!(listed(&journey).await, wanted);
+        assert_eq!([file(&journey, BILLING), file(&journey, path)], [team("ann: admin, zoe: reader"), team("cy: reader, dan: writer")]);
+        let wanted = format!("ann billing admin 2098 T-1, cy {target} reader, dan {target} writer, zoe billing reader");
+        assert_eq!(listed(&journey).await.join(", "), wanted);
 
         expire(&journey, "ann").await;
-        assert_eq!(file(&journey, BILLING), team("ann: reader"));
+        assert_eq!(file(&journey, BILLING), team("ann: reader, zoe: reader"));
         assert_agree(&journey).await;
     }
+}
+
+#[tokio::test]
+async fn two_persons_who_change_their_teams_rename_no_target() {
+    let journey = adopted("ann: reader").await;
+    commit(&journey, &[(BILLING, Some(&team("ben: reader")))]).await;
+    adopt_all(&journey).await;
+    commit(&journey, &[(CORE, Some(&team("ben: reader"))), (BILLING, Some(&team("ann: reader")))]).await;
+    assert_eq!(listed(&journey).await, ["ann billing reader by dora?", "ben core reader by dora?"]);
 }
 
 #[tokio::test]

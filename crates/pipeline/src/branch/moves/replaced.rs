@@ -77,6 +77,10 @@ impl Search<'_> {
 
         let mut replaced = Unpaired::default();
         for ((path, old_id), (_, new_id)) in before.into_iter().zip(after) {
+            // A person who changes teams looks like a move of such a file.
+            if [&old_id, &new_id].into_iter().any(|id| self.texts.of_one_person.contains(id)) {
+                continue;
+            }
             let outlines = self.texts.outlines.get(&old_id).zip(self.texts.outlines.get(&new_id));
             if outlines.is_some_and(|(old, new)| old.is_other_than(new)) {
                 replaced.deleted.insert(path.clone(), old_id);
@@ -115,8 +119,7 @@ impl Search<'_> {
 
     /// A path that no file has. If the path names a target, this one names another target of the same places.
     fn temporary_path(&self, path: &str) -> String {
-        let commit = self.comparison.after;
-        let suffix = format!("-before-{commit:.8}");
+        let suffix = temporary_suffix(self.comparison.after);
         for partition in self.partitions {
             let layout = partition.settings.layout();
             let places = layout.places();
@@ -132,6 +135,10 @@ impl Search<'_> {
         }
         format!("{path}{suffix}")
     }
+}
+
+pub(super) fn temporary_suffix(commit: &str) -> String {
+    format!("-before-{commit:.8}")
 }
 
 fn unchanged(from: String, to: String) -> Pair {

@@ -8,8 +8,9 @@ use places::Places;
 use shared::read::moves::FileMove;
 use shared::read::partitions::Partition;
 
+use super::replaced::temporary_suffix;
 use crate::contents::{each_text, file_ids, texts};
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{At, ForgeResult, PathQuery, ProjectRef};
 use crate::relay::Relay;
 
 /// A path, and the id of its content.
@@ -22,17 +23,19 @@ pub(super) struct Texts<'t> {
     /// Those who have an access by the texts that were read so far.
     persons: BTreeSet<String>,
     pub outlines: Outlines,
+    /// The ids of the contents that give access to exactly one person.
+    pub of_one_person: BTreeSet<String>,
 }
 
 impl<'t> Texts<'t> {
     pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
         let places = partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect();
-        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new() }
+        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new(), of_one_person: BTreeSet::new() }
     }
 
     /// Reads each content once. A file that is no text gets no outline.
     pub async fn read(&mut self, commit: &str, mut files: Vec<File>) -> ForgeResult<()> {
-        let Self { relay, project, places, persons: known, outlines } = self;
+        let Self { relay, project, places, persons: known, outlines, of_one_person } = self;
         let mut seen = BTreeSet::new();
         files.retain(|(_, id)| !outlines.contains_key(id) && seen.insert(id.clone()));
 
@@ -41,6 +44,9 @@ impl<'t> Texts<'t> {
             if let Ok(text) = text {
                 let persons = persons_of(places, path, &text, known);
                 known.extend(persons.iter().cloned());
+                if persons.len() == 1 {
+                    of_one_person.insert(id.clone());
+                }
                 outlines.insert(id.clone(), Outline::of(path, &text, persons));
             }
         })
@@ -75,7 +81,7 @@ pub async fn has_returned(head: At<'_>, moved: &FileMove) -> ForgeResult<bool> {
         return Ok(true);
     }
 
-    let before = outline(At { commit: &moved.commit_sha, ..head }, (moved.to.clone(), moved.blob_id.clone())).await?;
+    let before = Outline::of(&moved.from, &moved_text(head, moved).await?, BTreeSet::new());
     let now = outline(head, (moved.from.clone(), id.clone())).await?;
     Ok(before.evidence(&now, true).is_some_and(|evidence| evidence != MoveEvidence::OtherImage))
 }
@@ -84,10 +90,14 @@ async fn outline(at: At<'_>, file: File) -> ForgeResult<Outline> {
     Ok(Outline::of(&file.0, &text(at, file.clone()).await?, BTreeSet::new()))
 }
 
-/// Empty if the file is no text, or if its path is the temporary one of a swap.
-pub(crate) async fn text(at: At<'_>, file: File) -> ForgeResult<String> {
-    match texts(at, &[file]).await {
-        Err(ForgeError::NotFound { .. }) => Ok(String::new()),
-        read => Ok(read?.pop().and_then(Result::ok).unwrap_or_default()),
-    }
+/// The text of a file just after its move. No commit has a file at a temporary path.
+pub(crate) async fn moved_text(at: At<'_>, moved: &FileMove) -> ForgeResult<String> {
+    let is_temporary = moved.to.contains(&temporary_suffix(&moved.commit_sha));
+    let (commit, path) = if is_temporary { (&moved.before_sha, &moved.from) } else { (&moved.commit_sha, &moved.to) };
+    text(At { commit, ..at }, (path.clone(), moved.blob_id.clone())).await
+}
+
+/// Empty if the file is no text.
+pub(super) async fn text(at: At<'_>, file: File) -> ForgeResult<String> {
+    Ok(texts(at, &[file]).await?.pop().and_then(Result::ok).unwrap_or_default())
 }
