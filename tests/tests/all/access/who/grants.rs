@@ -76,7 +76,7 @@ async fn the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_a
         assert_eq!(listed.body["next_cursor"].is_string(), has_more, "{name}: {listed:?}");
     }
     let table = ::admit::csv::row(&extended);
-    assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\",\"\",\"\",\"\"\r\n"), "{table}");
+    assert!(table.contains("\"bob@x.org\"") && table.ends_with(",\"outage\",\"true\",\"\",\"\",\"\",\"ann@x.org\"\r\n"), "{table}");
 
     assert!(returned(&company).await.is_null());
     let again = company.granted("reader", json!({ "duration_s": HOUR }), None).await;
