@@ -332,7 +332,7 @@ async fn teams_keep_their_accesses_and_requests_in_a_chain_of_renames_and_in_a_s
 
         assert_eq!([journey.status_of(&revoked).await, journey.status_of(&granted).await], ["MERGED", "MERGED"]);
         assert_eq!([file(&journey, BILLING), file(&journey, path)], [team("ann: admin, zoe: reader"), team("cy: reader, dan: writer")]);
-        let wanted = format!("ann billing admin 2098 T-1, cy {target} reader, dan {target} writer, zoe billing reader");
+        let wanted = format!("ann billing admin 2098 T-1, cy {target} reader by dora, dan {target} writer, zoe billing reader");
         assert_eq!(listed(&journey).await.join(", "), wanted);
 
         expire(&journey, "ann").await;
