@@ -4,6 +4,7 @@ use adapters::Request;
 use api::proposals::NewDecision;
 use model::ids::OperationId;
 use model::input_error::InputError;
+use model::moment::Moment;
 use model::request::{BODY_BYTES_MAX, check_reason, text_of};
 use model::rules::Kind;
 use model::state::{Action, OwnerVerdict, ProposalStatus};
@@ -78,17 +79,18 @@ pub(crate) async fn decide(state: &AdmitState, caller: &Caller, id: &str, reques
 /// One commit can rename a target and correct its rule, but Muster stores these one after the other. An approval between them would end
 /// the proposal as REFUSED.
 async fn may_be_half_renamed(store: &Store, sight: &Sight<'_>, row: &ProposalRow) -> Result<bool, StoreError> {
-    let rule = sight.rule_set(&row.partition).and_then(|set| set.rules.named(&row.rule));
-    let lacks_target = rule.is_some_and(|rule| !rule.has_target(&row.target_key));
+    let Some(set) = sight.rule_set(&row.partition) else { return Ok(false) };
+    let lacks_target = set.rules.named(&row.rule).is_some_and(|rule| !rule.has_target(&row.target_key));
     if row.status != ProposalStatus::Open || row.action != Action::Grant || !lacks_target {
         return Ok(false);
     }
 
     let files = rules_files(store).await?;
     let Some(file) = files.iter().find(|file| file.partition.as_str() == row.partition) else { return Ok(false) };
-    let position = branches::position(store, &file.project, &file.target_branch).await?;
-    let Some(head) = position.and_then(|position| position.head_sha) else { return Ok(false) };
-    if file.commit_sha != head && file.checked_sha.as_ref() != Some(&head) {
+    let Some(position) = branches::position(store, &file.project, &file.target_branch).await? else { return Ok(false) };
+    // Each sweep and each push event confirms the rules after its read of the head, unless their file is not valid.
+    let is_older_than_head = Moment::parse(&set.confirmed_at).is_ok_and(|confirmed_at| confirmed_at < position.read_at);
+    if is_older_than_head && set.problem.is_none() {
         return Ok(true);
     }
 
