@@ -9,6 +9,7 @@ use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
 use super::moved_files::{STORE, build, commit, held, hold_in, move_file};
 use super::*;
+use crate::http::{Api, OLGA};
 
 fn app(number: usize) -> String {
     format!("access/apps/{number:03}.yaml")
@@ -78,7 +79,7 @@ async fn an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file() {
     merge_only(&journey, &other).await;
 
     assert_eq!(journey.round().await["outcome"], "held_back");
-    let waiting = get(&journey.world, &format!("/requests/{bad_build}"), "").await;
+    let waiting = Api::of(&journey.world).get(OLGA, &format!("/requests/{bad_build}")).await.body;
     assert!(waiting["status"] == "WAITING" && waiting["waits"]["reason"].to_string().contains("may have moved a file"), "{waiting}");
     let why = crate::places::order(&journey, "why", json!({ "operation_id": bad_build })).await;
     assert!(why.to_string().contains("may have moved a file of this request"), "{why}");
