@@ -2192,6 +2192,13 @@
   replacement: "old.is_other_than(new) || old_id != new_id"
   killers: [values::recording::replaced_files::a_promotion_by_copying_moves_no_file]
 
+- id: R-move-subject-number
+  what: "the next file at a path does not get the number of the former one by their common subject"
+  file: shared/src/transactions/admit/numbers.rs
+  text: "moved.first_path <> moved.path"
+  replacement: "FALSE"
+  killers: [values::recording::replaced_files::a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history]
+
 - id: R-move-copy
   what: "doctor does not name the hold of a copied file"
   file: crates/pipeline/src/branch/moves/reused.rs

@@ -18,7 +18,8 @@ use crate::sql::sql;
 use crate::tx::typed;
 
 /// For each subject and target: the newest change with a number that waits, is in a batch or is merged. It does not count after a reset,
-/// nor if its partition has left it on another branch.
+/// nor if its partition has left it on another branch. Nor does it count if the subject names a path that its file has left, because
+/// the next file at that path has the same subject.
 const READ_LAST_NUMBERS: &str = sql!(
     "/* admit.read_last_numbers */ \
     SELECT numbered.subject_id, numbered.target_key, numbered.operation_id, numbered.sequence, numbered.status, \
@@ -32,6 +33,9 @@ const READ_LAST_NUMBERS: &str = sql!(
     WHERE numbered.is_sequence_reset = 0 \
         AND (SELECT changed.left_on FROM value_change changed FORCE INDEX (PRIMARY) \
             WHERE changed.batch_id = numbered.batch_id AND changed.operation_id = numbered.operation_id LIMIT 1) IS NULL \
+        AND (SELECT 1 FROM value_change moved FORCE INDEX (PRIMARY) \
+            WHERE moved.batch_id = numbered.batch_id AND moved.operation_id = numbered.operation_id AND moved.first_path <> moved.path \
+                AND LOCATE(moved.first_path, CAST(numbered.subject_id AS BINARY)) > 0 LIMIT 1) IS NULL \
         AND (SELECT 1 FROM place_mark own FORCE INDEX (PRIMARY) \
             LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = own.partition_key \
             WHERE own.operation_id = numbered.operation_id AND settings.partition_key IS NULL LIMIT 1) IS NULL"

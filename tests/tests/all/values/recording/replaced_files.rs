@@ -1,13 +1,19 @@
 //! One commit gives a path another file. No service gets the numbers or the history of another.
 
+use model::request::Request;
 use pipeline::branch::follow_all;
 use shared::transactions::admit::AdmitOutcome;
 
-use super::moved_files::{STORE, build, commit, held, hold_in};
+use super::moved_files::{STORE, commit, held, hold_in};
 use super::*;
 use crate::places::{file, order};
 
 const THIRD: &str = "access/third.yaml";
+
+/// It has the subject that `muster set` gives.
+fn build(number: u64, path: &str) -> Request {
+    Request { subject: muster_tests::subject(&format!("{path}:tag")), ..super::moved_files::build(number, path) }
+}
 
 fn service(image: &str, tag: &str) -> String {
     format!("tag: {tag}\nimage: {image}\nreplicas: 2\nport: 80\n")
