@@ -105,7 +105,7 @@ impl Relay {
             None => branches::position(&self.store, &project.path, &project.target_branch).await?,
         };
         let mut history = History::new(self, project, head, members, ours);
-        history.has_gap = position.is_some_and(|position| position.skipped_at >= oldest);
+        history.has_gap = position.is_some_and(|position| position.skipped_at >= Some(oldest));
         history.read_recorded().await?;
         history.follow_returned_files().await?;
         Ok(history)
