@@ -1072,7 +1072,7 @@ Resources:
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
       Schema: 56
-      Grants: "348cdebc224d"
+      Grants: "544b1f5f42d8"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
       # DependsOn cannot have a condition.

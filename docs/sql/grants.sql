@@ -133,6 +133,8 @@ GRANT INSERT, DELETE ON muster.owner TO 'muster_settle'@'%', 'muster_sweep'@'%',
 GRANT DELETE ON muster.proposal TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.decision TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT DELETE ON muster.place_mark TO 'muster_sweep'@'%';
+-- A round that renames a target drops the stored list of targets. It cannot change the rules.
+GRANT UPDATE (targets, targets_source, version) ON muster.rule_set TO 'muster_claim_round'@'%';
 -- Only ops turns rules on and off.
 GRANT INSERT, DELETE ON muster.rule_set TO 'muster_ops'@'%';
 

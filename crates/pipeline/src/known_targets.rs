@@ -4,10 +4,11 @@ use model::rules::stored::RuleSet;
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};
 use shared::read::rules::rule_sets;
+use shared::store::Store;
 use shared::transactions::sweep::note_targets::NoteTargets;
 
 use crate::branch::stored_head;
-use crate::forge::ProjectRef;
+use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 use crate::survey::{Only, Survey};
 
@@ -29,6 +30,19 @@ pub async fn refresh(relay: &Relay) -> Result<(), StoreError> {
         };
         if source != set.targets_source {
             relay.store.run(&NoteTargets { partition: set.partition.clone(), read_version: set.version, source, targets }).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Drops the lists of these partitions, because they lack the new name of a target. The next sweep reads them again.
+pub(crate) async fn forget(store: &Store, partitions: &[Partition]) -> Result<(), EffectError> {
+    for set in rule_sets(store).await? {
+        if set.targets_source.is_none() || partitions.iter().all(|partition| partition.key != set.partition) {
+            continue;
+        }
+        if !store.run(&NoteTargets { partition: set.partition.clone(), read_version: set.version, source: None, targets: None }).await? {
+            return Err(ForgeError::Busy { detail: format!("the rules of {} have changed during a rename", set.partition) }.into());
         }
     }
     Ok(())

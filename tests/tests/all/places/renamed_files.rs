@@ -13,7 +13,7 @@ use pipeline::branch::follow_all;
 use pipeline::relay::Relay;
 use shared::read::sweep::rules_files::rules_files;
 use shared::transactions::admit::proposals::DecideOutcome;
-use shared::transactions::admit::{Admissions, Terms};
+use shared::transactions::admit::{Admissions, AdmitOutcome, Terms};
 
 use super::by_hand::{BILLING, admin_for_a_time, adopt_all, adopted, commit, edit, listed, problem, promoted, revert, team};
 use super::*;
@@ -414,6 +414,24 @@ async fn an_approval_waits_until_the_rename_and_its_rule_are_both_stored() {
         let answer = api.call(&bob, "POST", &path, Some(&approval)).await;
         assert_eq!(answer.body["status"], end, "{answer:?}");
     }
+}
+
+#[tokio::test]
+async fn a_proposal_for_the_new_name_needs_no_sweep() {
+    let journey = adopted("ann: reader").await;
+    set_fence(&journey.world, Fence::On).await;
+    let rules =
+        "rules: [{name: team, actions: [grant], targets: [core, billing], callers: [everyone], roles: [reader], approvers: [bob]}]\n";
+    push(&journey, &[(FILE, rules)]).await;
+    assert_eq!(order(&journey, "set_rules", json!({ "partition": "default", "on": true })).await["outcome"], "done");
+    journey.sweep().await;
+    let cy = muster_tests::rules::person("cy");
+    assert_eq!(journey.world.ask(&cy, with_role("cy", "billing", "reader")).await, AdmitOutcome::TargetInNoFile);
+
+    rename(&journey, CORE, BILLING).await;
+    journey.world.proposed(&cy, with_role("cy", "billing", "reader")).await;
+    journey.sweep().await;
+    assert_eq!(journey.world.ask(&cy, with_role("cy", "core", "reader")).await, AdmitOutcome::TargetInNoFile);
 }
 
 #[tokio::test]

@@ -12,6 +12,7 @@ use crate::accesses::{Renaming, rename_targets};
 use crate::branch::partitions_of;
 use crate::branch::values::first::target_of;
 use crate::forge::ProjectRef;
+use crate::known_targets;
 use crate::relay::{EffectError, Relay};
 
 /// Moves in one transaction.
@@ -39,6 +40,10 @@ pub(in crate::branch) async fn carry(
 
         let mut group = first_group(open);
         let renamings = Box::pin(rename_targets(relay, project, &group)).await?;
+        if renamings.contains(&Renaming::Renamed) {
+            known_targets::forget(&relay.store, &partitions).await?;
+        }
+
         let taken = group.iter().zip(renamings).filter(|(_, renaming)| *renaming == Renaming::NameTaken);
         let name_taken: Vec<u64> = taken.map(|(moved, _)| moved.id).collect();
         group.retain(|moved| !name_taken.contains(&moved.id));
