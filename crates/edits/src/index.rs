@@ -54,12 +54,22 @@ impl Index {
 
     /// The existing items of a list that have these pairs.
     pub fn holders(&mut self, tree: &Tree, list: Id, pairs: &Map<String, Value>) -> Vec<usize> {
+        self.possible_holders(tree, list, pairs).into_iter().filter(|at| holds_pairs(tree, tree.items(list)[*at], pairs)).collect()
+    }
+
+    /// The existing items of a list that may have these pairs, also through an alias.
+    pub fn possible_holders(&mut self, tree: &Tree, list: Id, pairs: &Map<String, Value>) -> Vec<usize> {
         let word = if crate::parts::beginning(pairs).is_none() { word_of_pairs(pairs) } else { None };
-        self.candidates(tree, list, word).into_iter().filter(|at| holds_pairs(tree, tree.items(list)[*at], pairs)).collect()
+        self.candidates(tree, list, word)
     }
 
     /// The existing pair of a map with this key.
     pub fn key(&mut self, tree: &Tree, map: Id, key: &str) -> Option<usize> {
+        self.pairs_with_key(tree, map, key).first().copied()
+    }
+
+    /// The existing pairs of a map with this key. There are several if the file repeats the key.
+    pub fn pairs_with_key(&mut self, tree: &Tree, map: Id, key: &str) -> Vec<usize> {
         let positions = self.maps.entry(map).or_insert_with(|| {
             let mut positions = Positions::new();
             for (at, pair) in tree.pairs(map).iter().enumerate() {
@@ -71,7 +81,7 @@ impl Index {
         });
         let is_key =
             |at: &usize| tree.pairs(map).get(*at).is_some_and(|pair| !tree.nodes[pair.key].gone && tree.text(pair.key) == Some(key));
-        positions.get(key)?.iter().copied().find(is_key)
+        positions.get(key).into_iter().flatten().copied().filter(is_key).collect()
     }
 
     /// Adds the last pair of a map to the index.

@@ -165,6 +165,16 @@ pub(crate) fn name(kind: &Kind) -> &'static str {
 
 /// Follows a path as far as it exists, also through aliases and merge keys. Returns the last node, and the steps that are left.
 pub(crate) fn follow<'s>(tree: &mut Tree, document: usize, at: &'s [Step]) -> Result<(Id, &'s [Step]), Cause> {
+    follow_by(tree, None, document, at)
+}
+
+/// As [`follow`], with an index if many paths are followed. For one path, an index costs more than it saves.
+pub(crate) fn follow_by<'s>(
+    tree: &mut Tree,
+    mut index: Option<&mut Index>,
+    document: usize,
+    at: &'s [Step],
+) -> Result<(Id, &'s [Step]), Cause> {
     let mut id = tree.documents[document];
     for (done, step) in at.iter().enumerate() {
         let found: Vec<Id> = match step {
@@ -172,10 +182,14 @@ pub(crate) fn follow<'s>(tree: &mut Tree, document: usize, at: &'s [Step]) -> Re
                 embedded::enter(tree, id)?;
                 vec![tree.embedded[&id].root]
             }
-            Step::Key(key) => values_of(tree, id, key),
+            Step::Key(key) => values_by(tree, index.as_deref_mut(), id, key),
             Step::Item(pairs) => {
-                let items = tree.live_items(id).map(|item| resolved(tree, item)).chain(tree.blocks.get(&id).copied());
                 let pairs = selector::as_in_list(tree, id, pairs);
+                let possible: Vec<Id> = match &mut index {
+                    Some(index) => index.possible_holders(tree, id, &pairs).into_iter().map(|at| tree.items(id)[at]).collect(),
+                    None => tree.live_items(id).collect(),
+                };
+                let items = possible.into_iter().map(|item| resolved(tree, item)).chain(tree.blocks.get(&id).copied());
                 items.filter(|item| crate::values::holds_pairs(tree, *item, &pairs)).collect()
             }
         };
@@ -191,11 +205,17 @@ pub(crate) fn follow<'s>(tree: &mut Tree, document: usize, at: &'s [Step]) -> Re
 
 /// The values of a key in a map, or else in the first map of its merge key that has the key.
 pub(crate) fn values_of(tree: &Tree, map: Id, key: &str) -> Vec<Id> {
-    let own = |map: Id, key: &str| -> Vec<Id> {
-        tree.live_pairs(resolved(tree, map))
-            .filter(|pair| tree.text(pair.key) == Some(key))
-            .map(|pair| resolved(tree, pair.value))
-            .collect()
+    values_by(tree, None, map, key)
+}
+
+fn values_by(tree: &Tree, mut index: Option<&mut Index>, map: Id, key: &str) -> Vec<Id> {
+    let mut own = |map: Id, key: &str| -> Vec<Id> {
+        let map = resolved(tree, map);
+        let pairs: Vec<Pair> = match &mut index {
+            Some(index) => index.pairs_with_key(tree, map, key).into_iter().map(|at| tree.pairs(map)[at]).collect(),
+            None => tree.live_pairs(map).filter(|pair| tree.text(pair.key) == Some(key)).collect(),
+        };
+        pairs.into_iter().map(|pair| resolved(tree, pair.value)).collect()
     };
     let merged = own(map, "<<").into_iter().flat_map(|merged| tree.live_items(merged).chain([merged]));
     [map].into_iter().chain(merged).map(|map| own(map, key)).find(|found| !found.is_empty()).unwrap_or_default()

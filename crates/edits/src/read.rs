@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::change::identity;
-use crate::locate::follow;
+use crate::index::Index;
+use crate::locate::follow_by;
 use crate::tree::{Id, Kind, Pair, Tree};
 use crate::values::{fits, value_of};
 use crate::{Action, Cause, Edit, Format, Refusal, describe, expand, folded, parts, syntax};
@@ -83,17 +84,16 @@ pub(crate) fn items_of(tree: &Tree, list: Id, edit: &Edit) -> Vec<Id> {
     items.filter(|item| fits(tree, *item, &wanted) || begins(*item) || edit.any_case && has_name(*item)).collect()
 }
 
-fn value_in(parsed: &mut Option<(Format, Tree)>, path: &str, text: &str, edit: &Edit, take: Take) -> Result<Option<Value>, Refusal> {
+fn value_in(parsed: &mut Option<(Format, Tree, Index)>, path: &str, text: &str, edit: &Edit, take: Take) -> Result<Option<Value>, Refusal> {
     let mut read = || {
         let format = edit.format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
-        let tree = match parsed.take() {
-            Some((known, tree)) if known == format => tree,
-            _ => syntax::read(format, text)?,
+        let (_, tree, index) = match parsed.take() {
+            Some(known) if known.0 == format => parsed.insert(known),
+            _ => parsed.insert((format, syntax::read(format, text)?, Index::default())),
         };
-        let (_, tree) = parsed.insert((format, tree));
         let (at, part) = parts::split(&edit.at);
         let Some(document) = crate::documents::choose(tree, edit)? else { return Ok(None) };
-        let (id, []) = follow(tree, document, at)? else { return Ok(None) };
+        let (id, []) = follow_by(tree, Some(index), document, at)? else { return Ok(None) };
         let Some(part) = part else { return take(tree, id, edit) };
         Ok(tree.text(id).and_then(|text| Some(text[parts::range(text, part)?].into())))
     };

@@ -1,5 +1,7 @@
 //! Finds the keys of a file that say what is deployed: the tags and digests of images, and the versions of charts.
 
+use std::collections::BTreeMap;
+
 use edits::{Edit, Format, Step};
 use places::Places;
 use serde_json::{Value, json};
@@ -69,8 +71,14 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
         at.pop();
     }
     let items = node.as_array().map(Vec::as_slice).unwrap_or_default();
+    let mut counts = BTreeMap::<(&str, &str), usize>::new();
+    for item in items {
+        for selector in SELECTORS.into_iter().filter_map(|key| Some((key, item[key].as_str()?))) {
+            *counts.entry(selector).or_default() += 1;
+        }
+    }
     for item in items.iter().take(KEYS_MAX) {
-        let selects = |key: &&str| item[*key].is_string() && items.iter().filter(|other| other[*key] == item[*key]).count() == 1;
+        let selects = |key: &&str| item[*key].as_str().is_some_and(|name| counts[&(*key, name)] == 1);
         if let Some(key) = SELECTORS.into_iter().find(selects) {
             at.push(json!({ key: item[key] }));
             walk(item, at, places);
