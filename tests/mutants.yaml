@@ -862,8 +862,8 @@
 - id: R-return-closed-target
   what: "a closed target does not turn a return into a revoke"
   file: shared/src/transactions/admit/checks/grant.rs
-  text: "if !is_restore(member) {"
-  replacement: "if true {"
+  text: "!is_restore(member)"
+  replacement: "true"
   killers: [places::expiring::the_earlier_role_returns_in_a_closed_target]
 
 - id: R-return-missing-file
@@ -873,9 +873,9 @@
   replacement: "finding.lacks_list && !is_open"
   killers: [places::expiring::the_earlier_role_waits_for_a_file_that_has_left_the_places]
 
-- id: R-expiry-lasting-name
+- id: S-expiry-lasting-name
   what: "an expiry leaves the own access of a linked name"
-  file: shared/src/read/claim/changes.rs
+  statement: changes.list_lasting_names
   text: "granted.operation_id < expired.granted_by_operation_id"
   replacement: "FALSE"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
@@ -887,9 +887,9 @@
   replacement: "moved.from == path && moved.to == path"
   killers: [values::recording::old_paths::a_value_that_a_person_has_set_while_the_file_was_away_stays]
 
-- id: R-leaver-renewed
+- id: S-leaver-renewed
   what: "a second lock-out also stops the grants from after the first"
-  file: shared/src/transactions/access/set_lockout.rs
+  statement: set_lockout.renew
   text: "locked_at = CURRENT_TIMESTAMP(6)"
   replacement: "locked_at = locked_at"
   killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
@@ -901,9 +901,9 @@
   replacement: "is_awaited && !is_being_read(store, partition).await?"
   killers: [places::renamed_files::a_grant_for_the_new_name_waits_for_the_read_of_the_rename]
 
-- id: R-leaver-older-grant
+- id: S-leaver-older-grant
   what: "a round refuses a grant that is older than the lock-out of its person"
-  file: shared/src/read/access/leavers.rs
+  statement: leavers.list_older_grants
   text: "request.created_at < lockout.locked_at"
   replacement: "FALSE"
   killers: [places::leavers::reopen_gives_no_access_to_a_person_who_has_left_since]
@@ -2192,9 +2192,9 @@
   replacement: "old.is_other_than(new) || old_id != new_id"
   killers: [values::recording::replaced_files::a_promotion_by_copying_moves_no_file]
 
-- id: R-move-subject-number
+- id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
-  file: shared/src/transactions/admit/numbers.rs
+  statement: admit.read_last_numbers
   text: "moved.first_path <> moved.path"
   replacement: "FALSE"
   killers: [values::recording::replaced_files::a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history]
