@@ -109,6 +109,7 @@ async fn at_taken_paths(relay: &Relay, head: At<'_>, members: &Members, paths: &
     }
 
     let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, paths).await?;
+    let arrivals = moves::backwards(&relay.store, &head.project.path, &head.project.target_branch, paths).await?;
     for mark in marks::of_paths(&relay.store, paths).await? {
         let is_member = members.iter().any(|(operation, _)| *operation == mark.operation_id);
         if !is_member || refused.iter().any(|gone| gone.operation == mark.operation_id) {
@@ -117,7 +118,13 @@ async fn at_taken_paths(relay: &Relay, head: At<'_>, members: &Members, paths: &
         let chain = chains.get(&mark.path).map(Vec::as_slice).unwrap_or_default();
         let (Some(first), Some(last)) = (chain.first(), chain.last()) else { continue };
 
-        if last.to != mark.path && was_sent_before(head, &mark, first).await? && !branch::moves::has_returned(head, first).await? {
+        if last.to == mark.path || !was_sent_before(head, &mark, first).await? {
+            continue;
+        }
+
+        // The files of two teams can have similar lines, so a swap would look like a return.
+        let is_replaced = arrivals.get(&mark.path).into_iter().flatten().any(|arrival| arrival.commit_sha == first.commit_sha);
+        if is_replaced || !branch::moves::has_returned(head, first).await? {
             let moved = last.in_words(&mark.path);
             let reason = format!("{moved}, after this change was first sent, and another file has the old path now; {SEND_AGAIN}");
             refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });

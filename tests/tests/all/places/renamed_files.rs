@@ -342,6 +342,40 @@ async fn teams_keep_their_accesses_and_requests_in_a_chain_of_renames_and_in_a_s
 }
 
 #[tokio::test]
+async fn a_waiting_revoke_finds_a_person_who_stays_in_an_overwritten_file() {
+    let journey = adopted("ann: reader, ben: reader, cy: reader").await;
+    let next = team("ann: reader, dan: reader, eve: reader");
+    commit(&journey, &[(BILLING, Some(&next))]).await;
+    adopt_all(&journey).await;
+    let revoked = journey.world.admitted(revoke("ann", "core")).await;
+
+    commit(&journey, &[(BILLING, None), (CORE, Some(&next))]).await;
+    finish(&journey).await;
+
+    assert_eq!(journey.status_of(&revoked).await, "MERGED");
+    assert_eq!(file(&journey, CORE), team("dan: reader, eve: reader"));
+}
+
+#[tokio::test]
+async fn a_waiting_change_does_not_land_in_the_file_of_another_team_after_a_swap() {
+    let with_settings = |members| format!("quota: 1\nzone: eu\nkind: team\nprivacy: closed\nalerts: mail\n{}", team(members));
+    let [of_core, of_billing] = ["ann: reader, ben: reader", "cy: reader, dan: reader"].map(with_settings);
+    let journey = adopted("ann: reader, ben: reader").await;
+    commit(&journey, &[(CORE, Some(&of_core)), (BILLING, Some(&of_billing))]).await;
+    adopt_all(&journey).await;
+    let edits = json!([{ "path": CORE, "at": ["quota"], "set": 5 }]);
+    let change = muster_tests::request(&json!({ "subject_id": "quota", "action": "change", "change": { "edits": edits } }));
+    let waiting = journey.world.admitted(change).await;
+    follow_all(&journey.relay).await;
+
+    commit(&journey, &[(CORE, Some(&of_billing)), (BILLING, Some(&of_core))]).await;
+    finish(&journey).await;
+
+    assert_eq!(journey.status_of(&waiting).await, "REJECTED");
+    assert_eq!(file(&journey, CORE), of_billing);
+}
+
+#[tokio::test]
 async fn two_persons_who_change_their_teams_rename_no_target() {
     let journey = adopted("ann: reader").await;
     commit(&journey, &[(BILLING, Some(&team("ben: reader")))]).await;

@@ -33,7 +33,8 @@ impl Search<'_> {
             return Ok(());
         }
 
-        let mut all = self.left.clone();
+        let unpaired = self.left.clone();
+        let mut all = unpaired.clone();
         all.deleted.extend(replaced.deleted.clone());
         all.added.extend(replaced.added.clone());
         let mut pairs: Vec<Pair> = all.take_equal().into_iter().map(|(from, to)| unchanged(from, to)).collect();
@@ -50,6 +51,12 @@ impl Search<'_> {
             let edited = displaced.take_edited(&self.texts.outlines);
             self.take_out(&edited);
             pairs.extend(edited);
+        }
+
+        // A revoke or an expiry must still find a person who stays in an overwritten file. So that commit counts as edits.
+        if displaced.deleted.iter().any(|(path, old_id)| self.share_a_person(old_id, &replaced.added[path])) {
+            self.left = unpaired;
+            return Ok(());
         }
 
         self.added.extend(replaced.added);
@@ -78,7 +85,7 @@ impl Search<'_> {
         let mut replaced = Unpaired::default();
         for ((path, old_id), (_, new_id)) in before.into_iter().zip(after) {
             // A person who changes teams looks like a move of such a file.
-            if [&old_id, &new_id].into_iter().any(|id| self.texts.of_one_person.contains(id)) {
+            if [&old_id, &new_id].into_iter().any(|id| self.texts.members.get(id).is_some_and(|members| members.len() == 1)) {
                 continue;
             }
             let outlines = self.texts.outlines.get(&old_id).zip(self.texts.outlines.get(&new_id));
@@ -88,6 +95,10 @@ impl Search<'_> {
             }
         }
         Ok(replaced)
+    }
+
+    fn share_a_person(&self, one_id: &str, other_id: &str) -> bool {
+        self.texts.members.get(one_id).zip(self.texts.members.get(other_id)).is_some_and(|(one, other)| !one.is_disjoint(other))
     }
 
     fn take_out(&mut self, pairs: &[Pair]) {

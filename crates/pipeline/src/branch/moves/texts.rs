@@ -1,6 +1,6 @@
 //! Reads the texts of files that may have moved, and keeps only their outlines.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::moves::{Outline, Outlines};
 use model::state::MoveEvidence;
@@ -23,19 +23,19 @@ pub(super) struct Texts<'t> {
     /// Those who have an access by the texts that were read so far.
     persons: BTreeSet<String>,
     pub outlines: Outlines,
-    /// The ids of the contents that give access to exactly one person.
-    pub of_one_person: BTreeSet<String>,
+    /// By the id of a content: those to whom it gives access.
+    pub members: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl<'t> Texts<'t> {
     pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
         let places = partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect();
-        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new(), of_one_person: BTreeSet::new() }
+        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new(), members: BTreeMap::new() }
     }
 
     /// Reads each content once. A file that is no text gets no outline.
     pub async fn read(&mut self, commit: &str, mut files: Vec<File>) -> ForgeResult<()> {
-        let Self { relay, project, places, persons: known, outlines, of_one_person } = self;
+        let Self { relay, project, places, persons: known, outlines, members } = self;
         let mut seen = BTreeSet::new();
         files.retain(|(_, id)| !outlines.contains_key(id) && seen.insert(id.clone()));
 
@@ -44,9 +44,7 @@ impl<'t> Texts<'t> {
             if let Ok(text) = text {
                 let persons = persons_of(places, path, &text, known);
                 known.extend(persons.iter().cloned());
-                if persons.len() == 1 {
-                    of_one_person.insert(id.clone());
-                }
+                members.insert(id.clone(), persons.clone());
                 outlines.insert(id.clone(), Outline::of(path, &text, persons));
             }
         })

@@ -204,6 +204,27 @@ async fn only_the_request_for_a_file_that_the_forge_does_not_give_waits() {
 }
 
 #[tokio::test]
+async fn a_request_for_a_failing_file_without_values_waits_until_its_partition_leaves_the_branch() {
+    let journey = shop().await;
+    push(&journey, &[("access/hosts.txt", "one\n")]).await;
+    follow_all(&journey.relay).await;
+    let edits = json!([{ "path": "access/hosts.txt", "at": [], "add": "two" }]);
+    let stopped = sent(&journey, request(&json!({ "subject_id": "hosts", "action": "change", "change": { "edits": edits } }))).await;
+    let other = sent(&journey, job(41, &[("tag", "v41")])).await;
+    journey.forge.inject(Fault::bad_gateway("GET", "hosts.txt").times(u32::MAX));
+
+    merge_only(&journey, &other).await;
+    follow_all(&journey.runner_in(60).await).await;
+    assert_eq!(journey.round().await["outcome"], "held_back");
+
+    journey.forge.git(&["branch", "next", "main"]).expect("a branch");
+    let moved = crate::places::order(&journey, "set_partition", json!({ "partition": "default", "target_branch": "next" })).await;
+    assert_eq!(moved["outcome"], "done", "{moved}");
+    journey.forge.clear_faults();
+    assert_ends(&journey, &stopped, "MERGED").await;
+}
+
+#[tokio::test]
 async fn a_value_is_recorded_without_its_author_if_the_commits_before_it_cannot_be_read() {
     let journey = with_apps(1).await;
     let between = journey.forge.push_as("emil", "main", &[(app(0).as_str(), Some("imageTag: try\n"))], "Try").await.expect("a push");
