@@ -113,7 +113,8 @@ fn walk(node: &Value, plan: &mut Plan) {
                 }
             }
             if let Some(Value::String(message)) = object.get("message") {
-                plan.notes.push(message.clone());
+                // Both mean that an index has answered MIN or MAX. For an empty table, the server can give either message.
+                plan.notes.push(message.replace("No matching min/max row", "Select tables optimized away"));
             }
             if let Some(Value::Object(table)) = object.get("table") {
                 plan.accesses.extend(access(table));
