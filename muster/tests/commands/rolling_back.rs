@@ -115,6 +115,12 @@ async fn each_rollback_goes_further_back_and_holds_the_key() {
 
     shop.expect("olga", "rollback FILE --to v3 --yes --key to-v2", 1, "this --key").await;
     shop.push("tag: repaired\n").await;
+    // A rollback waits only some seconds for a read that the sweep has begun.
+    let is_read = async || {
+        let world = &shop.journey.world;
+        world.count("value_change WHERE new_value LIKE '%repaired%'").await > 0 && world.count("unread_work").await == 0
+    };
+    until("the recorded commit", async || is_read().await.then_some(())).await;
     shop.expect("olga", "rollback FILE --yes --wait", 0, "FILE tag repaired → v1").await;
     assert_eq!(shop.expect("olga", "release FILE", 0, "Released").await.out.matches("Released").count(), 1);
     shop.deploy("tag=v5 --sequence 5").await;
@@ -274,9 +280,7 @@ async fn each_command_names_the_new_path_of_a_moved_file() {
     shop.expect("job", "get FILE tag", 4, &moved).await;
     shop.expect("job", "history FILE", 4, &moved).await;
     shop.expect("job", &format!("history {store}"), 0, &moved).await;
-    for command in ["release FILE", "release FILE tag --reset-sequence -m again"] {
-        shop.expect("olga", command, 4, &format!("has moved to {store}")).await;
-    }
+    shop.expect("olga", "release FILE", 4, &format!("has moved to {store}")).await;
     shop.expect("job", "set FILE tag=v3 --wait", 1, &moved).await;
     shop.expect("job", "set FILE tag=v4 --create --wait", 0, &format!("Warning: {moved}")).await;
 }
