@@ -237,7 +237,7 @@
     - says: "One bad member is found among many, and the others land."
       how: "the next batch takes at most half of the suspects; a request is FAILED only after it has failed alone"
       by: [fail, claim]
-      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_11_pipelines", "settle::bisect::one_bad_request_among_32_is_found_in_at_most_11_pipelines"]
+      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_8_pipelines", "settle::bisect::one_bad_request_among_32_is_found_in_at_most_8_pipelines"]
       mutants: [R-peer-limit, R-peer-limit-alone, R-convict-alone, S-requeue-suspects-limit, S-requeue-suspects-count]
 
 - about: "Concurrent commands"

@@ -4400,10 +4400,38 @@
 
 - id: S-rest-halved
   what: "where half of the suspects landed the others are halved"
-  statement: succeed.halve_waiting_suspects
+  statement: suspects.halve_waiting
   text: "r.peer_limit = ?"
   replacement: "r.peer_limit = IF(? > 0, 1000, 1)"
   killers: [settle::bisect::after_half_of_a_batch_has_landed_the_rest_is_halved]
+
+- id: R-search-ends-alone
+  what: "only a request that has failed alone ends its search"
+  file: shared/src/transactions/settle/fail.rs
+  text: "FailCause::Content && ends.len() == 1"
+  replacement: "FailCause::Content"
+  killers: [settle::bisect::a_failed_half_does_not_end_the_search]
+
+- id: S-search-ends-whole
+  what: "the suspects of all failed batches of the search are cleared"
+  statement: suspects.read_failed_batch
+  text: "SELECT suspect_of,"
+  replacement: "SELECT NULL,"
+  killers: [settle::bisect::after_a_request_has_failed_alone_the_other_suspects_wait_as_new_requests]
+
+- id: S-search-ends-count
+  what: "the failures of a cleared suspect no longer count"
+  statement: suspects.clear_waiting
+  text: "waiting.content_attempts = 0, "
+  replacement: ""
+  killers: [settle::bisect::after_a_request_has_failed_alone_the_other_suspects_wait_as_new_requests]
+
+- id: S-search-keeps-named
+  what: "a request that the errors name stays a suspect"
+  statement: suspects.read_failed_batch
+  text: "named_requests IS NOT NULL"
+  replacement: "FALSE"
+  killers: [settle::bisect::a_request_that_the_errors_name_is_tried_alone_after_another_has_failed]
 
 - id: S-wish-ends-access
   what: "an access that was taken back too late ends"

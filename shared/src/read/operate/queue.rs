@@ -54,7 +54,7 @@ pub struct Queued {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Finding {
     Suspect,
-    /// It has merged, or the errors name only other requests.
+    /// It has merged, the errors name only other requests, or another request has failed alone.
     Cleared,
     Ended,
 }

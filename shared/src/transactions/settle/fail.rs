@@ -19,6 +19,7 @@ use crate::sql::sql;
 use crate::transactions::settle::batch_row::SettleOutcome;
 use crate::transactions::settle::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settle::settling::{self, Partition, Settling};
+use crate::transactions::settle::suspects::end_search;
 use crate::tx::{Begin, Guarded, Tx, TxResult, refuse, rerun};
 #[doc(hidden)]
 pub use model::state::TARGET_MOVED;
@@ -125,6 +126,9 @@ pub(super) async fn end_members(
     let goes_on = !next_tries.is_empty()
         || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD));
     writes.extend(next_tries);
+    if reason.cause == FailCause::Content && ends.len() == 1 {
+        writes.extend(end_search(tx, &row).await?);
+    }
     if ((is_outdated || is_too_slow) && waits) || goes_on || ends.iter().any(leaves_suspect) || others_wait(partition, reason.cause) {
         // The waiting requests do not wait for the schedule, nor does a change that is to be rendered on the branch's new head.
         effects.push(Effect::on_batch(kind::START_ROUND, &batch));

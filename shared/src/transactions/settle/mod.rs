@@ -18,4 +18,5 @@ pub mod record_render;
 pub mod recover;
 pub mod settling;
 pub mod succeed;
+mod suspects;
 pub mod unblock;

@@ -3,18 +3,16 @@
 //! Guard: the batch is RUNNING or BLOCKED. Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
-use model::decide::bisect::limit_of_rest;
-use model::ids::{BatchId, PartitionKey};
+use model::ids::BatchId;
 use model::state::{Action, BatchStatus, MemberOutcome};
 
-use crate::error::StoreError;
 use crate::outbox::{Effect, kind};
-use crate::packet::{Statement, in_chunks};
 use crate::sql::sql;
 use crate::transactions::settle::batch_row::SettleOutcome;
 use crate::transactions::settle::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settle::record_render::Expelled;
 use crate::transactions::settle::settling::{self, Settling};
+use crate::transactions::settle::suspects::halve_rest;
 use crate::tx::{Begin, Guarded, Tx, TxResult, refuse};
 pub use model::state::ALREADY_APPLIED;
 
@@ -42,22 +40,6 @@ const SUCCEED_ACTIVE_BATCH: &str = sql!(
         step = 'succeeded', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
 );
-
-const READ_OTHER_SUSPECTS: &str = "/* succeed.read_other_suspects */ \
-    SELECT id FROM merge_batch_request FORCE INDEX (idx_suspects_rank) WHERE partition_key = ? AND batch_id IS NULL AND suspect_of = ?";
-
-const HALVE_WAITING_SUSPECTS: &str = "/* succeed.halve_waiting_suspects */ \
-    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS j \
-    STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = j.id \
-    SET r.peer_limit = ?, r.version = r.version + 1 WHERE r.batch_id IS NULL";
-
-/// Some suspects have merged, so the bad one is among the others. A batch of all the others would fail, so they are halved.
-async fn halve_rest(tx: &mut Tx<'_>, partition: &PartitionKey, suspect_of: u64) -> Result<Vec<Statement>, StoreError> {
-    let mut rest = tx.rows::<u64>(READ_OTHER_SUSPECTS, (partition, suspect_of)).await?;
-    rest.sort_unstable();
-    // A suspect that was withdrawn meanwhile has no row, which is no error.
-    Ok(in_chunks(HALVE_WAITING_SUSPECTS, &rest, |rows| (rows, limit_of_rest(rest.len())), None))
-}
 
 impl Guarded for Succeed {
     const NAME: &'static str = "succeed";

@@ -29,6 +29,7 @@ struct Course {
     landed: BTreeSet<u64>,
     /// Number of the pipeline with which the last innocent request landed.
     last_landed: usize,
+    /// The failures of each request that no other request has explained.
     attempts: BTreeMap<u64, u64>,
 }
 
@@ -57,6 +58,8 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
     let nothing_touched = BTreeMap::new();
     let mut course = Course::default();
     let mut last_was_suspects = false;
+    // For each failed batch: the batches of its search whose errors named nobody.
+    let mut searches: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     for batch in 1.. {
         let turn = if last_was_suspects { Turn::Fresh } else { Turn::Suspects };
         let chosen = choose(&waiting, &nothing_touched, limits, turn);
@@ -87,13 +90,23 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
         for &row in &members {
             *course.attempts.entry(row).or_default() += 1;
         }
+        let mut search = chosen.suspect_of.map(|of| searches[&of].clone()).unwrap_or_default();
         if members.len() == 1 {
             waiting.retain(|one| !members.contains(&one.row));
             course.convicted.extend(members);
+            for one in &mut waiting {
+                if one.suspect.take_if(|suspect| search.contains(&suspect.of)).is_some() {
+                    course.attempts.remove(&one.row);
+                }
+            }
             continue;
         }
         let has_names = members.iter().any(|row| names(batch, *row)) && !members.iter().all(|row| names(batch, *row));
         last_was_suspects |= has_names;
+        if !has_names {
+            search.push(batch);
+        }
+        searches.insert(batch, search);
         for one in waiting.iter_mut().filter(|one| members.contains(&one.row)) {
             let attempts = course.attempts[&one.row];
             let limit = if has_names && names(batch, one.row) {
@@ -139,7 +152,8 @@ fn whatever_the_errors_name_only_the_bad_requests_are_convicted() {
         let course = land_with_errors(requests, &bad, |batch, row| named[batch as usize % named.len()] >> (row - 1) & 1 == 1);
         prop_assert_eq!(&course.convicted, &bad);
         prop_assert_eq!(course.landed.len() + bad.len(), requests as usize);
-        prop_assert!(course.pipelines <= 3 * requests as usize, "{} pipelines", course.pipelines);
+        // If nearly all requests are bad, each one needs a search of its own.
+        prop_assert!(course.pipelines as u64 <= ATTEMPTS_MAX * requests, "{} pipelines", course.pipelines);
         Ok(())
     });
     holds.unwrap_or_else(|why| panic!("{why}"));
@@ -158,10 +172,10 @@ fn true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_fe
 }
 
 #[test]
-fn one_bad_request_at_any_position_needs_at_most_11_pipelines() {
+fn one_bad_request_at_any_position_needs_at_most_8_pipelines() {
     for bad in 1..=32 {
         let course = land_all(32, &BTreeSet::from([bad]));
-        assert!(course.pipelines <= 11, "{} pipelines with the bad one at {bad}", course.pipelines);
+        assert!(course.pipelines <= 8, "{} pipelines with the bad one at {bad}", course.pipelines);
     }
 }
 

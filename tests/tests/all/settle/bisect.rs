@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use model::decide::job_output::Findings;
 use model::ids::{BatchId, ClaimToken, OperationId};
 use model::state::{FailCause, Trigger};
 use muster_tests::*;
 use shared::transactions::admit::withdraw::WithdrawOutcome;
 use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::settle::batch_row::SettleOutcome;
+use shared::transactions::settle::begin_fail::BeginFail;
 
 async fn next_round(world: &World) -> Option<(BatchId, Vec<OperationId>)> {
     match world.run(&Claim { token: ClaimToken::random(), ..claim("") }).await {
@@ -44,12 +46,12 @@ async fn failed(world: &World) -> BTreeSet<OperationId> {
 }
 
 #[tokio::test]
-async fn one_bad_request_among_32_is_found_in_at_most_11_pipelines() {
+async fn one_bad_request_among_32_is_found_in_at_most_8_pipelines() {
     for position in [0, 21] {
         let world = World::with_waiting(32).await;
         let bad = BTreeSet::from([world.waiting[position].clone()]);
         let pipelines = land_all(&world, &bad).await;
-        assert!(pipelines <= 11, "{pipelines} pipelines with the bad one at {position}");
+        assert!(pipelines <= 8, "{pipelines} pipelines with the bad one at {position}");
         assert_eq!(failed(&world).await, bad);
         assert_eq!(world.count("operation WHERE status = 3").await, 31);
     }
@@ -161,4 +163,47 @@ async fn after_half_of_a_batch_has_landed_the_rest_is_halved() {
     assert_eq!(half.len(), 4);
     assert_eq!(world.run(&succeed(batch, "settler")).await, SettleOutcome::Settled);
     assert_eq!(next_round(&world).await.expect("a quarter").1.len(), 2);
+}
+
+#[tokio::test]
+async fn after_a_request_has_failed_alone_the_other_suspects_wait_as_new_requests() {
+    let world = World::with_waiting(8).await;
+    for size in [8, 4, 2, 1] {
+        let (batch, members) = next_round(&world).await.expect("a round");
+        assert_eq!(members, world.waiting[..size]);
+        fail_by_content(&world, batch).await;
+    }
+    assert_eq!(world.count("merge_batch_request WHERE batch_id IS NULL AND content_attempts = 0").await, 7);
+
+    let new = world.admitted(grant("new", "db")).await;
+    let (_, members) = next_round(&world).await.expect("a round");
+    assert_eq!(members, [&world.waiting[1..], &[new]].concat());
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_request_that_the_errors_name_is_tried_alone_after_another_has_failed() {
+    let world = World::with_waiting(3).await;
+    let (all, _) = next_round(&world).await.expect("a round");
+    let findings = Findings { named: world.waiting[..2].to_vec(), job: None };
+    assert_eq!(world.run(&BeginFail { findings, ..begin_fail(all, FailCause::Content) }).await, SettleOutcome::Settled);
+    assert_eq!(world.run(&fail(all, "settler")).await, SettleOutcome::Settled);
+    let (unnamed, _) = next_round(&world).await.expect("a round");
+    assert_eq!(world.run(&succeed(unnamed, "settler")).await, SettleOutcome::Settled);
+    let (first, members) = next_round(&world).await.expect("a round");
+    assert_eq!(members, world.waiting[..1]);
+    fail_by_content(&world, first).await;
+
+    let new = world.admitted(grant("new", "db")).await;
+    assert_eq!(next_round(&world).await.expect("a round").1, [new]);
+}
+
+#[tokio::test]
+async fn a_failed_half_does_not_end_the_search() {
+    let world = World::with_waiting(8).await;
+    for _ in 0..2 {
+        let (batch, _) = next_round(&world).await.expect("a round");
+        fail_by_content(&world, batch).await;
+    }
+    assert_eq!(next_round(&world).await.expect("a quarter").1, world.waiting[..2]);
 }

@@ -350,6 +350,20 @@ impl Reference {
             self.requests[member].is_urgent |= to == OperationStatus::Waiting && self.requests[member].revokes;
             self.end(member, to);
         }
+        if cause == FailCause::Content && members.len() == 1 {
+            self.end_search(n);
+        }
+    }
+
+    /// The request that has failed alone explains the failed batches before it, so their other members are no suspects.
+    fn end_search(&mut self, lone: usize) {
+        let mut next = self.batches[lone].suspect_of;
+        while let Some(failed) = next {
+            for request in self.requests.iter_mut().filter(|request| request.status == OperationStatus::Waiting) {
+                request.suspect.take_if(|suspect| suspect.0 == failed);
+            }
+            next = self.batches[failed].suspect_of;
+        }
     }
 
     /// Changes the state of a request, and of its access if it still belongs to this request.
