@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 use crate::day::meter::Meter;
 use crate::site::{Site, adapter, until};
 
-const CALLS_OF_A_BATCH: usize = 27;
+const CALLS_OF_A_BATCH: usize = 26;
 
 /// The batch gets the two hints that it needs: one for the passed check, and one for the merge. Each other hint costs a look.
 #[tokio::test]
-async fn a_small_batch_costs_27_calls_and_one_for_each_file() {
+async fn a_small_batch_costs_26_calls_and_one_for_each_file() {
     let files =
         [("apps/staging/shop.yaml", "tag: v1\n"), ("apps/staging/mail.yaml", "tag: v2\n"), ("apps/production/shop.yaml", "tag: v3\n")];
     let mut site = Site::with_files(&files).await;
@@ -46,8 +46,8 @@ async fn a_small_batch_costs_27_calls_and_one_for_each_file() {
     assert_eq!((routes["POST pulls/ID/merge"], routes["DELETE branches/NAME"]), (1, 1), "{routes:#?}");
     // A process reads this once in its life.
     routes.remove("GET settings/api");
-    // A process reads the repository again after ten seconds. So it does that before and after the pipeline, and for the deletion.
-    routes.insert("GET repository".to_owned(), 3);
+    // With real time, a process reads the repository before the commit and before the merge.
+    routes.insert("GET repository".to_owned(), 2);
     println!("{routes:#?}");
     assert!(routes.values().sum::<usize>() <= CALLS_OF_A_BATCH + files.len(), "{routes:#?}");
 }

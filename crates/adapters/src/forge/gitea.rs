@@ -158,7 +158,7 @@ impl Forge for Gitea {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        let answer = self.repository(project).await?.ensure_commit(plan).await;
+        let answer = self.recent_repository(project).await?.ensure_commit(plan).await;
         super::new_branch::with_real_cause(self, project, &plan.branch, answer).await
     }
 
@@ -172,7 +172,7 @@ impl Forge for Gitea {
     }
 
     async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {
-        self.repository(project).await?.merge(iid, head_sha, merge_message).await
+        self.recent_repository(project).await?.merge(iid, head_sha, merge_message).await
     }
 
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
@@ -203,7 +203,7 @@ impl Forge for Gitea {
     }
 
     async fn update_branch(&self, project: &ProjectRef, iid: u64, head_sha: &str) -> ForgeResult<Update> {
-        self.repository(project).await?.update_branch(iid, head_sha).await
+        self.recent_repository(project).await?.update_branch(iid, head_sha).await
     }
 
     async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
@@ -211,7 +211,7 @@ impl Forge for Gitea {
     }
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         let rebases = repository.settings.rebases();
         let landing = if rebases { git::Landing::Rebase } else { git::Landing::WholeHead };
         git::merge_base(&repository, head_sha, compared_sha, landing).await
@@ -237,7 +237,12 @@ impl Forge for Gitea {
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
-        self.repository(project).await?.is_on_target(commit).await
+        let repository = self.repository(project).await?;
+        if repository.is_on_target(commit).await? {
+            return Ok(true);
+        }
+        // Another repository that has got the name would look like a force-push.
+        self.recent_repository(project).await.map(|_| false)
     }
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth> {

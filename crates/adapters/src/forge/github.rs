@@ -31,6 +31,7 @@ use std::time::Instant;
 use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
+use super::kept::Kept;
 use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
@@ -56,6 +57,8 @@ pub struct GitHub {
     sign_in: SignIn,
     limits: limits::Limits,
     repositories: Remembered<repository::Settings>,
+    /// What a commit has at a path, by repository, commit and path. That never changes. `None`: it has nothing there.
+    entries: Kept<Option<files::Entry>>,
 }
 
 impl GitHub {
@@ -78,7 +81,14 @@ impl GitHub {
     fn with(sign_in: SignIn, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
         let (base_url, roots) = address::of_api(&options.base_url)?;
         let client = Client::without_token(API, &ForgeOptions { base_url, ..options })?;
-        Ok(Self { client, roots, sign_in, limits: limits::Limits::default(), repositories: Remembered::default() })
+        Ok(Self {
+            client,
+            roots,
+            sign_in,
+            limits: limits::Limits::default(),
+            repositories: Remembered::default(),
+            entries: Kept::default(),
+        })
     }
 }
 
@@ -145,7 +155,7 @@ impl Forge for GitHub {
     }
 
     async fn ensure_commit(&self, project: &ProjectRef, plan: &CommitPlan) -> ForgeResult<CommitAnswer> {
-        let answer = self.repository(project).await?.ensure_commit(plan).await;
+        let answer = self.recent_repository(project).await?.ensure_commit(plan).await;
         super::new_branch::with_real_cause(self, project, &plan.branch, answer).await
     }
 
@@ -159,7 +169,7 @@ impl Forge for GitHub {
     }
 
     async fn merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<MergeAnswer> {
-        self.repository(project).await?.merge(iid, head_sha, merge_message).await
+        self.recent_repository(project).await?.merge(iid, head_sha, merge_message).await
     }
 
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
@@ -181,8 +191,7 @@ impl Forge for GitHub {
             None => repository.pull_of(branch).await?.map(|pull| pull.iid),
         };
         let Some(number) = number else { return Ok(None) };
-        let Some(pull) = repository.find_pull(number).await? else { return Ok(None) };
-        repository.facts_of(pull).await.map(Some)
+        repository.find_facts(number).await
     }
 
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>> {
@@ -190,7 +199,7 @@ impl Forge for GitHub {
     }
 
     async fn update_branch(&self, project: &ProjectRef, iid: u64, head_sha: &str) -> ForgeResult<Update> {
-        self.repository(project).await?.update_branch(iid, head_sha).await
+        self.recent_repository(project).await?.update_branch(iid, head_sha).await
     }
 
     async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
@@ -198,7 +207,7 @@ impl Forge for GitHub {
     }
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         let rebases = repository.rules().await?.methods.first() == Some(&"rebase");
         let landing = if rebases { git::Landing::Rebase } else { git::Landing::WholeHead };
         git::merge_base(&repository, head_sha, compared_sha, landing).await
@@ -222,7 +231,12 @@ impl Forge for GitHub {
     }
 
     async fn is_on_target(&self, project: &ProjectRef, commit: &str) -> ForgeResult<bool> {
-        self.repository(project).await?.is_on_target(commit).await
+        let repository = self.repository(project).await?;
+        if repository.is_on_target(commit).await? {
+            return Ok(true);
+        }
+        // Another repository that has got the name would look like a force-push.
+        self.recent_repository(project).await.map(|_| false)
     }
 
     async fn target_health(&self, project: &ProjectRef, commit: &str) -> ForgeResult<TargetHealth> {

@@ -7,11 +7,18 @@ use std::time::{Duration, Instant};
 use super::{ForgeResult, ProjectRef};
 
 /// How long the name and settings of a repository are used without a new read.
-const REMEMBERED_FOR: Duration = Duration::from_secs(10);
+const REMEMBERED_FOR: Duration = Duration::from_secs(600);
+/// A commit, a merge and the report of a force-push use no older settings. Another repository may have got the name.
+const RECENT_FOR: Duration = Duration::from_secs(10);
 /// How long the name alone is used, to read the head of a branch.
 const NAME_KEPT_FOR: Duration = Duration::from_secs(3_600);
 
-type ByProject<T> = BTreeMap<(String, Option<u64>, String), (Instant, Arc<T>)>;
+type Key = (String, Option<u64>, String);
+type ByProject<T> = BTreeMap<Key, (Instant, Arc<T>)>;
+
+fn key_of(project: &ProjectRef) -> Key {
+    (project.path.clone(), project.id, project.target_branch.clone())
+}
 
 pub(super) struct Remembered<T>(Mutex<ByProject<T>>);
 
@@ -30,15 +37,21 @@ impl<T> Remembered<T> {
         self.all().clear();
     }
 
-    /// Settings that `get_or_read` would read again. A branch at rest needs only the name; if it has moved, the next call checks that.
+    /// Lets the next call read the settings again, unless they are recent.
+    pub fn forget_unless_recent(&self, project: &ProjectRef) {
+        let own = key_of(project);
+        self.all().retain(|key, (read_at, _)| *key != own || read_at.elapsed() < RECENT_FOR);
+    }
+
+    /// Settings that `get_or_read` would read again. A branch at rest needs only the name.
     pub fn outdated(&self, project: &ProjectRef) -> Option<Arc<T>> {
         let all = self.all();
-        let (read_at, settings) = all.get(&(project.path.clone(), project.id, project.target_branch.clone()))?;
+        let (read_at, settings) = all.get(&key_of(project))?;
         (REMEMBERED_FOR..NAME_KEPT_FOR).contains(&read_at.elapsed()).then(|| settings.clone())
     }
 
     pub async fn get_or_read(&self, project: &ProjectRef, read: impl Future<Output = ForgeResult<T>>) -> ForgeResult<Arc<T>> {
-        let key = (project.path.clone(), project.id, project.target_branch.clone());
+        let key = key_of(project);
         self.all().retain(|_, (read_at, _)| read_at.elapsed() < NAME_KEPT_FOR);
         let known = self.all().get(&key).filter(|(read_at, _)| read_at.elapsed() < REMEMBERED_FOR).map(|(_, settings)| settings.clone());
         if let Some(settings) = known {

@@ -55,14 +55,7 @@ impl World {
             "query Files" => json!({ "object": self.files(variables, text(&call.body["query"]).contains("{ text }"), errors).await? }),
             operation @ ("query Checks" | "query Output") => {
                 let view = if operation == "query Checks" { Self::check_view } else { Self::output_view };
-                let of_commit = self
-                    .checks
-                    .iter()
-                    .enumerate()
-                    .filter(|(_, check)| variables["commit"] == check.commit && check.event != "workflow_dispatch");
-                let nodes: Vec<Value> = of_commit.map(|(at, _)| view(self, at)).collect();
-                let rollup = (!nodes.is_empty()).then(|| json!({ "contexts": page(&nodes, &variables["after"]) }));
-                json!({ "object": { "statusCheckRollup": rollup } })
+                json!({ "object": { "statusCheckRollup": self.rollup(text(&variables["commit"]), &variables["after"], view) } })
             }
             "query Suites" => json!({ "object": self.suites(variables) }),
             "query Pulls" => {
@@ -77,7 +70,15 @@ impl World {
                 json!({ "pullRequests": { "nodes": nodes } })
             }
             "query Pull" => match index(&variables["number"].to_string()) {
-                at if at < self.pulls.len() => json!({ "pullRequest": self.pull_view(at).await? }),
+                at if at < self.pulls.len() => {
+                    let mut pull = self.pull_view(at).await?;
+                    if variables["withChecks"] == true {
+                        let head = &self.pulls[at].head;
+                        let commit = json!({ "oid": head, "statusCheckRollup": self.rollup(head, &Value::Null, Self::check_view) });
+                        pull["commits"] = json!({ "nodes": [{ "commit": commit }] });
+                    }
+                    json!({ "pullRequest": pull })
+                }
                 _ => {
                     errors.push(error("NOT_FOUND", &["repository", "pullRequest"], "Could not resolve to a PullRequest with this number."));
                     json!({ "pullRequest": null })
@@ -85,6 +86,13 @@ impl World {
             },
             other => bail!("the stand-in has no {other}"),
         })
+    }
+
+    /// `None`: the commit has no check.
+    fn rollup(&self, commit: &str, after: &Value, view: fn(&Self, usize) -> Value) -> Option<Value> {
+        let of_commit = self.checks.iter().enumerate().filter(|(_, check)| check.commit == commit && check.event != "workflow_dispatch");
+        let nodes: Vec<Value> = of_commit.map(|(at, _)| view(self, at)).collect();
+        (!nodes.is_empty()).then(|| json!({ "contexts": page(&nodes, after) }))
     }
 
     /// The jobs of one event and branch are one suite.

@@ -182,7 +182,7 @@ async fn a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_ch
     handlers.sweep().await;
     let world = tested.github().await;
     let (queries, reads): (Vec<_>, Vec<_>) = world.calls[known..].iter().partition(|call| call.starts_with("query"));
-    assert!(reads.len() >= 4 && queries.len() <= 4, "{reads:?} {queries:?}");
+    assert!(reads.len() >= 4 && queries.len() <= 2, "{reads:?} {queries:?}");
     assert_eq!((left - world.calls_left) as usize, queries.len(), "{reads:?} {queries:?}");
     drop(world);
     tested.force_push(&kept).await;

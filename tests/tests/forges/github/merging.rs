@@ -1,6 +1,6 @@
 //! Rules, reviews, jobs and the answers to a merge.
 
-use adapters::forge::{ArmAnswer, ForgeError, JobFailure, MergeAnswer, Mergeability, MrFacts, MrState, Rerun};
+use adapters::forge::{ArmAnswer, ForgeError, JobFailure, MergeAnswer, Mergeability, MrFacts, MrState, PipelineState, Rerun};
 use local::github::CHECK;
 
 use super::{as_user, count, refuse, reviews_rule, rule};
@@ -18,6 +18,18 @@ async fn green(tested: &TestForge) -> Proposal {
 
 async fn merge(tested: &TestForge, proposal: &Proposal) -> Result<MergeAnswer, ForgeError> {
     tested.forge.merge(&tested.project, proposal.iid, &proposal.head, &proposal.plan.message).await
+}
+
+#[tokio::test]
+async fn one_query_shows_a_pull_request_with_its_checks() {
+    let tested = as_user().await;
+    let proposal = green(&tested).await;
+    let before = count(&tested, &["query"]).await;
+
+    let facts = tested.forge.observe(&tested.project, &proposal.plan.branch, Some(proposal.iid)).await.expect("an answer");
+
+    assert_eq!(facts.map(|facts| facts.pipeline), Some(PipelineState::Passed));
+    assert_eq!(count(&tested, &["query"]).await - before, 1);
 }
 
 #[tokio::test]

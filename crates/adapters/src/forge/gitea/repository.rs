@@ -37,6 +37,11 @@ impl Gitea {
         Some(Repository { gitea: self, settings, target_branch: &project.target_branch, partition_checks: None })
     }
 
+    pub(super) async fn recent_repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
+        self.repositories.forget_unless_recent(project);
+        self.repository(project).await
+    }
+
     /// The name and the stored number must mean the same repository. The number alone could come from another server.
     async fn settings(&self, project: &ProjectRef) -> ForgeResult<Settings> {
         const CALL: &str = "read the repository";

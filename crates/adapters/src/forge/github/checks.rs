@@ -13,11 +13,13 @@ use crate::forge::{ForgeResult, TargetHealth};
 
 const CHECKS: &str = "query Checks($owner: String!, $name: String!, $commit: GitObjectID!, $after: String) { \
     repository(owner: $owner, name: $name) { object(oid: $commit) { ... on Commit { statusCheckRollup { \
-    contexts(first: 100, after: $after) { pageInfo { hasNextPage endCursor } nodes { __typename \
+    contexts(first: 100, after: $after) { ...Contexts } } } } } }";
+/// One page of check runs and statuses.
+pub(super) const CONTEXTS: &str = "fragment Contexts on StatusCheckRollupContextConnection { \
+    pageInfo { hasNextPage endCursor } nodes { __typename \
     ... on StatusContext { context state targetUrl } \
     ... on CheckRun { databaseId name status conclusion detailsUrl startedAt completedAt \
-    checkSuite { conclusion workflowRun { databaseId event workflow { id name } } } } \
-    } } } } } } }";
+    checkSuite { conclusion workflowRun { databaseId event workflow { id name } } } } } }";
 
 /// A check run or a status.
 pub(super) fn check_of(node: &Value) -> Check {
@@ -56,7 +58,7 @@ pub(super) fn check_of(node: &Value) -> Check {
 }
 
 /// A newer run replaces a check of the same name, workflow and event. All other checks with a required name must pass.
-fn checks_of(mut nodes: Vec<Value>, names: &BTreeSet<String>) -> Checks {
+pub(super) fn checks_of(mut nodes: Vec<Value>, names: &BTreeSet<String>) -> Checks {
     nodes.sort_by_key(|node| node["databaseId"].as_u64());
     let source = |node: &Value| {
         let run = &node["checkSuite"]["workflowRun"];
@@ -68,7 +70,7 @@ fn checks_of(mut nodes: Vec<Value>, names: &BTreeSet<String>) -> Checks {
 
 impl Repository<'_> {
     pub async fn checks(&self, commit: &str, names: &BTreeSet<String>) -> ForgeResult<Checks> {
-        Ok(checks_of(self.contexts("read the checks", CHECKS, commit).await?, names))
+        Ok(checks_of(self.contexts("read the checks", &format!("{CHECKS} {CONTEXTS}"), commit).await?, names))
     }
 
     /// The check runs and statuses of a commit, from all pages of this query.

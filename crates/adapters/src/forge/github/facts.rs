@@ -6,14 +6,17 @@ use serde_json::{Value, json};
 
 use super::GitHub;
 use super::calls::{Page, says};
+use super::checks::{CONTEXTS, checks_of};
 use super::repository::Repository;
 use super::rules::Rules;
 use crate::forge::own_merge::{held, held_by_objection, held_for_approval, held_without_checks};
 use crate::forge::{Approvals, ForgeResult, Mergeability, MrFacts, MrState, PipelineState, ProjectRef};
 
-const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!) { repository(owner: $owner, name: $name) { \
+const PULL: &str = "query Pull($owner: String!, $name: String!, $number: Int!, $withChecks: Boolean! = false) { \
+    repository(owner: $owner, name: $name) { \
     pullRequest(number: $number) { id number url state isDraft headRefName headRefOid baseRefName author { login } \
     mergeable mergeStateStatus reviewDecision isMergeQueueEnabled isInMergeQueue autoMergeRequest { enabledAt } mergeCommit { oid } \
+    commits(last: 1) @include(if: $withChecks) { nodes { commit { oid statusCheckRollup { contexts(first: 100) { ...Contexts } } } } } \
     viewerCanMergeAsAdmin reviewRequests(first: 1) { totalCount } \
     reviews: latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { login } } } \
     closes: timelineItems(last: 1, itemTypes: [CLOSED_EVENT]) { nodes { ... on ClosedEvent { actor { login } } } } \
@@ -45,6 +48,8 @@ pub(super) struct Pull {
     review_requests: Option<Count>,
     closes: Page<Event>,
     removals: Page<Event>,
+    /// The last commit with its checks, if the query has asked for it.
+    commits: Option<Page<Value>>,
 }
 
 #[derive(PartialEq, Deserialize)]
@@ -121,6 +126,16 @@ impl Pull {
         removal.and_then(|removal| removal.before_commit.as_ref()).map_or(&self.head_ref_oid, |commit| &commit.oid)
     }
 
+    /// The checks of the tested commit, if the answer has all of them.
+    fn contexts(&self) -> Option<Vec<Value>> {
+        let commit = &self.commits.as_ref()?.nodes.last()?["commit"];
+        let page = &commit["statusCheckRollup"]["contexts"];
+        if commit["oid"] != self.tested_commit() || page["pageInfo"]["hasNextPage"] == true {
+            return None;
+        }
+        Some(page["nodes"].as_array().cloned().unwrap_or_default())
+    }
+
     fn reviews_in(&self, state: &'static str) -> impl Iterator<Item = &Review> {
         self.reviews.iter().flat_map(|page| &page.nodes).filter(move |review| review.state == state)
     }
@@ -171,21 +186,31 @@ impl Pull {
 
 impl Repository<'_> {
     /// `None`: the repository is visible, and has no such pull request.
-    pub async fn find_pull(&self, number: u64) -> ForgeResult<Option<Pull>> {
-        self.query("read the pull request", PULL, json!({ "number": number })).await?.absent_at(2).take("/repository/pullRequest")
+    async fn find_pull(&self, variables: Value) -> ForgeResult<Option<Pull>> {
+        self.query("read the pull request", &format!("{PULL} {CONTEXTS}"), variables).await?.absent_at(2).take("/repository/pullRequest")
     }
 
+    /// Without its checks, so that Muster can close it also if it may not read them.
     pub async fn pull(&self, number: u64) -> ForgeResult<Pull> {
-        self.find_pull(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
+        self.find_pull(json!({ "number": number })).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
     }
 
     pub async fn facts(&self, number: u64) -> ForgeResult<MrFacts> {
-        self.facts_of(self.pull(number).await?).await
+        self.find_facts(number).await?.ok_or_else(|| self.lacks(&format!("pull request #{number}")))
     }
 
-    pub async fn facts_of(&self, pull: Pull) -> ForgeResult<MrFacts> {
+    /// One query, unless the pull request has more than a page of checks, or the merge queue has dropped it.
+    pub async fn find_facts(&self, number: u64) -> ForgeResult<Option<MrFacts>> {
+        let Some(pull) = self.find_pull(json!({ "number": number, "withChecks": true })).await? else { return Ok(None) };
+        self.facts_of(pull).await.map(Some)
+    }
+
+    async fn facts_of(&self, pull: Pull) -> ForgeResult<MrFacts> {
         let rules = self.rules().await?;
-        let checks = self.checks(pull.tested_commit(), &rules.checks).await?;
+        let checks = match pull.contexts() {
+            Some(nodes) => checks_of(nodes, &rules.checks),
+            None => self.checks(pull.tested_commit(), &rules.checks).await?,
+        };
         let state = pull.state();
         let queue = pull.queue();
         let needs_no_checks = rules.checks.is_empty() && self.project.has_no_checks();
@@ -243,7 +268,8 @@ impl Repository<'_> {
 impl GitHub {
     pub(super) async fn pull_activity(&self, project: &ProjectRef, number: u64) -> ForgeResult<Option<String>> {
         let (owner, name) = project.path.split_once('/').unwrap_or_default();
-        let graph = self.graphql(project, "read the pull request", PULL, json!({ "owner": owner, "name": name, "number": number })).await?;
+        let variables = json!({ "owner": owner, "name": name, "number": number });
+        let graph = self.graphql(project, "read the pull request", &format!("{PULL} {CONTEXTS}"), variables).await?;
         let mut pull: serde_json::Map<String, Value> = graph.take("/repository/pullRequest")?;
         // Each push to the target branch makes both unknown for a moment.
         pull.remove("mergeable");

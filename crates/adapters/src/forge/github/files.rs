@@ -17,8 +17,9 @@ use crate::forge::{Depth, EDITED_BYTES_MAX, ExistingFile, FolderEntry, ForgeResu
 /// Most files and bytes in one call. GitHub ends a call after 10 s, and new trees are reported to fail from about twice this size.
 pub(super) const CHUNK_FILES: usize = 100;
 const CHUNK_BYTES: usize = 1024 * 1024;
+const ENTRY_FIELDS: &str = "oid mode size";
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 pub(super) struct Entry {
     oid: String,
     mode: u32,
@@ -95,10 +96,37 @@ impl Repository<'_> {
     }
 
     pub async fn entries(&self, commit: &str, paths: &[&str]) -> ForgeResult<BTreeMap<String, Entry>> {
+        if paths.len() <= CHUNK_FILES {
+            return self.few_entries(commit, paths).await;
+        }
+
         let mut found = BTreeMap::new();
         for some in paths.chunks(CHUNK_FILES) {
-            found.extend(self.at_paths::<Entry>(commit, some, "oid mode size").await?);
+            found.extend(self.at_paths::<Entry>(commit, some, ENTRY_FIELDS).await?);
         }
+        Ok(found)
+    }
+
+    /// Asks only for the paths that this process does not know at this commit.
+    async fn few_entries(&self, commit: &str, paths: &[&str]) -> ForgeResult<BTreeMap<String, Entry>> {
+        let key_of = |path: &str| format!("{} {commit} {path}", self.settings.database_id);
+        let mut found = BTreeMap::new();
+        let mut unknown = Vec::new();
+        for &path in paths {
+            match self.github.entries.get(&key_of(path)) {
+                Some(entry) => found.extend(entry.map(|entry| (path.to_owned(), entry))),
+                None => unknown.push(path),
+            }
+        }
+        if unknown.is_empty() {
+            return Ok(found);
+        }
+
+        let read = self.at_paths::<Entry>(commit, &unknown, ENTRY_FIELDS).await?;
+        for path in unknown {
+            self.github.entries.put(key_of(path), path.len(), read.get(path).cloned());
+        }
+        found.extend(read);
         Ok(found)
     }
 

@@ -83,6 +83,11 @@ impl GitHub {
         Ok(Repository { github: self, project, settings })
     }
 
+    pub(super) async fn recent_repository<'g>(&'g self, project: &'g ProjectRef) -> ForgeResult<Repository<'g>> {
+        self.repositories.forget_unless_recent(project);
+        self.repository(project).await
+    }
+
     /// The name and the stored number must mean the same repository.
     async fn settings(&self, project: &ProjectRef) -> ForgeResult<Settings> {
         let unknown = |more: &str| ForgeError::NotFound { what: format!("the repository {}{more}", project.path) };
