@@ -4848,6 +4848,27 @@
   replacement: "false"
   killers: [scenarios::open_batches::a_value_that_came_back_stays]
 
+- id: R-since-shared-files
+  what: "the shared comparison passes only a batch whose files are the same"
+  file: crates/pipeline/src/settlement/start/paths.rs
+  text: "self.entry(one, path) == self.entry(other, path)"
+  replacement: "self.entry(one, path) == self.entry(other, path) || true"
+  killers: [operate::ops::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
+
+- id: R-since-shared-came-back
+  what: "the shared comparison reads each new commit for a batch with values"
+  file: crates/pipeline/src/settlement/start/untouched.rs
+  text: "change.sets_values()"
+  replacement: "change.sets_values() && false"
+  killers: [operate::ops::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
+
+- id: R-since-shared-head
+  what: "the shared comparison uses the stored commits only if they end at the head"
+  file: crates/pipeline/src/settlement/start/untouched.rs
+  text: "stored.first()?.0 != head"
+  replacement: "head.is_empty()"
+  killers: [operate::ops::folders::comparisons::a_commit_that_the_reader_has_not_stored_counts]
+
 - id: R-since-values
   what: "the keys of an open batch are untouched"
   file: crates/model/src/decide/fit.rs

@@ -61,13 +61,7 @@ async fn ids_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Member
     let mut edited: BTreeSet<String> = changes().flat_map(Change::all_edits).map(|file| file.path.clone()).collect();
     queries.extend(edited.iter().map(|path| PathQuery { path: path.clone(), hash: false }));
     queries.extend(folders_written(members).into_iter().map(|path| PathQuery { path, hash: false }));
-    // A temporary grant must know the entries that its access has before it.
-    let present = |change: &Change| {
-        let access = change.as_grant()?.own_temporary()?.access.clone();
-        Some(Wish { access, attributes: Some(places::Attributes::new()), skips_unreadable: false })
-    };
-    let wishes: Vec<Wish> = changes().flat_map(|change| change.wishes(places).into_iter().chain(present(change))).collect();
-    let sources = sources::of_wishes(at, places, &wishes).await?;
+    let sources = sources::of_wishes(at, places, &wishes_of(places, members)).await?;
     let named: BTreeSet<&str> = queries.iter().map(|query| query.path.as_str()).collect();
     let more: BTreeSet<&str> = sources.paths.iter().flat_map(|path| folders_above(path).chain([path.as_str()])).collect();
     let more: Vec<PathQuery> = more.difference(&named).map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
@@ -87,6 +81,15 @@ async fn ids_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Member
         edited.extend(of_revokes.map(|file| file.path.clone()).filter(|path| places.is_source(path, None)));
     }
     Ok((found, edited))
+}
+
+pub(crate) fn wishes_of(places: &Places, members: &Members) -> Vec<Wish> {
+    // A temporary grant must know the entries that its access has before it.
+    let present = |change: &Change| {
+        let access = change.as_grant()?.own_temporary()?.access.clone();
+        Some(Wish { access, attributes: Some(places::Attributes::new()), skips_unreadable: false })
+    };
+    members.iter().flat_map(|(_, change)| change.wishes(places).into_iter().chain(present(change))).collect()
 }
 
 pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BaseFiles> {

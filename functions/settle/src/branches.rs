@@ -37,7 +37,7 @@ async fn act_on_push(relay: &Relay, project: &ProjectRef, stop_at: Instant) -> R
     let (mut reader, mut is_done) = read_with_rules(relay, project).await?;
 
     // The forge's auto-merge does not wait for the next sweep.
-    for batch in outdated(relay, project).await? {
+    for batch in outdated(relay, project, reader.head()).await? {
         is_done &= crate::settle_one(relay, batch, stop_at).await;
     }
 

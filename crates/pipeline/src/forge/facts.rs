@@ -92,6 +92,8 @@ pub struct MrFacts {
     pub target_branch: String,
     /// Head of the source branch as the merge request sees it; `None` while it is being prepared.
     pub head_sha: Option<String>,
+    /// Head of the partition's target branch, if the forge was asked for it during this read.
+    pub target_head: Option<String>,
     /// Auto-merge is set.
     pub armed: bool,
     /// Who closed it, if it is closed and the forge says so.

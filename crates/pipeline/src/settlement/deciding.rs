@@ -58,7 +58,7 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 }
             }
             Next::AskStart if asked.start.is_none() && observed.orders_first_merge(&*relay.forge, batch) => asked.start = Some(Start::Fits),
-            Next::AskStart if asked.start.is_none() => match start::compare(relay, batch).await {
+            Next::AskStart if asked.start.is_none() => match start::compare(relay, batch, observed.target_head()).await {
                 // The newer commit may be the merge itself. Only a new look has its facts.
                 Ok(Start::Outdated) if !matches!(observe(&*relay.forge, batch).await.merge_request, MergeRequestState::Opened { .. }) => {
                     return Ok(unknown(batch));

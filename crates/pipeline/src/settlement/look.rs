@@ -26,6 +26,10 @@ pub(super) struct Observed {
 }
 
 impl Observed {
+    pub fn target_head(&self) -> Option<&str> {
+        self.facts.as_ref()?.target_head.as_deref()
+    }
+
     /// Whether the merge request needs an approval, and no reviewer has given one.
     pub fn has_no_approval(&self) -> bool {
         let is_unapproved = |facts: &MrFacts| facts.approvals.as_ref().is_none_or(|approvals| approvals.given == 0);

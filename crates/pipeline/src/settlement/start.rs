@@ -1,13 +1,17 @@
 //! Compares an open batch with the commits that its target branch has got since the batch's start commit.
 
+mod paths;
+mod untouched;
+
 use model::decide::fit::{self, has_same_files};
 use model::decide::render::Members;
 use model::decide::settlement::Start;
 use model::ids::BatchId;
-use shared::BoxFuture;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::corrections;
+use shared::store::Store;
 use shared::transactions::settle::note_look::{Found, NoteLook};
+use shared::{BoxFuture, StoreError};
 
 use crate::branch;
 use crate::contents::{base, base_ids};
@@ -19,26 +23,51 @@ use crate::relay::{EffectError, Relay, project_of};
 /// For an hour after the reader of the branch has skipped commits, a comparison goes on without a list of commits that fails.
 const GAP_US: i64 = 3_600_000_000;
 
-/// Compares the batch with the present head. One call, if it was compared with that head before.
-pub(crate) fn compare<'a>(relay: &'a Relay, batch: &'a Batch) -> BoxFuture<'a, Result<Start, EffectError>> {
+/// Compares the batch with the present head. `seen`: that head, if this look has read it. Otherwise it costs one call.
+///
+/// No more is read if the batch was compared with that head before. If not, the open batches of the branch share one comparison.
+pub(crate) fn compare<'a>(relay: &'a Relay, batch: &'a Batch, seen: Option<&'a str>) -> BoxFuture<'a, Result<Start, EffectError>> {
     Box::pin(async move {
-        let head = relay.forge.target_head(&project_of(batch)).await?;
+        let project = project_of(batch);
+        let mut head = match seen {
+            Some(head) => head.to_owned(),
+            None => relay.forge.target_head(&project).await?,
+        };
+        if !is_behind(batch, &head) {
+            return Ok(Start::Fits);
+        }
+
+        let mut others = open_batches(&relay.store, &project).await?;
+        others.retain(|other| other.id != batch.id && is_behind(other, &head));
+        if !others.is_empty() {
+            head = store_commits(relay, &project, head).await?;
+        }
+
+        let behind: Vec<&Batch> = std::iter::once(batch).chain(&others).collect();
+        if Box::pin(untouched::note(relay, &project, &head, &behind)).await?.contains(&batch.id) {
+            return Ok(Start::Fits);
+        }
         compare_with(relay, batch, &head).await
     })
 }
 
-/// The open batches of a branch that must not be merged into its present head, or that could not be compared with it.
+/// The open batches of a branch that must not be merged into the head that its reader has just stored, or that could not be compared
+/// with it.
 ///
 /// # Errors
 /// If the database does not answer.
-pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Result<Vec<BatchId>, EffectError>> {
+pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef, head: &'a str) -> BoxFuture<'a, Result<Vec<BatchId>, EffectError>> {
     Box::pin(async move {
+        let open = open_batches(&relay.store, project).await?;
+        let behind: Vec<&Batch> = open.iter().filter(|batch| is_behind(batch, head)).collect();
+        if behind.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let fitting = Box::pin(untouched::note(relay, project, head, &behind)).await?;
         let mut outdated = Vec::new();
-        for partition in branch::partitions_of(&relay.store, project).await? {
-            let Some(active) = corrections::active(&relay.store, &partition.key).await? else { continue };
-            let Some(batch) = batch::find(&relay.store, active.id).await? else { continue };
-            let is_open = batch.may_proceed() && batch.mr_iid.is_some() && !batch.state().is_merge_uncertain();
-            if is_open && !matches!(compare(relay, &batch).await, Ok(Start::Fits)) {
+        for batch in behind {
+            if !fitting.contains(&batch.id) && !matches!(compare_with(relay, batch, head).await, Ok(Start::Fits)) {
                 outdated.push(batch.id);
             }
         }
@@ -46,9 +75,46 @@ pub fn outdated<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, 
     })
 }
 
+async fn open_batches(store: &Store, project: &ProjectRef) -> Result<Vec<Batch>, StoreError> {
+    let mut open = Vec::new();
+    for partition in branch::partitions_of(store, project).await? {
+        let Some(active) = corrections::active(store, &partition.key).await? else { continue };
+        let Some(batch) = batch::find(store, active.id).await? else { continue };
+        if batch.may_proceed() && batch.mr_iid.is_some() && !batch.state().is_merge_uncertain() {
+            open.push(batch);
+        }
+    }
+    Ok(open)
+}
+
+/// The newest head that the batch is known to fit. `None`: it has no commit yet.
+fn compared_head(batch: &Batch) -> Option<&str> {
+    let start = batch.start_sha.as_deref()?;
+    Some(batch.fits_sha.as_deref().unwrap_or(start))
+}
+
+fn is_behind(batch: &Batch, head: &str) -> bool {
+    compared_head(batch).is_some_and(|compared| compared != head)
+}
+
+/// Lets the reader of the branch store the commits up to the head. Returns that head, or a newer one. No batch waits for a failing reader.
+async fn store_commits(relay: &Relay, project: &ProjectRef, head: String) -> Result<String, StoreError> {
+    let position = branch::position(&relay.store, project).await?;
+    if position.head_sha.as_ref() == Some(&head) || position.failing_since.is_some() {
+        return Ok(head);
+    }
+    match branch::head(relay, project).await {
+        Ok(stored) => Ok(stored),
+        Err(EffectError::Store(error)) => Err(error),
+        Err(error) => {
+            branch::tell_unread(project, &error);
+            Ok(head)
+        }
+    }
+}
+
 async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start, EffectError> {
-    let Some(start) = batch.start_sha.as_deref() else { return Ok(Start::Fits) };
-    let mut compared = batch.fits_sha.as_deref().unwrap_or(start);
+    let (Some(start), Some(mut compared)) = (batch.start_sha.as_deref(), compared_head(batch)) else { return Ok(Start::Fits) };
     if head == compared {
         return Ok(Start::Fits);
     }

@@ -49,6 +49,7 @@ fn plain_facts(pull: &Pull) -> MrFacts {
         source_branch: pull.head.label.clone(),
         target_branch: pull.base.label.clone(),
         head_sha: Some(pull.head.sha.clone()).filter(|sha| !sha.is_empty()),
+        target_head: None,
         pipeline: PipelineState::Absent,
         pipeline_id: None,
         pipeline_url: None,
@@ -118,6 +119,7 @@ impl Repository<'_> {
         let closer = if is_closed { last(&["close"]).and_then(|event| event.user.clone()) } else { None };
         Ok(Some(MrFacts {
             state,
+            target_head: Some(target.commit.id),
             armed: is_open && last(&[AUTO_MERGE_SET, "pull_cancel_scheduled_merge"]).is_some_and(|event| event.kind == AUTO_MERGE_SET),
             // Muster is the author of its pull requests. So the token needs no right to read its own user.
             closed_by_us: closer.is_some() && closer == pull.user,

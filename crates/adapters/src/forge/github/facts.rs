@@ -250,6 +250,7 @@ impl Repository<'_> {
             source_branch: pull.head_ref_name,
             target_branch: pull.base_ref_name,
             head_sha: Some(pull.head_ref_oid),
+            target_head: None,
             pipeline,
             pipeline_id: None,
             pipeline_url: checks.url(),

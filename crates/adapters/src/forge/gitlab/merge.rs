@@ -166,6 +166,7 @@ mod tests {
             source_branch: "b".into(),
             target_branch: "main".into(),
             head_sha: Some(HEAD.into()),
+            target_head: None,
             armed: false,
             closed_by: None,
             closed_by_us: false,

@@ -164,6 +164,7 @@ impl MergeRequest {
         MrFacts {
             state: self.state(),
             head_sha: self.head_sha().map(str::to_owned),
+            target_head: None,
             armed: self.is_armed(),
             closed_by_us,
             pipeline: self.pipeline(),

@@ -1,5 +1,6 @@
 //! Several partitions on one branch: who owns a folder, where a change goes, and how a folder moves.
 
+mod comparisons;
 mod races;
 mod recovering;
 mod rules;
