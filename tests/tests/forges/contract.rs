@@ -154,7 +154,8 @@ async fn a_repeated_commit_is_made_once_and_a_foreign_one_is_recognized(kind: Fo
     let (one, other) = tokio::join!(attempt(), attempt());
     tested.push("main", &[("old.txt", Some("the target has moved\n"))]).await;
     let head = tested.commit(&plan).await;
-    for answer in [one, other].into_iter().flatten() {
+    // Gitea can refuse one attempt before it lists the branch of the other.
+    for answer in [one, other].into_iter().flatten().filter(|answer| *answer != CommitAnswer::Unlisted) {
         assert_eq!(answer, CommitAnswer::Committed { head_sha: head.clone() });
     }
     assert_eq!(tested.git(&["log", "-1", "--format=%H %P", &plan.branch]).await, format!("{head} {}", plan.start_sha));

@@ -4,6 +4,7 @@
 mod actions;
 mod answers;
 mod apply;
+mod awkward_commits;
 mod calls;
 mod contract;
 mod day;

@@ -28,6 +28,8 @@ pub enum CommitAnswer {
     Refused { reason: String },
     /// The forge answers other calls, but did not make this commit within the time limit.
     TooSlow,
+    /// Git has the branch, but the forge does not list it. Another attempt is still making it, or was cut off. Then no pipeline ever starts.
+    Unlisted,
     /// The forge starts a branch only at the head of the target branch, and that is not the start commit any more.
     TargetMoved,
 }

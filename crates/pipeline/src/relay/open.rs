@@ -29,6 +29,8 @@ use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeReques
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;
+/// If the forge still does not list the branch of a commit at this attempt, the batch is made again.
+const ATTEMPTS_FOR_BRANCH: u32 = 3;
 /// A forge can also answer a wrong name with a server error. So the last of these attempts goes on without that label or reviewer. They
 /// are counted in cycles, because an outage may have used the first ones.
 const ATTEMPTS_FOR_REVIEWERS: u32 = 4;
@@ -97,6 +99,7 @@ impl Relay {
                 return self.block_foreign_head(&batch, &head_sha, &message).await;
             }
             CommitAnswer::TooSlow => return self.make_smaller(&batch, members.len(), plan.actions.len(), delivery).await,
+            CommitAnswer::Unlisted => return self.leave_unlisted_branch(&batch, delivery).await,
             CommitAnswer::TargetMoved => {
                 let message = format!("the head of {} is not {} any more", project.target_branch, plan.start_sha);
                 return self.give_up_commit(&batch, TARGET_MOVED, message).await;
@@ -140,6 +143,14 @@ impl Relay {
             return Ok(Performed::Later { delay_s: None, why });
         }
         self.give_up_commit(batch, COMMIT_TOO_SLOW, format!("{why}; smaller batches follow")).await
+    }
+
+    async fn leave_unlisted_branch(&self, batch: &Batch, delivery: &Delivery) -> Effected {
+        let why = format!("{} has not finished the commit, and does not list the branch {}", self.forge.words().name, batch.branch());
+        if delivery.attempts < ATTEMPTS_FOR_BRANCH {
+            return Ok(Performed::Later { delay_s: None, why });
+        }
+        self.give_up_commit(batch, COMMIT_TOO_SLOW, format!("{why}; a new batch follows")).await
     }
 
     async fn give_up_commit(&self, batch: &Batch, code: &'static str, message: String) -> Effected {

@@ -176,7 +176,7 @@ fn head_of(answer: CommitAnswer) -> Result<String, Stop> {
         CommitAnswer::Committed { head_sha } => Ok(head_sha),
         CommitAnswer::Foreign { head_sha } => Err(Stop(format!("the commit {head_sha} is not the one that Muster ordered"))),
         CommitAnswer::Refused { reason } => Err(Stop(format!("the forge refuses the commit: {reason}"))),
-        CommitAnswer::TooSlow => Err(Stop("the forge did not make a small commit in time".to_owned())),
+        CommitAnswer::TooSlow | CommitAnswer::Unlisted => Err(Stop("the forge did not make a small commit in time".to_owned())),
         CommitAnswer::TargetMoved => Err(Stop("another writer has pushed to a scratch branch".to_owned())),
     }
 }

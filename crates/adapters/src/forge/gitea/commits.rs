@@ -32,7 +32,23 @@ impl Repository<'_> {
             return Ok(answer);
         }
         // Gitea may have compared the files with a newer commit, so its refusal says nothing about their content.
-        if answer.is_ok() && self.has_moved(plan).await? { Ok(CommitAnswer::TargetMoved) } else { not_made(answer, plan) }
+        if answer.is_ok() && self.has_moved(plan).await? {
+            return Ok(CommitAnswer::TargetMoved);
+        }
+        let answer = not_made(answer, plan);
+        let may_exist = matches!(answer, Err(ForgeError::Busy { .. } | ForgeError::Unreachable { symptom: Symptom::Status(500), .. }));
+        if may_exist && self.git_has_branch(&plan.branch).await? {
+            return Ok(CommitAnswer::Unlisted);
+        }
+        answer
+    }
+
+    /// Gitea lists a branch only after a hook of its push has run. A call that is cut off can lose that hook.
+    async fn git_has_branch(&self, branch: &str) -> ForgeResult<bool> {
+        // The answer has each ref whose name begins in this way.
+        let refs: Option<Vec<Value>> = self.find("read a ref", &format!("git/refs/heads/{}", encoded_path(branch))).await?;
+        let name = format!("refs/heads/{branch}");
+        Ok(refs.into_iter().flatten().any(|found| found["ref"] == name))
     }
 
     async fn has_moved(&self, plan: &CommitPlan) -> ForgeResult<bool> {
