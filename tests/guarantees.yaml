@@ -51,16 +51,16 @@
       by: [succeed, begin_fail, fail, block, unblock, withdraw, recover, close_failed, reconcile_late_merge]
       tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked"]
       mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version, R-stale-admission, R-stale-expiry]
-    - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended neither opens nor merges one."
+    - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended merges none, and closes one that it has opened."
       how: "the batch's token gives the name of the branch; the number of the merge request is stored once; the relay reads the batch again before it orders a merge"
       by: [record_merge_request, begin_fail, rearm]
       tests: ["settle::record::a_new_merge_request_is_stored_and_then_armed", "settle::record::the_merge_request_of_a_failing_batch_is_stored_and_withdrawn", "scenarios::journeys::lost_responses_cause_no_second_commit_or_merge_request"]
-      mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late]
+      mutants: [S-merge-request-running, S-merge-request-unfailing, S-merge-request-first, S-merge-request-late, R-late-second-closed, R-late-branch-deleted]
     - says: "I8. A request is MERGED if and only if its batch has put its change on the target branch, or there was nothing to change."
       how: "Muster asks Git before it fails a batch, and before it lets one succeed; it also records a merge that comes after a failure"
       by: [succeed, reconcile_late_merge]
       tests: ["settle::settlement_table::the_document_shows_every_cell_as_it_is_decided", "scenarios::journeys::a_merge_after_the_batch_failed_is_recorded", "settle::late_merge::only_a_failed_batch_is_reconciled_and_only_once"]
-      mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun]
+      mutants: [S-late-once, S-late-expelled, S-late-elsewhere, S-fail-begun, R-late-squash-named]
     - says: "While a merge by Muster may still reach the target branch, its batch keeps the slot and is not merged a second time."
       how: "the attempt is recorded before the call; for 120 s the guards of a failure and of another attempt refuse"
       by: [note_merge_attempt, fail, fail_as_ordered]

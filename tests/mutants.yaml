@@ -5883,6 +5883,27 @@
   replacement: "self.project.named_checks().get(..0).unwrap_or_default()"
   killers: [contract::github::the_checks_that_a_partition_names_must_pass]
 
+- id: R-late-second-closed
+  what: "a late runner closes the second merge request that it has opened"
+  file: crates/pipeline/src/relay/open.rs
+  text: "stored != Some(iid)"
+  replacement: "stored.is_none()"
+  killers: [gitlab::squashing::a_second_merge_request_of_a_late_runner_is_closed_at_once]
+
+- id: R-late-branch-deleted
+  what: "a late runner deletes the branch that it has made again"
+  file: crates/pipeline/src/relay/open.rs
+  text: "Some(now) if !now.status.is_active()"
+  replacement: "Some(now) if false"
+  killers: [github::deleted_branches::a_branch_that_a_late_runner_makes_again_gets_no_pull_request_and_is_deleted]
+
+- id: R-late-squash-named
+  what: "the last look at a failed batch uses the commit that its merge request names"
+  file: crates/pipeline/src/relay/branch.rs
+  text: "facts.as_ref()"
+  replacement: "facts.as_ref().filter(|_| false)"
+  killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]
+
 - id: R-checks-gitlab-names
   what: "on GitLab, a partition that names checks never merges without a pipeline"
   file: crates/adapters/src/forge/gitlab/arming.rs

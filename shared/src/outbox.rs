@@ -12,8 +12,8 @@ use crate::tx::{Statement, Tx};
 #[doc(hidden)]
 pub use model::ids::LeaseToken;
 
-/// A branch is kept for five minutes longer than the longest time-out of a function. Until its deletion, the branch stops a frozen runner
-/// that continues.
+/// A branch is kept for five minutes longer than the longest time-out of a function. So a slow runner usually finds its commit, and does not
+/// make the branch again.
 pub const DELETE_BRANCH_DELAY_S: u32 = 60 + 5 * 60;
 
 /// Longer than the longest function time-out (60 s), so that a lease never ends before its holder.

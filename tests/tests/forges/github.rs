@@ -1,6 +1,7 @@
 //! What only GitHub has, on its stand-in: `make test-github`.
 
 mod access;
+mod deleted_branches;
 mod jobs;
 mod journeys;
 mod merging;

@@ -18,6 +18,7 @@ mod journeys;
 mod killed;
 mod landing;
 mod large;
+mod late_runner;
 mod local_server;
 mod objections;
 mod outages;

@@ -41,7 +41,7 @@ pub(super) trait Git: Sync {
 /// Checks the commits that the forge names as the merge. If there are none, searches the target's commits since the start. The content is
 /// compared at the commit that brought the work to the branch. A merge can change the content of our own commit, and later commits can
 /// change it at the branch's head.
-pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
+async fn find_ours(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
     let mut landed_by = None;
     for id in &carried.landed_as {
         let Some(commit) = git.reachable(id).await? else { continue };
@@ -54,9 +54,9 @@ pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeR
     search(git, carried).await
 }
 
-/// A squash by a person or a merge queue can lose our trailer. Then the content of the commit that the forge names decides.
-pub(super) async fn target_contains_or_names(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
-    match (target_contains(git, carried).await?, carried.landed_as.first()) {
+/// A squash by a person, a merge queue or a merge train can lose our trailer. Then the content of the commit that the forge names decides.
+pub(super) async fn target_contains(git: &impl Git, carried: &Carried) -> ForgeResult<Containment> {
+    match (find_ours(git, carried).await?, carried.landed_as.first()) {
         (Containment::No, Some(named)) if git.reachable(named).await?.is_some() => judged(git, carried, named).await,
         (found, _) => Ok(found),
     }

@@ -214,7 +214,7 @@ impl Forge for GitHub {
     }
 
     async fn target_contains(&self, project: &ProjectRef, carried: &Carried) -> ForgeResult<Containment> {
-        git::target_contains_or_names(&self.repository(project).await?, carried).await
+        git::target_contains(&self.repository(project).await?, carried).await
     }
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {

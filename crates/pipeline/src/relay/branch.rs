@@ -1,9 +1,9 @@
-//! Removes a batch's branch when no runner of that batch can still be alive.
+//! Removes a batch's branch after the end of that batch.
 
 use model::state::BatchStatus;
 use shared::read::settle::batch::Batch;
 
-use super::{Effected, Performed, Relay, project_of};
+use super::{EffectError, Effected, Performed, Relay, project_of};
 use crate::forge::Containment;
 use crate::settlement::{carried, pause, reconcile};
 
@@ -12,17 +12,27 @@ impl Relay {
         if batch.status.is_active() {
             return Ok(Performed::GiveUp { why: "the batch is active, so its branch is kept".into() });
         }
-        // For a failed batch, Git is asked once more before its branch is removed.
-        if batch.status == BatchStatus::Failed
-            && let Some(carried) = carried(&self.store, &batch, None).await?
-        {
-            match self.forge.target_contains(&project_of(&batch), &carried).await? {
-                Containment::Yes { commit } => reconcile(&self.store, &batch, commit).await?,
-                Containment::OtherContent { .. } => pause(&self.store, &batch).await?,
-                Containment::No => {}
-            }
+        if batch.status == BatchStatus::Failed {
+            self.look_for_late_merge(&batch).await?;
         }
         self.forge.delete_branch(&project_of(&batch), &batch.branch()).await?;
         Ok(Performed::Done)
+    }
+
+    /// Asks Git once more about a failed batch. After a squash without our trailer, only the merge request names the commit.
+    async fn look_for_late_merge(&self, batch: &Batch) -> Result<(), EffectError> {
+        let project = project_of(batch);
+        let facts = match batch.mr_iid {
+            Some(iid) => self.forge.observe(&project, &batch.branch(), Some(iid)).await?,
+            None => None,
+        };
+        let Some(carried) = carried(&self.store, batch, facts.as_ref()).await? else { return Ok(()) };
+
+        match self.forge.target_contains(&project, &carried).await? {
+            Containment::Yes { commit } => reconcile(&self.store, batch, commit).await?,
+            Containment::OtherContent { .. } => pause(&self.store, batch).await?,
+            Containment::No => {}
+        }
+        Ok(())
     }
 }

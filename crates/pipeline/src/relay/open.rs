@@ -110,8 +110,11 @@ impl Relay {
             }
         };
         // A runner that was frozen since it read the batch must not open a merge request for a settled one.
-        if !batch::find(&self.store, batch.id).await?.is_some_and(|now| now.may_proceed()) {
-            return Ok(Performed::Done);
+        match batch::find(&self.store, batch.id).await? {
+            Some(now) if now.may_proceed() => {}
+            // The branch may have been gone already, and then this runner has made it again.
+            Some(now) if !now.status.is_active() => return Box::pin(self.delete_branch(now)).await,
+            _ => return Ok(Performed::Done),
         }
         let description = description(&batch, &requested, &members, &base, &secrets, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.
@@ -129,11 +132,22 @@ impl Relay {
         let record =
             RecordMergeRequest { batch: batch.id, iid: opened.iid, url: opened.url, head_sha, delivery: (delivery.key.clone(), token) };
         match self.store.run(&record).await? {
-            RecordMergeRequestOutcome::Recorded | RecordMergeRequestOutcome::AlreadyRecorded | RecordMergeRequestOutcome::Preempted => {
-                Ok(Performed::Recorded)
-            }
+            RecordMergeRequestOutcome::Recorded | RecordMergeRequestOutcome::AlreadyRecorded => Ok(Performed::Recorded),
+            RecordMergeRequestOutcome::Preempted => self.close_if_second(&batch, record.iid).await,
             RecordMergeRequestOutcome::UnknownBatch => Ok(Performed::GiveUp { why: format!("the batch {} does not exist", batch.id) }),
         }
+    }
+
+    /// A runner that was frozen directly before its call can open a second merge request, after the first has ended. Muster merges only
+    /// the stored one, but a person could merge this one. If the call fails, the sweep closes it.
+    async fn close_if_second(&self, batch: &Batch, iid: u64) -> Effected {
+        let stored = batch::find(&self.store, batch.id).await?.and_then(|now| now.mr_iid);
+        if stored != Some(iid)
+            && let Err(error) = self.forge.withdraw(&project_of(batch), iid).await
+        {
+            tracing::warn!(event = "forge_unreachable", batch = %batch.id, %error);
+        }
+        Ok(Performed::Recorded)
     }
 
     /// Fails a batch whose commit took too long, so that smaller batches follow. No request is blamed.

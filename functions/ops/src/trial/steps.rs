@@ -5,7 +5,7 @@ use std::time::Instant;
 use model::request::blob_id;
 use pipeline::forge::{
     ArmAnswer, Carried, CommitPlan, Containment, Depth, FileAction, FileContent, ForgeError, MergeAnswer, MergeRequestPlan, MrFacts,
-    MrState, PathQuery, ProjectRef,
+    MrState, PathQuery,
 };
 
 use super::scratch::{Stop, Trial};
@@ -223,15 +223,13 @@ impl Trial<'_> {
         let by_name = self.contains(&plan, head, named).await?;
         let by_search = self.contains(&plan, head, Vec::new()).await?;
         let has_start = self.forge.is_on_target(&self.project, start).await?;
-        let kept = match self.forge.target_head(&ProjectRef { target_branch: self.branch.clone(), ..self.project.clone() }).await {
-            Err(ForgeError::NotFound { .. }) => None,
-            found => Some(found?),
-        };
+        // The merge may have deleted the branch.
+        let of_branch = self.forge.observe(&self.project, &self.branch, None).await?.map(|found| found.iid);
         self.judge([
             (matches!(by_name, Containment::Yes { .. }), "the commit that the forge names as the merge lacks Muster's content"),
             (matches!(by_search, Containment::Yes { .. }), "Muster does not find the merge by its own commit or its trailer"),
             (has_start, "the start commit is not in the history of the branch"),
-            (kept.as_ref() == Some(head), "the merge deletes or moves the batch's branch, so a delayed process can make it again"),
+            (of_branch == Some(facts.iid), "the forge forgets which branch it has merged, so a delayed process can propose it again"),
         ]);
         Ok(())
     }

@@ -102,11 +102,15 @@ impl App {
         bail!("the branch {} moved {TARGET_MOVED_LIMIT} times during one merge", seen.target_branch)
     }
 
-    /// One commit with the tree of the source on the merge base.
+    /// One commit with the tree of the source on the merge base. A single commit that already has the message stays as it is.
     async fn squash(&self, seen: &MergeRequest, params: &MergeParams, target: &str) -> Result<String> {
         let base = self.repo.merge_base(&[target, &seen.head]).await?.context("source and target have no common commit")?;
         let author = seen.author.signature();
         let message = params.squash_message.clone().unwrap_or_else(|| seen.title.clone());
+        let own = self.repo.text(&["rev-list", &format!("{base}..{}", seen.head)]).await?;
+        if own == seen.head && self.repo.text(&["log", "-1", "--format=%B", &seen.head]).await?.trim() == message.trim() {
+            return Ok(own);
+        }
         let tree = self.repo.text(&["rev-parse", "--verify", &format!("{}^{{tree}}", seen.head)]).await?;
         let commit = NewCommit { tree: &tree, parents: &[&base], message: &message, author: &author, committer: &author };
         self.repo.commit_tree(&commit).await

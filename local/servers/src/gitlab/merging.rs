@@ -10,6 +10,7 @@ use super::{
     knobs::take,
     landing::Landed,
     merge_request::{MergeParams, MergeRequest, MrState, Person},
+    settings::SquashOption,
     webhook::Action,
     world::World,
 };
@@ -31,6 +32,7 @@ impl App {
             let _gate = self.gate.lock().await;
             let mut world = self.world();
             let takes = Duration::from_millis(world.knobs.merge_takes_ms);
+            let requires_squash = world.knobs.project.squash_option == SquashOption::Always;
             if !world.merge_requests.get(&iid).is_some_and(|found| ready(&world, found)) {
                 return Ok(false);
             }
@@ -38,6 +40,12 @@ impl App {
                 return Ok(false);
             };
             if params.sha.as_ref().is_some_and(|sha| *sha != found.head) {
+                return Ok(false);
+            }
+            // A person merges on GitLab's page, which asks for a required squash by itself.
+            if requires_squash && !params.squash && !found.squash && by == Person::bot() {
+                found.merge_error = Some("This project requires squashing commits when merge requests are accepted.".to_owned());
+                found.auto_merge = None;
                 return Ok(false);
             }
             found.state = MrState::Locked;

@@ -103,7 +103,7 @@ pub(crate) async fn board(call: Call) -> ApiResult {
         return Err(ApiError::bad("No available merge train strategy"));
     }
     if let Some(found) = world.merge_requests.get_mut(&found.iid) {
-        found.auto_merge = Some(MergeParams { sha, ..MergeParams::default() });
+        found.auto_merge = Some(MergeParams { sha, squash: params.flag("squash"), ..MergeParams::default() });
     }
     app.wake.notify_one();
     let train = json!([{ "id": found.iid, "merge_request": { "iid": found.iid }, "target_branch": found.target_branch, "status": "idle" }]);

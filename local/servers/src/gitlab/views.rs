@@ -157,7 +157,7 @@ fn progress(app: &App, world: &World, found: &MergeRequest) -> Map<String, Value
         "should_remove_source_branch": found.auto_merge.as_ref().map(|params| params.remove_source),
         "force_remove_source_branch": found.remove_source,
         "squash": found.squash,
-        "squash_on_merge": found.squash,
+        "squash_on_merge": world.knobs.project.squashes(found.squash),
         "has_conflicts": found.conflict(),
         "blocking_discussions_resolved": true,
     }))

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use local::gitea::{Gitea, Repository, Status, User};
-use local::gitlab::{Fault, FaultEffect, PipelinePlan, PipelineStatus, RateLimits, Webhook};
+use local::gitlab::{Fault, FaultEffect, PipelinePlan, PipelineStatus, RateLimits, SquashOption, Webhook};
 use muster_tests::forge::{GitLabServer, PROJECT, PROJECT_ID, PipelineEnd, TOKEN};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -29,6 +29,7 @@ pub struct Forge {
     pub git: Git,
     /// The server that gets the webhooks.
     listener: Option<String>,
+    deletes_merged_branches: bool,
 }
 
 impl Forge {
@@ -37,7 +38,12 @@ impl Forge {
             None | Some("gitlab") => {
                 let stand_in = GitLabServer::start(PipelinePlan::Hang).await;
                 stand_in.stop_clock();
-                Self { git: Git(stand_in.repository().to_owned()), host: Host::GitLab(stand_in), listener: None }
+                Self {
+                    git: Git(stand_in.repository().to_owned()),
+                    host: Host::GitLab(stand_in),
+                    listener: None,
+                    deletes_merged_branches: false,
+                }
             }
             Some("gitea") => Self::on_gitea().await,
             Some(other) => panic!("FORGE is {other}; give gitlab or gitea"),
@@ -52,7 +58,7 @@ impl Forge {
         git.run(&["init", "--bare", "--template="], "").await;
         let objects = repository.path().join("objects").display().to_string();
         std::fs::write(clone.path().join("objects/info/alternates"), objects).expect("a file");
-        Self { git, host: Host::Gitea { repository, _clone: clone }, listener: None }
+        Self { git, host: Host::Gitea { repository, _clone: clone }, listener: None, deletes_merged_branches: false }
     }
 
     pub fn has_auto_merge(&self) -> bool {
@@ -129,6 +135,24 @@ impl Forge {
             drop(recovery.send().await);
         });
         true
+    }
+
+    /// Takes a word of the step `setting`. Returns `false` on Gitea, where Muster's own merge decides both.
+    pub fn turn_on(&mut self, setting: &str) -> bool {
+        let Host::GitLab(stand_in) = &self.host else { return false };
+        match setting {
+            "squash" => stand_in.set_knobs(|knobs| knobs.project.squash_option = SquashOption::Always),
+            _ => self.deletes_merged_branches = true,
+        }
+        true
+    }
+
+    pub async fn after_merge(&self, number: u64) {
+        let Host::GitLab(stand_in) = &self.host else { return };
+        if self.deletes_merged_branches {
+            let merged = stand_in.merge_requests().into_iter().find(|one| one.iid == number).expect("a merge request");
+            stand_in.delete_branch_as(&merged.source_branch, User::Person.name()).await.expect("the branch is deleted");
+        }
     }
 
     /// Ends an outage and a rate limit.

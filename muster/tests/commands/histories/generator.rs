@@ -4,7 +4,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
-use super::steps::{APPS, Choices, KINDS, Kind, PERSONS, Step, TEAMS, TROUBLES};
+use super::steps::{APPS, Choices, KINDS, Kind, PERSONS, SETTINGS, Step, TEAMS, TROUBLES};
 
 /// A scene is a row of steps that mostly concern one key or one access.
 const SCENES: usize = 4;
@@ -14,7 +14,10 @@ const SCENES_WITH_TROUBLE: f64 = 0.35;
 
 pub fn steps_of(seed: u64) -> Vec<Step> {
     let mut random = StdRng::seed_from_u64(seed);
-    (0..SCENES).flat_map(|_| scene(&mut random)).collect()
+    // One of three histories has these settings.
+    let settings = if seed % 3 == 1 { SETTINGS } else { &[] };
+    let settings = settings.iter().map(|word| Step { kind: Kind::Setting, words: vec![*word] });
+    settings.chain((0..SCENES).flat_map(|_| scene(&mut random))).collect()
 }
 
 fn scene(random: &mut StdRng) -> Vec<Step> {

@@ -86,6 +86,8 @@ pub enum Kind {
     Mute,
     /// The forge is slow, limited, or down for some routes.
     Trouble,
+    /// From now on, the project requires squashing, or the branch of a batch is deleted after its merge.
+    Setting,
     /// `kill -9`, and a new start.
     Kill,
     /// Everything lands that still can. Then the judge compares Muster's lists with Git.
@@ -108,6 +110,7 @@ const ROLES: Choices = &["reader", "writer", "admin"];
 const HAND_ROLES: Choices = &["reader", "writer", "admin", "none"];
 /// The last three fail: the texts of files, their comparisons and lists, or the lists of commits.
 pub const TROUBLES: Choices = &["slow", "limited", "files", "trees", "commits"];
+pub const SETTINGS: Choices = &["squash", "delete"];
 /// `keep`: the grant names no end.
 const ENDS: Choices = &["keep", "for", "until", "never"];
 
@@ -163,6 +166,7 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Split, &[], [2, 0]),
     (Kind::Mute, &[], [1, 1]),
     (Kind::Trouble, &[TROUBLES], [0, 0]),
+    (Kind::Setting, &[SETTINGS], [0, 0]),
     (Kind::Kill, &[], [3, 3]),
     (Kind::Rest, &[], [5, 5]),
 ];

@@ -233,7 +233,7 @@ async fn a_trial_names_each_assumption_that_does_not_hold() {
         wrong.map(|check| format!("{} {}", check["name"], check["problem"])).collect::<Vec<_>>().join("\n")
     };
     tested.github().await.settings["deleteBranchOnMerge"] = json!(true);
-    assert!(wrong().await.starts_with(r#""trial.find_merge" "the merge deletes or moves"#));
+    assert_eq!(wrong().await, "", "Muster does not need the branch after its merge");
     tested.github().await.ignores_sha = true;
     assert!(wrong().await.starts_with(r#""trial.merge" "the forge merges although the call names another head"#));
     refuse(&tested, "query Pulls", 403, "Resource not accessible by personal access token").await;

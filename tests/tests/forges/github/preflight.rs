@@ -86,7 +86,6 @@ async fn each_setting_that_hinders_a_merge_is_a_problem() {
         (|world| protect(world, "viewerCanPush", false), "restricts who can push"),
         (|world| world.rules.push(("main", rule("workflows"))), "waits for people: workflows"),
         (|world| world.can_bypass = true, "may bypass"),
-        (|world| world.settings["deleteBranchOnMerge"] = json!(true), "deletes head branches"),
         (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion"),
         (|world| world.rules.push(("", rule("commit_message_pattern"))), "commit_message_pattern"),
     ];

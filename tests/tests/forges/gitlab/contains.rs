@@ -78,6 +78,7 @@ async fn a_squashed_batch_is_found_on_the_target() {
     let facts = world.facts(iid).await;
     let merge = facts.merge_commit_sha.unwrap();
     let squash = facts.squash_commit_sha.unwrap();
+    assert_eq!(squash, head, "GitLab keeps our commit, with its message");
     let by_both = asked(&world, &world.carried(&plan, Some(&head), &[&merge, &squash])).await;
     assert_eq!(by_both, Containment::Yes { commit: merge });
     assert_eq!(asked(&world, &world.carried(&plan, Some(&head), &[&squash])).await, Containment::Yes { commit: squash });
@@ -109,12 +110,13 @@ async fn a_commit_with_our_trailer_and_other_content_names_the_paths() {
 }
 
 #[tokio::test]
-async fn a_commit_without_our_trailer_is_not_our_batch() {
+async fn a_commit_without_our_trailer_is_our_batch_only_if_gitlab_names_it() {
     let world = World::new().await;
     let plan = world.plan().await;
     let message = format!("Grant\n\nMuster-Batch: {BATCH}0");
     let commit = world.push("main", &[("roles/ann.json", Some("{\"role\":\"admin\"}\n"))], &message).await;
-    assert_eq!(asked(&world, &world.carried(&plan, None, &[&commit])).await, Containment::No);
+    assert_eq!(asked(&world, &world.carried(&plan, None, &[])).await, Containment::No);
+    assert_eq!(asked(&world, &world.carried(&plan, None, &[&commit])).await, Containment::Yes { commit });
 }
 
 #[tokio::test]

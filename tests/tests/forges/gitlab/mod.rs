@@ -10,6 +10,7 @@ mod merge_requests;
 mod merging;
 mod pipelines;
 mod preflight;
+mod squashing;
 mod tomorrow;
 mod withdraw;
 mod world;

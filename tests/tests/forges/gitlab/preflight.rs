@@ -23,14 +23,14 @@ async fn a_correct_project_has_no_problems() {
 }
 
 #[tokio::test]
-async fn forced_squash_and_a_token_without_api_scope_are_refused() {
+async fn a_token_without_api_scope_is_refused_and_a_required_squash_is_not() {
     let world = World::new().await;
     world.standin.set_knobs(|knobs| {
         knobs.project.squash_option = SquashOption::Always;
         knobs.project.token_scopes = vec!["read_repository".to_owned()];
     });
     let found = problems(&world).await;
-    assert!(found.len() == 2 && found[0].contains("squash") && found[1].contains("`api`"), "{found:?}");
+    assert!(found.len() == 1 && found[0].contains("`api`"), "{found:?}");
 }
 
 #[tokio::test]
@@ -45,13 +45,13 @@ async fn a_fine_grained_token_gets_only_a_warning() {
 #[tokio::test]
 async fn each_setting_that_prevents_merging_is_reported() {
     let world = World::new().await;
-    let body = r#"{"id":7,"archived":true,"squash_option":"always","merge_requests_access_level":"disabled",
+    let body = r#"{"id":7,"archived":true,"merge_requests_access_level":"disabled",
         "only_allow_merge_if_pipeline_succeeds":true,"builds_access_level":"disabled",
         "permissions":{"project_access":{"access_level":20},"group_access":null}}"#;
     world.standin.inject(Fault::new("GET", "/projects/", FaultEffect::json(200, body)));
     let found = problems(&world).await;
     assert_eq!(refusals(&world).await, Vec::<String>::new(), "the answer was injected once");
-    for (number, word) in ["archived", "squash", "Merge requests", "CI/CD", "Developer"].into_iter().enumerate() {
+    for (number, word) in ["archived", "Merge requests", "CI/CD", "Developer"].into_iter().enumerate() {
         assert!(found[number].contains(word), "{found:?}");
     }
 }
@@ -106,11 +106,11 @@ async fn an_unknown_project_is_an_error() {
 async fn settings_that_prevent_merging_are_refused_and_others_are_reported() {
     let world = World::new().await;
     world.standin.set_knobs(|knobs| {
-        knobs.project.squash_option = SquashOption::Always;
+        knobs.project.archived = true;
         knobs.project.merge_method = MergeMethod::Ff;
     });
     let found = world.gitlab.preflight(&world.project).await.unwrap();
-    assert!(found.refusals.len() == 1 && found.refusals[0].contains("squash"), "{found:?}");
+    assert!(found.refusals.len() == 1 && found.refusals[0].contains("archived"), "{found:?}");
     assert!(found.problems.len() == 1 && found.problems[0].contains("merge method is ff"), "{found:?}");
 }
 

@@ -30,11 +30,12 @@ async fn semi_linear_history_disarms_when_the_target_changes() {
 }
 
 #[tokio::test]
-async fn a_required_squash_applies_without_a_parameter() {
+async fn a_required_squash_must_be_asked_for() {
     let forge = Forge::passing().await;
     forge.standin.set_knobs(|knobs| knobs.project.squash_option = SquashOption::Always);
     let (iid, sha) = forge.ready("round", "mergeable").await;
-    let merged = forge.merge(iid, json!({ "sha": sha })).await;
+    assert_eq!(forge.merge(iid, json!({ "sha": sha })).await.status, 422);
+    let merged = forge.merge(iid, json!({ "sha": sha, "squash": true })).await;
     assert_eq!((merged.status, merged.body["squash_commit_sha"].is_string(), forge.on_target(&sha)), (200, true, false));
 }
 

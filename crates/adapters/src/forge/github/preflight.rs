@@ -142,11 +142,6 @@ impl Repository<'_> {
                 format!("Muster may bypass a ruleset of {branch}, and so may a thief of its token; remove it from the bypass list"),
             ),
             (
-                settings.delete_branch_on_merge,
-                "The repository deletes head branches automatically, so a delayed process can make a batch's branch again; turn that off"
-                    .to_owned(),
-            ),
-            (
                 batches_have("deletion"),
                 format!("A ruleset forbids the deletion of branches {BRANCH_ROOT}**; exclude these branches from it"),
             ),

@@ -18,7 +18,7 @@ use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 /// GraphQL also finds a repository by an earlier name.
 const SETTINGS: &str = "query Settings($owner: String!, $name: String!, $ref: String!, $branch: String!) { \
     repository(owner: $owner, name: $name) { mergeQueue(branch: $branch) { id } \
-    id databaseId nameWithOwner isArchived isPrivate viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed deleteBranchOnMerge \
+    id databaseId nameWithOwner isArchived isPrivate viewerPermission mergeCommitAllowed squashMergeAllowed rebaseMergeAllowed \
     ref(qualifiedName: $ref) { refUpdateRule { requiredApprovingReviewCount requiresLinearHistory requiresSignatures \
     requiresCodeOwnerReviews viewerCanPush } } } }";
 
@@ -35,7 +35,6 @@ pub(super) struct Settings {
     pub merge_commit_allowed: bool,
     pub squash_merge_allowed: bool,
     pub rebase_merge_allowed: bool,
-    pub delete_branch_on_merge: bool,
     /// Of the target branch, by a ruleset or by the classic protection.
     pub merge_queue: Option<Value>,
     #[serde(rename = "ref")]

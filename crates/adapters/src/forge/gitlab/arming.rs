@@ -7,7 +7,19 @@ use serde_json::json;
 
 use super::reply::Reply;
 use super::repository::{Repository, Settings};
-use crate::forge::{ForgeResult, Mergeability, PipelineState};
+use super::wire::Commit;
+use crate::forge::trailer::token_of;
+use crate::forge::{ForgeResult, Mergeability, PipelineState, git};
+
+/// The order to merge one head of a merge request.
+pub(super) struct MergeOrder<'o> {
+    pub iid: u64,
+    pub head_sha: &'o str,
+    /// By auto-merge.
+    pub waits: bool,
+    /// If squashing is required, GitLab refuses each merge that has not asked for it.
+    pub squashes: bool,
+}
 
 /// How an open merge request of ours gets merged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,28 +59,41 @@ impl Repository<'_> {
         Ok(is_late && found.is_some_and(|found| found.head_pipeline.is_none()))
     }
 
-    /// Merges, or sets auto-merge, for this head only.
-    pub async fn merge(&self, iid: u64, head_sha: &str, message: &str, waits: bool) -> ForgeResult<Reply> {
+    /// GitLab keeps a single commit as it is, if the squash has the same message. So the branch still shows who has asked for each change.
+    pub async fn squash_message(&self, order: &MergeOrder<'_>, merge_message: &str) -> ForgeResult<String> {
+        if !order.squashes {
+            return Ok(merge_message.to_owned());
+        }
+        let reply = self.get("read a commit", &format!("repository/commits/{}", order.head_sha)).await?;
+        let head = git::Commit::from(self.required::<Commit>(&reply, &format!("commit {}", order.head_sha))?);
+        // A bot can have made the head, and the squash must name its batch.
+        let names_batch = token_of(&head.message) == token_of(merge_message);
+        Ok(if names_batch { head.message } else { merge_message.to_owned() })
+    }
+
+    /// Merges, or sets auto-merge.
+    pub async fn merge(&self, order: &MergeOrder<'_>, message: &str, squash_message: &str) -> ForgeResult<Reply> {
         let mut body = json!({
-            "sha": head_sha,
+            "sha": order.head_sha,
             "merge_commit_message": message,
-            // If the project squashes anyway, the squash commit still names its batch.
-            "squash": false,
-            "squash_commit_message": message,
+            "squash": order.squashes,
+            // A person can still turn squashing on while auto-merge waits.
+            "squash_commit_message": squash_message,
             "should_remove_source_branch": false,
         });
-        if waits {
+        if order.waits {
             body["auto_merge"] = json!(true);
             body["merge_when_pipeline_succeeds"] = json!(true); // Name of `auto_merge` before 17.11.
         }
-        self.put("merge", &format!("merge_requests/{iid}/merge"), &body).await
+        self.put("merge", &format!("merge_requests/{}/merge", order.iid), &body).await
     }
 
     /// Adds the merge request to the merge train, at once or when its checks have passed. The call for a merge bypasses the train: always
     /// before 19.1, and in later versions if nothing is left to wait for.
-    pub async fn board(&self, iid: u64, head_sha: &str, waits: bool) -> ForgeResult<Reply> {
+    pub async fn board(&self, order: &MergeOrder<'_>) -> ForgeResult<Reply> {
+        let MergeOrder { iid, head_sha, waits, squashes } = *order;
         // `when_pipeline_succeeds` is the name of `auto_merge` before 17.11.
-        let body = json!({ "sha": head_sha, "squash": false, "auto_merge": waits, "when_pipeline_succeeds": waits });
+        let body = json!({ "sha": head_sha, "squash": squashes, "auto_merge": waits, "when_pipeline_succeeds": waits });
         self.post("add to the merge train", &format!("merge_trains/merge_requests/{iid}"), &body).await
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! 200 does not mean merged, and 405 does not mean impossible: the body or a second read decides.
 
-use super::arming::{Way, way};
+use super::arming::{MergeOrder, Way, way};
 use super::reply::Reply;
 use super::repository::Repository;
 use super::wire::MergeRequest;
@@ -11,7 +11,9 @@ use crate::forge::{ArmAnswer, ForgeError, ForgeResult, Mergeability, MrFacts, Mr
 impl Repository<'_> {
     pub async fn arm_or_merge(&self, iid: u64, head_sha: &str, merge_message: &str) -> ForgeResult<ArmAnswer> {
         // The merge request is read first. If a person has changed its target branch, it must not be merged with our rights.
-        let facts = self.facts_of(iid).await?;
+        let found = self.must_read(iid).await?;
+        let squash_on_merge = found.squash_on_merge;
+        let facts = self.facts(found).await?;
         if let Some(answer) = settled(&facts, self.project, head_sha) {
             return Ok(answer);
         }
@@ -28,7 +30,14 @@ impl Repository<'_> {
         if facts.has_reviewers && self.objection(iid).await?.is_some() {
             return Ok(ArmAnswer::Waits);
         }
-        let asked = if by_train { self.board(iid, head_sha, waits).await } else { self.merge(iid, head_sha, merge_message, waits).await };
+        let squashes = squash_on_merge.unwrap_or_else(|| settings.squash_option.as_deref() == Some("always"));
+        let order = MergeOrder { iid, head_sha, waits, squashes };
+        let asked = if by_train {
+            self.board(&order).await
+        } else {
+            let squash_message = self.squash_message(&order, merge_message).await?;
+            self.merge(&order, merge_message, &squash_message).await
+        };
         let reply = asked.map_err(|error| may_not_merge(error, self.project))?;
         match reply.status {
             400 if by_train => self.read_again(iid, head_sha, &reply).await,

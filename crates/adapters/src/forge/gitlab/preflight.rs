@@ -80,16 +80,13 @@ impl Repository<'_> {
     }
 }
 
-/// Settings that prevent every merge, or replace our commit by another one.
+/// Settings that prevent every merge.
 fn hopeless_settings(settings: &Settings, project: &ProjectRef) -> Vec<String> {
-    let squashing = "The project requires squashing, which replaces Muster's commit by another one; set \"Squash commits when merging\" to \
-         Allow or Do not allow";
     let no_pipelines = "The project requires a successful pipeline and has CI/CD disabled, so GitLab cannot merge anything; change \
          one of the two settings";
     let named_checks = "GitLab merges by the result of the whole pipeline, so required_checks cannot name checks; set it to null";
     found([
         (settings.archived == Some(true), "The project is archived and accepts no commits; unarchive it"),
-        (settings.squash_option.as_deref() == Some("always"), squashing),
         (settings.merge_requests_access_level.as_deref() == Some("disabled"), "Merge requests are disabled in the project; enable them"),
         (settings.only_allow_merge_if_pipeline_succeeds == Some(true) && !settings.has_pipelines(), no_pipelines),
         (!project.named_checks().is_empty(), named_checks),

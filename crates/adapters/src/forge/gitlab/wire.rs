@@ -98,6 +98,8 @@ pub(super) struct MergeRequest {
     pub merge_status: Option<String>,
     pub merge_commit_sha: Option<String>,
     pub squash_commit_sha: Option<String>,
+    /// Whether its merge will squash, by the settings of the project and of the target branch. Old versions leave it out.
+    pub squash_on_merge: Option<bool>,
     pub merge_error: Option<String>,
     pub created_at: Option<String>,
     pub updated_at: Option<String>,

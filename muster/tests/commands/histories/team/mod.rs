@@ -138,6 +138,7 @@ impl Team {
             Kind::Split => self.split().await,
             Kind::Mute => self.mute().await,
             Kind::Trouble => self.disturb_forge(words[0]),
+            Kind::Setting => self.change_setting(words[0]),
             Kind::Kill => self.kill().await,
             Kind::Rest => self.rest().await?,
         }

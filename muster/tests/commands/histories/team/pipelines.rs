@@ -81,6 +81,12 @@ impl Team {
         Ok(())
     }
 
+    pub(super) fn change_setting(&mut self, setting: &str) {
+        if self.forge.turn_on(setting) {
+            self.act(&format!("the project gets the setting: {setting}"));
+        }
+    }
+
     pub(super) fn note_decided(&mut self, id: &str) {
         self.open.remove(id);
         self.decided.insert(id.to_owned());
@@ -118,6 +124,7 @@ impl Team {
         let files = self.forge.git.files(&head).await;
         self.tell(&format!("it is merged as {head:.8}: {}", self.describe(&files)));
         self.note_decided(&batch.id);
+        self.forge.after_merge(batch.merge_request).await;
         self.merges.insert(batch.id.clone(), head.clone());
         batches::judge_merge(&mut self.seen, batch, merger, head, files)?;
         self.repair().await;

@@ -12,7 +12,7 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::response::IntoResponse;
 use axum::routing::post;
-use local::gitlab::{HookStatus, Knobs, MergeMethod, SquashOption, Webhook};
+use local::gitlab::{HookStatus, Knobs, MergeMethod, Webhook};
 use local::migrations;
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
@@ -328,7 +328,6 @@ async fn the_doctor_can_check_a_read_only_server() {
 type ForgeSabotage = (&'static str, fn(&mut Knobs), &'static str);
 
 const FORGE: &[ForgeSabotage] = &[
-    ("squash_option: always", |knobs| knobs.project.squash_option = SquashOption::Always, "requires squashing"),
     ("merge_method: ff", |knobs| knobs.project.merge_method = MergeMethod::Ff, "merge method is ff"),
     ("archived: true", |knobs| knobs.project.archived = true, "archived"),
     ("may_merge: false", |knobs| knobs.project.may_merge = false, "protected"),

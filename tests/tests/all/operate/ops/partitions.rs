@@ -89,11 +89,12 @@ async fn one_response_lists_all_errors_of_a_partition() {
 }
 
 #[tokio::test]
-async fn a_project_that_forces_squashing_is_refused() {
+async fn an_archived_project_is_refused_and_a_required_squash_is_not() {
     let journey = Journey::with_world(World::empty().await).await;
     journey.forge.set_knobs(|knobs| knobs.project.squash_option = local::gitlab::SquashOption::Always);
-    refused(&journey, "set_partition", access(), "requires squashing").await;
-    journey.forge.set_knobs(|knobs| knobs.project.squash_option = local::gitlab::SquashOption::Never);
+    journey.forge.set_knobs(|knobs| knobs.project.archived = true);
+    refused(&journey, "set_partition", access(), "archived").await;
+    journey.forge.set_knobs(|knobs| knobs.project.archived = false);
     let done = order(&journey, "set_partition", access()).await;
     assert_eq!((&done["outcome"], &done["warnings"]), (&json!("done"), &json!([])), "{done}");
     assert_eq!(journey.world.count("merge_partition").await, 1);

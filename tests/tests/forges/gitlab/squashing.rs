@@ -1,0 +1,86 @@
+//! A project that requires squashing.
+
+use adapters::forge::ForgeKind;
+use local::gitlab::{MergeMethod, SquashOption};
+use muster_tests::forge::TestForge;
+use serde_json::json;
+
+use crate::handlers::Handlers;
+use crate::late_runner::{Meanwhile, wakes_up};
+
+async fn squashing_project() -> TestForge {
+    let tested = TestForge::new(ForgeKind::GitLab).await;
+    tested.gitlab().set_knobs(|knobs| knobs.project.squash_option = SquashOption::Always);
+    tested
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Way {
+    MergeCommit,
+    FastForward,
+    Train,
+    Person,
+}
+
+#[tokio::test]
+async fn each_way_to_squash_lands_a_batch_once() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    for way in [Way::MergeCommit, Way::FastForward, Way::Train, Way::Person] {
+        tested.gitlab().set_knobs(|knobs| {
+            knobs.project.merge_method = if way == Way::FastForward { MergeMethod::Ff } else { MergeMethod::Merge };
+            knobs.project.merge_trains = way == Way::Train;
+        });
+        let request = handlers.grant(&format!("{way:?}").to_lowercase()).await;
+        handlers.round().await;
+        let batch = handlers.sweep_until_open().await;
+        if way == Way::Person {
+            assert!(tested.gitlab().merge_as(batch.mr_iid.unwrap(), "paula").await.unwrap());
+        } else {
+            tested.let_pipeline_pass(batch.head_sha.as_deref().unwrap()).await;
+        }
+        handlers.sweep_until_ended().await;
+
+        assert_eq!(handlers.status_of(&request).await, "MERGED", "{way:?}");
+        let merge: String = handlers.world.scalar("SELECT merge_sha FROM merge_batch WHERE id = ?", (batch.id,)).await;
+        assert_eq!(merge, tested.head().await, "{way:?}");
+        // A train and a person use the project's message, which has no trailer.
+        let keeps_our_commit = tested.git(&["rev-list", "main"]).await.contains(batch.head_sha.as_deref().unwrap());
+        assert_eq!(keeps_our_commit, matches!(way, Way::MergeCommit | Way::FastForward), "{way:?}");
+    }
+    let audit = handlers.try_order("audit", json!({})).await;
+    assert_eq!((&audit["breaches"], &audit["accesses"]["differing"], &audit["forge"]["batches"]), (&json!([]), &json!([]), &json!(4)));
+}
+
+#[tokio::test]
+async fn a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let request = handlers.grant("ann").await;
+    handlers.round().await;
+    let batch = handlers.sweep_until_open().await;
+    handlers.order("abort", json!({ "batch_id": batch.id })).await;
+    handlers.sweep_until_ended().await;
+    assert_eq!(handlers.status_of(&request).await, "REJECTED");
+
+    tested.gitlab().reopen_as(1, "paula").await.unwrap();
+    assert!(tested.gitlab().merge_as(1, "paula").await.unwrap());
+    handlers.sweep_until_branch_is_gone(&tested).await;
+    assert_eq!(handlers.status_of(&request).await, "MERGED");
+}
+
+async fn opens_second_merge_request(call: &'static str, meanwhile: Meanwhile) -> bool {
+    Box::pin(wakes_up(&squashing_project().await, ForgeKind::GitLab, call, meanwhile)).await
+}
+
+#[tokio::test]
+async fn a_branch_that_a_late_runner_makes_again_gets_no_merge_request_and_is_deleted() {
+    assert!(!opens_second_merge_request("/repository/commits {", Meanwhile::EndedWithoutBranch).await);
+}
+
+#[tokio::test]
+async fn a_second_merge_request_of_a_late_runner_is_closed_at_once() {
+    for meanwhile in [Meanwhile::Merged, Meanwhile::EndedWithBranch] {
+        assert!(opens_second_merge_request("/merge_requests {", meanwhile).await, "{meanwhile:?}");
+    }
+}
