@@ -446,7 +446,7 @@
       how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
       by: [note_look, begin_fail]
       tests: ["scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice", "scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch"]
-      mutants: [R-since-outdated, R-since-values, R-since-entries, R-since-merged-text, R-since-own-merge, S-since-start, S-since-revoke]
+      mutants: [R-since-outdated, R-since-values, R-since-entries, R-since-merged-text, R-since-own-merge, R-since-shared-files, R-since-shared-came-back, R-since-shared-head, S-since-start, S-since-revoke]
     - says: "The history has only merged values and no secrets, and a second rollback goes further back."
       how: "a row of `value_change` counts only if its batch has merged its request"
       by: [record_render]

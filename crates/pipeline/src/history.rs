@@ -2,6 +2,7 @@
 
 mod line;
 mod moved;
+mod stored;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,6 +52,8 @@ pub struct History<'h> {
     ours: BTreeSet<String>,
     /// The heads of batches that are not listed yet, each with the token of its batch.
     heads: BTreeMap<String, String>,
+    /// The former heads that only the commits of Muster have followed.
+    before_own_commits: BTreeSet<String>,
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
@@ -92,6 +95,7 @@ impl<'h> History<'h> {
             known,
             ours,
             heads,
+            before_own_commits: BTreeSet::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
             files: BTreeMap::new(),
@@ -210,6 +214,10 @@ impl<'h> History<'h> {
     /// Who besides Muster has changed the places of the change in this file after `since`, also if their old values have come back.
     /// `None` also if the head has the values of the change. No file is read if all commits are Muster's.
     pub async fn changer(&mut self, since: &str, path: &str, change: &Change) -> ForgeResult<Option<Changer>> {
+        // Only the list shows where a moved file is in each commit.
+        if self.before_own_commits.contains(since) && self.moves.is_empty() {
+            return Ok(None);
+        }
         self.list(since).await?;
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
         let Some(line) = line.clone() else {

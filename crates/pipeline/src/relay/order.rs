@@ -95,7 +95,8 @@ impl Relay {
         own: &[&Mark],
     ) -> Result<History<'h>, EffectError> {
         let has_moved = |mark: &&&Mark| mark.head_sha.as_ref().is_some_and(|noted| noted != head);
-        let Some(oldest) = own.iter().filter(has_moved).map(|mark| mark.asked_at).min() else {
+        let first = own.iter().filter(has_moved).min_by_key(|mark| mark.asked_at);
+        let Some((oldest, Some(noted))) = first.map(|mark| (mark.asked_at, mark.head_sha.as_deref())) else {
             return Ok(History::new(self, project, head, members, Vec::new()));
         };
 
@@ -107,6 +108,7 @@ impl Relay {
         let mut history = History::new(self, project, head, members, ours);
         history.has_gap = position.is_some_and(|position| position.skipped_at >= Some(oldest));
         history.read_recorded().await?;
+        history.read_stored_commits(noted).await?;
         history.follow_returned_files().await?;
         Ok(history)
     }

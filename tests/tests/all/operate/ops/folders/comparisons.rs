@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use local::gitlab::{Fault, FaultEffect, PipelinePlan};
+use local::gitlab::{Fault, FaultEffect, PipelinePlan, PipelineStatus};
 use model::ids::BatchId;
+use muster_tests::deadline::until;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::partition_key;
 use pipeline::settlement::Progress::{self, Failed, Waiting};
@@ -20,6 +21,7 @@ fn shop(number: usize) -> String {
 async fn with_open_batches(count: usize) -> (Journey, Vec<BatchId>) {
     let journey = journey().await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
+    push(&journey, &[("apps/shop.yaml", "tag: v0\n")]).await;
     for number in 0..count {
         push(&journey, &[(&shop(number), "tag: v0\n")]).await;
     }
@@ -97,4 +99,21 @@ async fn after_a_failed_shared_read_the_batch_is_compared_alone() {
     journey.forge.inject(Fault::new("POST", "graphql", FaultEffect::json(200, r#"{"errors":[{"message":"No"}]}"#)));
 
     assert_eq!(look_at_all(&journey, &batches).await, [Failed, Waiting]);
+}
+
+#[tokio::test]
+async fn a_round_after_the_merge_of_a_sibling_lists_no_commits() {
+    let (journey, batches) = with_open_batches(1).await;
+    journey.world.admitted(tag(&["apps/shop.yaml"], "v1")).await;
+    journey.relay.note_head(&partition_key("default")).await.expect("the database answers");
+    let running = until("a pipeline", async || journey.forge.merge_requests().remove(0).pipeline).await;
+    journey.forge.end_pipeline(running.id, PipelineStatus::Success);
+    journey.settle_until(batches[0], Progress::Succeeded).await;
+    pipeline::branch::follow_all(&journey.relay).await;
+    journey.forge.clear_calls();
+
+    claim_round::handle(&journey.relay, json!({ "partition": "default" }), stop_at()).await.expect("an answer");
+
+    assert_eq!(journey.forge.merge_requests().len(), 2);
+    assert_eq!(journey.forge.count_calls("GET", "repository/commits?"), 0, "{:#?}", journey.forge.calls());
 }
