@@ -74,6 +74,8 @@ pub enum Delivery {
 
 /// Kind of the event for a push that may have changed the rules file. Its branch is a target branch, not that of a batch.
 pub const PUSH: &str = "push";
+/// Kinds of the events that report a pipeline or a check.
+pub const OF_PIPELINES: [&str; 4] = ["pipeline", "status", "check_suite", "workflow_run"];
 
 /// A change of a merge request or of its pipeline, or a [`PUSH`].
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -102,6 +104,8 @@ pub enum Ignored {
     OtherBranch,
     OtherCommit,
     OtherRef,
+    /// The process that has opened the merge request makes the first attempt to merge it.
+    Opened,
 }
 
 impl Ignored {
@@ -113,6 +117,7 @@ impl Ignored {
             Self::OtherBranch => "the source branch is not one of Muster's",
             Self::OtherCommit => "the commit message names no batch",
             Self::OtherRef => "the push is not to a target branch",
+            Self::Opened => "a merge request that was just opened needs no look",
         }
     }
 }

@@ -24,6 +24,7 @@ pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {
     // `label` keeps the name of a deleted branch, and `ref` does not.
     let of_pull = |kind| of_pull_request(kind, &body, &head["label"], &head["repo_id"]);
     match first_of(headers, EVENT_HEADERS) {
+        Some(b"pull_request") if body["action"] == "opened" => Err(Ignored::Opened),
         Some(b"pull_request") => of_pull("pull_request"),
         Some(b"pull_request_approved" | b"pull_request_rejected") => of_pull("review"),
         Some(b"status") => of_commit("status", &body, &body["commit"]),

@@ -24,6 +24,7 @@ pub fn read(headers: &HeaderMap, body: &[u8]) -> Result<Event, Ignored> {
     let head = &body["pull_request"]["head"];
     let of_pull = |kind| of_pull_request(kind, &body, &head["ref"], &head["repo"]["id"]);
     match only(headers, "x-github-event") {
+        Some(b"pull_request") if body["action"] == "opened" => Err(Ignored::Opened),
         Some(b"pull_request") => of_pull("pull_request"),
         Some(b"pull_request_review") => of_pull("review"),
         Some(b"check_suite") if has_ended => of_commit("check_suite", &body, &body["check_suite"]["head_commit"]),

@@ -7,6 +7,7 @@ use crate::forge::webhook::{Event, Ignored, of_branch, of_push};
 pub fn read(body: &[u8]) -> Result<Event, Ignored> {
     let body: Value = serde_json::from_slice(body).ok().filter(Value::is_object).ok_or(Ignored::NoJson)?;
     let (kind, merge_request) = match body["object_kind"].as_str() {
+        Some("merge_request") if body["object_attributes"]["action"] == "open" => return Err(Ignored::Opened),
         Some("merge_request") => ("merge_request", &body["object_attributes"]),
         // The event of a branch's pipeline names no merge request, so the branch identifies its batch.
         Some("pipeline") if body["merge_request"].is_null() => {
@@ -52,6 +53,15 @@ mod tests {
         let expected = |kind| Ok(Event { kind, project_id: 7, mr_iid: Some(3), batch: BatchName::Branch(BRANCH.to_owned()) });
         assert_eq!(merge_request, expected("merge_request"));
         assert_eq!(pipeline, expected("pipeline"));
+    }
+
+    #[test]
+    fn only_the_first_opening_of_a_merge_request_causes_no_look() {
+        let of = |action: &str| {
+            let attributes = json!({"iid": 3, "source_branch": BRANCH, "action": action});
+            read(&json!({"object_kind": "merge_request", "project": {"id": 7}, "object_attributes": attributes})).err()
+        };
+        assert_eq!([of("open"), of("reopen")], [Some(Ignored::Opened), None]);
     }
 
     #[test]
