@@ -5918,6 +5918,34 @@
   replacement: ""
   killers: [contract::github::an_objection_stops_the_merge_and_why_names_the_reviewer]
 
+- id: S-look-taken-once
+  what: "one process gets a due look"
+  statement: note_look.take_due_look_at_active_batch
+  text: "last_look_at <=> ?"
+  replacement: "(last_look_at <=> ? OR TRUE)"
+  killers: [sweep::looks::a_due_look_is_taken_once_and_only_for_an_active_batch]
+
+- id: S-look-due-active
+  what: "only an active batch gets a timed look"
+  statement: note_look.take_due_look_at_active_batch
+  text: " AND status IN (1, 4)"
+  replacement: ""
+  killers: [sweep::looks::a_due_look_is_taken_once_and_only_for_an_active_batch]
+
+- id: S-look-hint-active
+  what: "a hint changes only an active batch"
+  statement: note_look.set_hint_of_active_batch
+  text: " AND status IN (1, 4)"
+  replacement: ""
+  killers: [sweep::looks::a_due_look_is_taken_once_and_only_for_an_active_batch]
+
+- id: R-look-after-webhook
+  what: "a webhook always causes a look"
+  file: functions/settle/src/handler.rs
+  text: "cause == Cause::Reminder"
+  replacement: "cause >= Cause::Reminder"
+  killers: [sweep::looks::each_webhook_causes_a_look_and_then_sweeps_look_once_a_minute]
+
 - id: S-look-digest-running
   what: "only a running batch gets a digest"
   statement: note_look.set_digest_of_running_batch

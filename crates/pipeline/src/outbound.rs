@@ -48,11 +48,10 @@ pub fn with_notices(results: Vec<Result<(), String>>, sent: Vec<Result<(), Strin
     results.into_iter().map(|result| result.and_then(|()| sent.next().unwrap_or_else(unsaid))).collect()
 }
 
-/// Seconds after the opening of a merge request at which `settle` looks at it, with or without a webhook. The sweep
-/// also looks each minute.
+/// Seconds after the opening of a merge request at which `settle` looks at it, if a look is due.
 pub const LOOKS_AFTER_S: [u32; 5] = [10, 25, 90, 240, 600];
 
-/// The hint that makes `settle` look at the batch of this branch, unless it has ended.
+/// The hint that makes `settle` look at the batch of this branch, if a look is due.
 pub fn reminder(project_id: Option<u64>, branch: &str) -> String {
     serde_json::json!({ "v": 1, "project_id": project_id.unwrap_or(0), "source_branch": branch, "kind": REMINDER }).to_string()
 }

@@ -5,6 +5,7 @@
 
 mod convictions;
 mod deciding;
+pub mod due;
 mod head;
 pub mod implied;
 mod job_output;

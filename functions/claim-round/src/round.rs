@@ -6,6 +6,8 @@ use api::ops::rounds::{MergeRequest, Round};
 use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::state::Trigger;
 use pipeline::relay::Relay;
+use pipeline::settlement::due::{Timer, take_look};
+use pipeline::settlement::resting::settle_if_changed;
 use pipeline::settlement::{Progress, settle};
 use shared::StoreError;
 use shared::read::claim::freeze::prospect;
@@ -27,8 +29,7 @@ pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, 
     let mut met = prospect(&relay.store, partition, order.manual.max_requests).await?;
     if let Prospect::SlotOccupied { batch, others_wait: true } = met
         && !order.manual.dry_run
-        && order.trigger != Trigger::FollowUp
-        && has_ended(relay, batch, stop_at).await?
+        && has_ended(relay, batch, order.trigger, stop_at).await?
     {
         met = prospect(&relay.store, partition, order.manual.max_requests).await?;
     }
@@ -89,8 +90,14 @@ async fn reason_to_wait(relay: &Relay, partition: &PartitionKey, trigger: Trigge
 }
 
 /// Settles the batch in the slot if its merge request has ended, because the webhook may not have arrived yet.
-async fn has_ended(relay: &Relay, batch: BatchId, stop_at: Instant) -> Result<bool, StoreError> {
-    let progress = settle(relay, batch, Duration::ZERO, stop_at).await?;
+async fn has_ended(relay: &Relay, batch: BatchId, trigger: Trigger, stop_at: Instant) -> Result<bool, StoreError> {
+    let progress = match trigger {
+        Trigger::Manual => settle(relay, batch, Duration::ZERO, stop_at).await?,
+        Trigger::Scheduled if take_look(&relay.store, batch, Timer::RoundOrReminder).await? => {
+            settle_if_changed(relay, batch, stop_at).await?
+        }
+        Trigger::Scheduled | Trigger::FollowUp => return Ok(false),
+    };
     Ok(matches!(progress, Progress::Succeeded | Progress::Failed | Progress::Ended))
 }
 

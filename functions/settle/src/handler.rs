@@ -7,13 +7,14 @@
 mod branches;
 mod lambda;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use adapters::forge::webhook::PUSH;
+use adapters::forge::webhook::{OF_PIPELINES, PUSH};
 use model::ids::{BRANCH_ROOT, BatchId, ClaimToken, PartitionKey, parse_branch};
 use pipeline::outbound::{ADMITTED, REMINDER};
 use pipeline::relay::Relay;
+use pipeline::settlement::due::{Timer, take_look};
 use pipeline::settlement::{PATIENCE, Progress, settle};
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Deserialize;
@@ -21,6 +22,7 @@ use shared::BoxFuture;
 use shared::StoreError;
 use shared::read::installation::token_suffix;
 use shared::read::settle::batch;
+use shared::transactions::settle::note_look::{Found, NoteLook};
 
 pub use lambda::handle;
 
@@ -40,6 +42,24 @@ struct StatusEvent {
     kind: Option<String>,
     #[serde(default)]
     partition: Option<PartitionKey>,
+}
+
+impl StatusEvent {
+    fn cause(&self) -> Cause {
+        match self.kind.as_deref() {
+            Some(REMINDER) => Cause::Reminder,
+            Some(kind) if OF_PIPELINES.contains(&kind) => Cause::Pipeline,
+            _ => Cause::MergeRequest,
+        }
+    }
+}
+
+/// Why a hint names a batch. Of several hints for one batch, the greatest cause counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    Reminder,
+    MergeRequest,
+    Pipeline,
 }
 
 /// Meaning of one record.
@@ -76,17 +96,26 @@ pub fn settle_hints<'a>(relay: &'a Relay, hints: Vec<Hint<'a>>, stop_at: Instant
 
 async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Vec<bool> {
     let mut wishes = Vec::with_capacity(hints.len());
+    let mut distinct = BTreeMap::<Asked, Cause>::new();
     for hint in hints {
-        let asked = asked(relay, hint).await;
-        if let Err(error) = &asked {
-            tracing::warn!(event = "record_postponed", message_id = hint.id, %error);
+        let Some(event) = event_of(hint) else {
+            wishes.push(Some(Asked::Nothing));
+            continue;
+        };
+        let cause = event.cause();
+        let asked = asked(relay, event).await;
+        match &asked {
+            Ok(asked) => {
+                let greatest = distinct.entry(asked.clone()).or_insert(cause);
+                *greatest = cause.max(*greatest);
+            }
+            Err(error) => tracing::warn!(event = "record_postponed", message_id = hint.id, %error),
         }
         wishes.push(asked.ok());
     }
-    let distinct: BTreeSet<Asked> = wishes.iter().flatten().cloned().collect();
     // A project that does not answer does not delay the batches of other projects.
-    let done = side_by_side(distinct.into_iter().collect(), stop_at, |asked, until| {
-        async move { (asked.clone(), perform(&relay.within(until), asked, until).await) }.boxed()
+    let done = side_by_side(distinct.into_iter().collect(), stop_at, |(asked, cause), until| {
+        async move { (asked.clone(), perform(&relay.within(until), asked, cause, until).await) }.boxed()
     });
     let done: BTreeMap<Asked, bool> = done.await.into_iter().collect();
     if done.keys().any(|asked| matches!(asked, Asked::Batch(_)))
@@ -94,21 +123,32 @@ async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Ve
     {
         tracing::warn!(event = "relay_unavailable", %error);
     }
-    wishes.into_iter().map(|asked| asked.is_some_and(|asked| done.get(&asked) == Some(&true))).collect()
+    wishes.into_iter().map(|asked| asked.is_some_and(|asked| asked == Asked::Nothing || done.get(&asked) == Some(&true))).collect()
 }
 
 /// Returns whether it is done.
-async fn perform(relay: &Relay, asked: Asked, stop_at: Instant) -> bool {
+async fn perform(relay: &Relay, asked: Asked, cause: Cause, stop_at: Instant) -> bool {
     let done = match asked {
         Asked::Admitted(partition) => branches::after_admission(relay, &partition).await,
         Asked::Push { project_id, branch } => branches::after_push(relay, project_id, &branch, stop_at).await,
-        Asked::Batch(batch) => Ok(settle_one(relay, batch, stop_at).await),
+        Asked::Batch(batch) => after_hint(relay, batch, cause, stop_at).await,
         Asked::Nothing => Ok(true),
     };
     done.unwrap_or_else(|error| {
         tracing::warn!(event = "record_postponed", %error);
         false
     })
+}
+
+/// A hint from the forge always causes a look. Returns whether the hint is done.
+async fn after_hint(relay: &Relay, batch: BatchId, cause: Cause, stop_at: Instant) -> Result<bool, StoreError> {
+    if cause == Cause::Reminder {
+        let is_due = take_look(&relay.store, batch, Timer::RoundOrReminder).await?;
+        return Ok(!is_due || settle_one(relay, batch, stop_at).await);
+    }
+
+    let _ = relay.store.run(&NoteLook { batch, found: Found::Hint { is_of_pipeline: cause == Cause::Pipeline } }).await?;
+    Ok(settle_one(relay, batch, stop_at).await)
 }
 
 async fn settle_one(relay: &Relay, batch: BatchId, stop_at: Instant) -> bool {
@@ -131,18 +171,22 @@ async fn is_active(relay: &Relay, batch: BatchId) -> Result<bool, StoreError> {
     Ok(batch::find(&relay.store, batch).await?.is_some_and(|batch| batch.status.is_active()))
 }
 
-async fn asked(relay: &Relay, hint: Hint<'_>) -> Result<Asked, StoreError> {
-    let event = match serde_json::from_str::<StatusEvent>(hint.body) {
-        Ok(event) if event.version == 1 => event,
+/// `None`: the hint can never be read.
+fn event_of(hint: Hint<'_>) -> Option<StatusEvent> {
+    match serde_json::from_str::<StatusEvent>(hint.body) {
+        Ok(event) if event.version == 1 => Some(event),
         Ok(event) => {
             tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = hint.id, version = event.version);
-            return Ok(Asked::Nothing);
+            None
         }
         Err(why) => {
             tracing::error!(event = "alarm", alarm = "unreadable_status_event", message_id = hint.id, %why);
-            return Ok(Asked::Nothing);
+            None
         }
-    };
+    }
+}
+
+async fn asked(relay: &Relay, event: StatusEvent) -> Result<Asked, StoreError> {
     if let Some(token) = event.token.as_deref().and_then(ClaimToken::from_hex) {
         return asked_by_trailer(relay, token, event.project_id).await;
     }
@@ -161,8 +205,6 @@ async fn asked(relay: &Relay, hint: Hint<'_>) -> Result<Asked, StoreError> {
                 tracing::warn!(event = "hint_ignored", %batch, project_id = event.project_id, mr_iid = event.mr_iid);
                 Asked::Nothing
             }
-            // A batch that has ended needs no reminder.
-            Some((batch, _)) if event.kind.as_deref() == Some(REMINDER) && !is_active(relay, batch).await? => Asked::Nothing,
             Some((batch, _)) => Asked::Batch(batch),
             // It belongs to another installation.
             None if !token_suffix(&relay.store).await?.ends(token) => Asked::Nothing,

@@ -18,13 +18,14 @@ use model::ids::BatchId;
 use model::state::Trigger;
 use pipeline::relay::{Relay, RelayReport};
 use pipeline::settlement::Progress;
+use pipeline::settlement::due::{Timer, take_look};
 use pipeline::settlement::resting::settle_if_changed;
 use pipeline::side_by_side::{FutureExt, side_by_side};
 use serde::Serialize;
 use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
-use shared::read::settle::batch::{self, active_batches};
+use shared::read::settle::batch::active_batches;
 use shared::transactions::sweep::purge::{Purge, PurgeDated};
 use shared::transactions::sweep::tally_merges::TallyMerges;
 
@@ -40,8 +41,8 @@ const CLOSED: f64 = 0.9;
 const PURGED: f64 = 0.95;
 /// Clean-up transactions in one sweep; the next sweep continues.
 const PURGES_MAX: u32 = 20;
-/// Most pipelines end within this time. A batch that has not moved for longer usually waits for people.
-const YOUNG_STEP_S: i64 = 180;
+/// The event of a schedule does not name its period. With a longer one, each sweep looks too.
+const PERIOD_OF_SCHEDULE: Duration = Duration::from_secs(60);
 
 /// Results of one sweep, by pass.
 #[derive(Debug, Default, Serialize)]
@@ -87,12 +88,13 @@ pub struct Batches {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
     Full,
-    /// It looks only at batches whose step is young, and searches neither due reviews nor contents to delete.
+    /// It searches neither due reviews nor contents to delete.
     Light,
 }
 
-/// The `branch_pause` for sweeps with this period: each fifth sweep reads a branch, and at least one in each minute.
-pub fn branch_pause(period: Duration) -> Duration {
+/// A branch is not read again within this time after a sweep of any server has read it. So each fifth sweep reads it, and at least one in
+/// each minute.
+fn branch_pause(period: Duration) -> Duration {
     period.mul_f64(4.5).min(Duration::from_secs(61).saturating_sub(period))
 }
 
@@ -103,21 +105,23 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
             let refusal = "nothing was done, because a sweep has no dry run; send {} for a real sweep".to_owned();
             return Ok(SweepReport { problems: vec![refusal], ..SweepReport::default() });
         }
-        Ok(run(relay, Extent::Full, Duration::ZERO, stop_at).await)
+        let period = if event.get("detail-type").is_some() { PERIOD_OF_SCHEDULE } else { Duration::ZERO };
+        Ok(run(relay, Extent::Full, period, stop_at).await)
     })
 }
 
-/// Runs every pass once. A pass that fails is reported and does not stop the others. A branch is not read again within
-/// `branch_pause` after a sweep of any server has read it.
-pub fn run(relay: &Relay, extent: Extent, branch_pause: Duration, stop_at: Instant) -> BoxFuture<'_, SweepReport> {
+/// Runs every pass once. A pass that fails is reported and does not stop the others.
+///
+/// `period` is the time until the next sweep. It is zero for the sweep of an operator, which reads each branch and looks at each batch.
+pub fn run(relay: &Relay, extent: Extent, period: Duration, stop_at: Instant) -> BoxFuture<'_, SweepReport> {
     Box::pin(async move {
         let relay = &relay.until(stop_at);
         let mut report = SweepReport::default();
         let mut is_token_due = false;
         let work = async {
-            let branches = noted(branches::list(relay, branch_pause).await, &mut report)?;
+            let branches = noted(branches::list(relay, branch_pause(period)).await, &mut report)?;
             is_token_due = branches.iter().any(Branch::begins_period);
-            passes(relay, extent, &branches, &mut report, stop_at).await
+            passes(relay, extent, period, &branches, &mut report, stop_at).await
         };
         if let Err(error) = relay.under_one_circuit(Box::pin(work)).await {
             report.problems.push(error.to_string());
@@ -140,7 +144,14 @@ pub fn run(relay: &Relay, extent: Extent, branch_pause: Duration, stop_at: Insta
 /// Ends early only if the database is unavailable, because no other pass can work without it.
 ///
 /// The most urgent pass comes first, and events come last. Each pass has its part of the time, so that the next one can always run.
-async fn passes(relay: &Relay, extent: Extent, branches: &[Branch], report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
+async fn passes(
+    relay: &Relay,
+    extent: Extent,
+    period: Duration,
+    branches: &[Branch],
+    report: &mut SweepReport,
+    stop_at: Instant,
+) -> Result<(), StoreError> {
     let begun = Instant::now();
     let until = |part: f64| begun + stop_at.saturating_duration_since(begun).mul_f64(part);
     // Expired accesses come first, so their revokes do not wait for the forge.
@@ -158,7 +169,7 @@ async fn passes(relay: &Relay, extent: Extent, branches: &[Branch], report: &mut
     report.changed_rules = noted(changed, report)?;
     report.check_deadline(until(BRANCHES_READ));
 
-    settle_active(relay, extent, report, until(SETTLED)).await?;
+    settle_active(relay, period, report, until(SETTLED)).await?;
     report.check_deadline(until(SETTLED));
 
     report.effects.add(relay.drive_all(until(PERFORMED)).await?);
@@ -211,27 +222,30 @@ async fn clean_up(relay: &Relay, extent: Extent, report: &mut SweepReport, until
 
 /// Settles the active batches, side by side. A batch fails because of a passed limit only if it has not ended. The sweep does not wait for
 /// a batch that cannot be settled yet, because other passes follow.
-async fn settle_active(relay: &Relay, extent: Extent, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
+async fn settle_active(relay: &Relay, period: Duration, report: &mut SweepReport, until: Instant) -> Result<(), StoreError> {
     let mut batches = active_batches(&relay.store).await?;
-    if extent == Extent::Light {
-        batches = young(relay, batches).await?;
-    }
+    let timer = if period.is_zero() || batches.is_empty() {
+        None
+    } else {
+        Some(Timer::Sweep { period, is_budget_low: relay.budget_forbids(Trigger::FollowUp).await?.is_some() })
+    };
     // Begins at a random batch, so that the first ones do not use up the time of the others in each sweep.
     let begin = rand::random_range(0..batches.len().max(1));
     batches.rotate_left(begin);
     let looks = side_by_side(batches, until, |batch, share| {
         let working = async move {
             let is_late = Instant::now() >= until;
-            (batch, if is_late { None } else { Some(settle_if_changed(&relay.within(share), batch, share).await) })
+            (batch, if is_late { None } else { Some(look(&relay.within(share), batch, timer, share).await) })
         };
         working.boxed()
     });
     let mut are_all_seen = true;
-    for (batch, look) in looks.await {
-        let Some(progress) = look else {
+    for (batch, result) in looks.await {
+        let Some(result) = result else {
             are_all_seen = false;
             continue;
         };
+        let Some(progress) = result.transpose() else { continue };
         report.batches.looked_at += 1;
         match progress {
             Ok(Progress::Succeeded) => report.batches.succeeded += 1,
@@ -250,18 +264,14 @@ async fn settle_active(relay: &Relay, extent: Extent, report: &mut SweepReport, 
     Ok(())
 }
 
-/// The batches whose step has begun lately; none while little is left of the forge's hourly rate limit.
-async fn young(relay: &Relay, batches: Vec<BatchId>) -> Result<Vec<BatchId>, StoreError> {
-    let mut young = Vec::new();
-    if relay.budget_forbids(Trigger::FollowUp).await?.is_some() {
-        return Ok(young);
+/// `None`: no look was due.
+async fn look(relay: &Relay, batch: BatchId, timer: Option<Timer>, until: Instant) -> Result<Option<Progress>, StoreError> {
+    if let Some(timer) = timer
+        && !take_look(&relay.store, batch, timer).await?
+    {
+        return Ok(None);
     }
-    for id in batches {
-        if batch::find(&relay.store, id).await?.is_some_and(|batch| batch.step_age_s < YOUNG_STEP_S) {
-            young.push(id);
-        }
-    }
-    Ok(young)
+    settle_if_changed(relay, batch, until).await.map(Some)
 }
 
 /// Reports a row that contradicts itself or stays locked, so that the other rows and passes continue. An unavailable

@@ -63,12 +63,12 @@ pub fn start(background: &Arc<Background>, rhythm: &Rhythm, hints: Receiver<Stri
     let audit = json!({ "action": "audit", "actor": "schedule", "reason": "the scheduled audit", "newest": true });
     let sweeps_for_each_full = (FULL_SWEEP_EVERY.as_secs() / rhythm.sweep_every.as_secs().max(1)).max(1);
     let extent = move |run: u64| if run.is_multiple_of(sweeps_for_each_full) { Extent::Full } else { Extent::Light };
-    let branch_pause = ::sweep::branch_pause(rhythm.sweep_every);
+    let period = rhythm.sweep_every;
     // The server may start on a restored database.
     let relay = background.relay();
     tasks.spawn(async move { pipeline::branch::follow_all(&relay.until(Instant::now() + INVOCATION)).await });
     tasks.spawn(every(Arc::clone(background), rhythm.round_every, |all, _| round(all, Order::scheduled())));
-    tasks.spawn(every(Arc::clone(background), rhythm.sweep_every, move |all, run| sweep(all, extent(run), branch_pause)));
+    tasks.spawn(every(Arc::clone(background), period, move |all, run| sweep(all, extent(run), period)));
     tasks.spawn(every(Arc::clone(background), AUDIT_EVERY, move |all, _| look(all, audit.clone())));
     tasks.spawn(follow_up(Arc::clone(background), follow_ups));
     tasks.spawn(settle(Arc::clone(background), hints));
@@ -78,9 +78,9 @@ async fn round(background: Arc<Background>, order: Order) {
     claim_round::run_rounds(&background.relay(), order, Instant::now() + INVOCATION).await;
 }
 
-async fn sweep(background: Arc<Background>, extent: Extent, branch_pause: Duration) {
+async fn sweep(background: Arc<Background>, extent: Extent, period: Duration) {
     let begun = Instant::now();
-    ::sweep::run(&background.relay(), extent, branch_pause, begun + INVOCATION).await;
+    ::sweep::run(&background.relay(), extent, period, begun + INVOCATION).await;
     background.metrics.set_sweep_duration(begun.elapsed());
 }
 

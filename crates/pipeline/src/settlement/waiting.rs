@@ -17,6 +17,8 @@ use super::look::{CONFLICT_SUSPECTED, Observed, report};
 use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, RelayReport, project_of};
 
+pub(super) const PIPELINE_ABSENT: &str = "pipeline_absent";
+pub(super) const PIPELINE_UNDERWAY: &str = "pipeline_underway";
 pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";
 
 /// The batch cannot be settled yet: records new progress, repeats effects that were undone on the forge, and performs due effects.
@@ -108,8 +110,8 @@ fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str
         (_, PipelineState::Passed) if !has_auto_merge && batch.step == WAITS_FOR_PEOPLE && facts.mergeability == Mergeability::Ready => {
             WAITS_FOR_PEOPLE
         }
-        (_, PipelineState::Absent) => "pipeline_absent",
-        (_, PipelineState::Underway) => "pipeline_underway",
+        (_, PipelineState::Absent) => PIPELINE_ABSENT,
+        (_, PipelineState::Underway) => PIPELINE_UNDERWAY,
         (_, PipelineState::Passed) => PIPELINE_PASSED,
         (_, PipelineState::Manual) => "pipeline_manual",
     }

@@ -6,6 +6,7 @@ pub mod convictions;
 pub mod corrections;
 pub mod events;
 pub mod failed;
+pub mod looks;
 pub mod red_target;
 pub mod rejected;
 pub mod requesters;

@@ -1,8 +1,11 @@
-//! Stores what a look at the merge request of a waiting batch has found.
+//! Stores that a look at the merge request of a batch begins, or what it has found.
 //!
-//! Guard: the batch is RUNNING, a note is new, and a compared start commit is still that of the batch. Refusal: `Unchanged`. Lock: batch.
+//! Guard for a begin: the batch is active, and no other process has taken the due look.
+//! Guard for a result: the batch is RUNNING, a note is new, and a compared start commit is still that of the batch.
+//! Refusal: `Unchanged`. Lock: batch.
 
 use model::ids::BatchId;
+use model::moment::Moment;
 
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
@@ -15,6 +18,10 @@ pub struct NoteLook {
 
 #[derive(Debug, Clone)]
 pub enum Found {
+    /// A timer has found that a look is due after the one at this time.
+    Due { last_look_at: Option<Moment> },
+    /// A webhook causes a look.
+    Hint { is_of_pipeline: bool },
     /// The reviewers or checks that the batch waits for. Requesters read it from the database, because the API calls no forge.
     Note(Option<String>),
     /// The hash of the merge request before a full look.
@@ -30,6 +37,18 @@ outcomes! {
         Unchanged = "unchanged",
     }
 }
+
+/// No other decision rests on the time of a look, so it leaves the version as it is.
+const TAKE_DUE_LOOK: &str = sql!(
+    "/* note_look.take_due_look_at_active_batch */ UPDATE merge_batch SET last_look_at = CURRENT_TIMESTAMP(6) \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND last_look_at <=> ?"
+);
+
+const SET_HINT: &str = sql!(
+    "/* note_look.set_hint_of_active_batch */ \
+    UPDATE merge_batch SET last_look_at = CURRENT_TIMESTAMP(6), has_pipeline_hint = (has_pipeline_hint OR ?) \
+    WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
+);
 
 const SET_NOTE: &str = sql!(
     "/* note_look.set_note_of_running_batch */ \
@@ -53,6 +72,8 @@ impl Guarded for NoteLook {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteLookOutcome> {
         let changed = match &self.found {
+            Found::Due { last_look_at } => tx.write(TAKE_DUE_LOOK, (self.batch, *last_look_at)).await?,
+            Found::Hint { is_of_pipeline } => tx.write(SET_HINT, (*is_of_pipeline, self.batch)).await?,
             Found::Note(note) => tx.write(SET_NOTE, (note, self.batch, note)).await?,
             Found::Digest(digest) => tx.write(SET_DIGEST, (digest, self.batch)).await?,
             Found::Fit { start_sha, target_sha } => tx.write(SET_FIT, (target_sha, self.batch, start_sha)).await?,

@@ -3,3 +3,4 @@
 mod branches;
 mod charts;
 mod forge_circuit;
+mod looks;

@@ -32,7 +32,7 @@ use crate::serve::{Installed, Purpose, forge_kind};
 use crate::{home, input, typed};
 use partition::{Layout, Plan};
 
-const NEW_FILE: &str = "# Settings of `muster serve`. Without a webhook, it asks the forge at each sweep.\nsweep_every_s = 10\n";
+const NEW_FILE: &str = "# Settings of `muster serve`. Without a webhook, it finds the end of a pipeline by a sweep.\nsweep_every_s = 10\n";
 const DRY_RUN: &str = "This is a dry run, so nothing was done.";
 /// A running server takes new values of these settings from the file.
 const OF_TOKEN: [&str; 2] = ["FORGE_TOKEN", "FORGE_APP_ID"];

@@ -54,10 +54,11 @@ pub const MIGRATIONS: &[&str] = &[
     include_str!("../../../../../migrations/V54__the_moves_of_files.sql"),
     include_str!("../../../../../migrations/V55__targets_with_a_new_name.sql"),
     include_str!("../../../../../migrations/V56__the_time_of_a_lockout.sql"),
+    include_str!("../../../../../migrations/V57__the_last_look_at_a_batch.sql"),
 ];
 
 /// Number of the newest migration.
-pub const VERSION: i64 = 56;
+pub const VERSION: i64 = 57;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {

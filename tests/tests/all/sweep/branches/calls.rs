@@ -56,7 +56,7 @@ async fn rest(journey: &Journey, seconds: u32) {
         let store = journey.world.store_with(|options| options.session.push(format!("timestamp = {}", start + u64::from(passed))));
         let relay = Relay { store, ..journey.relay.clone() };
         let extent = if passed % 60 == 0 { Extent::Full } else { Extent::Light };
-        let report = sweep::run(&relay, extent, sweep::branch_pause(Duration::from_secs(PERIOD_S.into())), stop_at()).await;
+        let report = sweep::run(&relay, extent, Duration::from_secs(PERIOD_S.into()), stop_at()).await;
         assert!(report.problems.is_empty(), "{report:?}");
         if extent == Extent::Full {
             claim_round::run_rounds(&relay, claim_round::Order::scheduled(), stop_at()).await;

@@ -305,7 +305,7 @@ async fn the_time_for_thirty_commits_on_the_free_plan_reaches_its_goal() {
     let mut merged_s = None;
     let mut true_s = None;
     while (merged_s.is_none() || true_s.is_none()) && begun.elapsed().as_secs() < GIVE_UP_S {
-        let _ = sweep::run(&journey.relay, sweep::Extent::Full, sweep::branch_pause(PERIOD), stop_at()).await;
+        let _ = sweep::run(&journey.relay, sweep::Extent::Full, PERIOD, stop_at()).await;
         journey.round().await;
 
         if journey.status_of(&deploy).await == "MERGED" && journey.status_of(&revoked).await == "MERGED" {
