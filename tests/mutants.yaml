@@ -2164,6 +2164,13 @@
   replacement: "? IS NOT NULL"
   killers: [values::recording::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
 
+- id: S-moved-partition-waits
+  what: "no request waits for a row of the branch that its partition has left"
+  statement: set_partition.list_postponed_requests
+  text: "unread_work_id IS NOT NULL"
+  replacement: "FALSE"
+  killers: [values::recording::unread::a_request_waits_for_a_failing_file_until_its_partition_moves]
+
 - id: R-redirect-rules
   what: "a waiting change does not follow to a path with other rules"
   file: crates/pipeline/src/relay/old_paths.rs

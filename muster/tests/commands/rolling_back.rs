@@ -67,7 +67,7 @@ impl Shop {
 }
 
 #[tokio::test]
-async fn while_a_commit_in_its_file_is_unread_history_warns_and_rollback_sends_nothing() {
+async fn an_unread_commit_makes_history_warn_and_stops_a_rollback() {
     let shop = Shop::new("tag: v1\n").await;
     shop.deploy("tag=v2").await;
     shop.journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "shop.yaml").times(u32::MAX));

@@ -24,12 +24,11 @@ const WINDOW_MAX: usize = 4_000;
 /// Most rows that a round reads if many requests wait for each other. This takes about 0.3 s.
 const LOOKED_AT_MAX: usize = 20_000;
 
-/// If a partition leaves its branch, an awaited row can stay there as `all_files`. No reader does it, so no request waits for it.
 const READ_OLDEST_WAITING: &str = "/* claim.read_oldest_waiting */ \
     SELECT id, operation_id, bytes, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6)) AS waited_s, suspect_of, peer_limit, is_urgent, \
         failed_on_red, requested_by, CAST(UNIX_TIMESTAMP(rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(admitted_at, created_at)) * 1000000 AS SIGNED) AS admitted_us, admitted_at IS NOT NULL AS is_change, \
-        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = unread_work_id AND unread.kind <> 'all_files') AS waits_for_reader \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = unread_work_id) AS waits_for_reader \
     FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
     WHERE partition_key = ? AND batch_id IS NULL AND created_at < CURRENT_TIMESTAMP(6) \
       AND (expires_at IS NULL OR expires_at > CURRENT_TIMESTAMP(6)) \
@@ -42,7 +41,7 @@ const READ_OLDEST_REVOKES: &str = sql!(
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change, \
-        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id AND unread.kind <> 'all_files') AS waits_for_reader \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM binding b FORCE INDEX (idx_status_expires) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = b.operation_id \
     WHERE (b.status = {AccessStatus::Revoking} OR b.status = {AccessStatus::Active} AND b.expires_at <= CURRENT_TIMESTAMP(6)) \
@@ -57,7 +56,7 @@ const READ_WAITING_HOLDS: &str = "/* claim.read_waiting_holds */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(r.admitted_at) * 1000000 AS SIGNED) AS admitted_us, TRUE AS is_change, \
-        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id AND unread.kind <> 'all_files') AS waits_for_reader \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM (SELECT DISTINCT operation_id FROM place_mark FORCE INDEX (idx_holds) WHERE holds = 1 AND partition_key = ? AND passes_freeze >= ?) AS hold \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = hold.operation_id \
     WHERE r.batch_id IS NULL ORDER BY r.admitted_at DESC";
@@ -67,7 +66,7 @@ const READ_FIRST_OF_CALLERS: &str = "/* claim.read_first_of_callers */ \
     SELECT r.id, r.operation_id, r.bytes, TIMESTAMPDIFF(SECOND, r.created_at, CURRENT_TIMESTAMP(6)) AS waited_s, r.suspect_of, r.peer_limit, r.is_urgent, \
         r.failed_on_red, r.requested_by, CAST(UNIX_TIMESTAMP(r.rank_at) * 1000000 AS SIGNED) AS rank_us, \
         CAST(UNIX_TIMESTAMP(COALESCE(r.admitted_at, r.created_at)) * 1000000 AS SIGNED) AS admitted_us, r.admitted_at IS NOT NULL AS is_change, \
-        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id AND unread.kind <> 'all_files') AS waits_for_reader \
+        EXISTS (SELECT 1 FROM unread_work unread WHERE unread.id = r.unread_work_id) AS waits_for_reader \
     FROM (SELECT id, ROW_NUMBER() OVER (PARTITION BY requested_by ORDER BY turn, id) AS place \
         FROM merge_batch_request FORCE INDEX (idx_caller_turn) WHERE partition_key = ? AND batch_id IS NULL) AS f \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (PRIMARY) ON r.id = f.id \

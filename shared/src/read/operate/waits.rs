@@ -27,8 +27,7 @@ const READ_SITUATION: &str = sql!(
         'passes_freeze', EXISTS (SELECT 1 FROM place_mark mark \
             WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1 AND mark.passes_freeze = 1), \
         'is_suspect', waiting.suspect_of IS NOT NULL, 'is_too_new', IF(waiting.created_at >= CURRENT_TIMESTAMP(6), 1, 0), \
-        'unread_commit', (SELECT unread.after_sha FROM unread_work unread \
-            WHERE unread.id = waiting.unread_work_id AND unread.kind <> 'all_files'), \
+        'unread_commit', (SELECT unread.after_sha FROM unread_work unread WHERE unread.id = waiting.unread_work_id), \
         'unread_file', (SELECT JSON_UNQUOTE(JSON_EXTRACT(unread.files, '$[0].path')) FROM unread_work unread \
             WHERE unread.id = waiting.unread_work_id AND unread.kind = 'file'), \
         'expired_at', DATE_FORMAT(IF(waiting.expires_at <= CURRENT_TIMESTAMP(6), waiting.expires_at, NULL), {RFC_3339})), \

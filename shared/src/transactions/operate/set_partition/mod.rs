@@ -3,7 +3,7 @@
 //! Guard: the row is in the version read under the gates of its branch, or absent. Its folders overlap no others there.
 //! Refusals: `Invalid`, `UnfitSetting`, `Sibling`, `BatchActive`, `StillInUse`.
 //! Locks, in house order: gates, rules, audit. Closing a partition also locks its targets, moving it to another project its batches, and
-//! taking over a folder its requests. A move also locks marks and values.
+//! taking over a folder its requests. A move also locks marks, values and waiting rows.
 
 mod branch;
 mod closing;
@@ -190,6 +190,7 @@ impl Guarded for SetPartition {
                 left::leave(tx, now, &old_branch).await?;
                 unread::leave(tx, now, &old_branch).await?;
             }
+            unread::end_waits(tx, &self.partition).await?;
         }
         // A sibling may have had one of the folders, and still have requests for it.
         let has_same_folders =

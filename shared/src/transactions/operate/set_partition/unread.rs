@@ -1,5 +1,6 @@
 //! What happens to the unread work of a branch when a partition leaves it. The rows stay while another partition is open there.
 
+use model::ids::PartitionKey;
 use model::settings::Settings;
 use serde_json::json;
 
@@ -29,6 +30,24 @@ const DELETE_ROWS: &str = "/* set_partition.delete_unread */ \
 
 const ASK_FOR_ALL_FILES: &str = "/* set_partition.ask_for_all_files */ \
     UPDATE unread_work SET kind = 'all_files', files = 'null', last_error = NULL, attempts = 0, version = version + 1 WHERE id = ?";
+
+const LIST_POSTPONED_REQUESTS: &str = "/* set_partition.list_postponed_requests */ \
+    SELECT id FROM merge_batch_request FORCE INDEX (idx_waiting_rank) WHERE partition_key = ? AND unread_work_id IS NOT NULL";
+
+const END_WAITS: &str = "/* set_partition.end_waits_for_unread */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (PRIMARY) ON waiting.id = listed.id \
+    SET waiting.unread_work_id = NULL, waiting.version = waiting.version + 1";
+
+/// A row can stay on the old branch for ever, so no request of a partition that has moved waits for one.
+pub(super) async fn end_waits(tx: &mut Tx<'_>, partition: &PartitionKey) -> Result<(), StoreError> {
+    let mut ids: Vec<u64> = tx.rows(LIST_POSTPONED_REQUESTS, (partition,)).await?;
+    ids.sort_unstable();
+    for ids in ids.chunks(CHUNK) {
+        tx.write_list(END_WAITS, ids).await?;
+    }
+    Ok(())
+}
 
 /// The rows follow the new name of their project or their branch. `branch`: all partitions that have the old name.
 pub(super) async fn rename(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition], new: &Settings) -> Result<(), StoreError> {

@@ -204,24 +204,30 @@ async fn only_the_request_for_a_file_that_the_forge_does_not_give_waits() {
 }
 
 #[tokio::test]
-async fn a_request_for_a_failing_file_without_values_waits_until_its_partition_leaves_the_branch() {
-    let journey = shop().await;
-    push(&journey, &[("access/hosts.txt", "one\n")]).await;
-    follow_all(&journey.relay).await;
-    let edits = json!([{ "path": "access/hosts.txt", "at": [], "add": "two" }]);
-    let stopped = sent(&journey, request(&json!({ "subject_id": "hosts", "action": "change", "change": { "edits": edits } }))).await;
-    let other = sent(&journey, job(41, &[("tag", "v41")])).await;
-    journey.forge.inject(Fault::bad_gateway("GET", "hosts.txt").times(u32::MAX));
+async fn a_request_waits_for_a_failing_file_until_its_partition_moves() {
+    for has_sibling in [false, true] {
+        let journey = shop().await;
+        if has_sibling {
+            let split = json!({ "partition": "new", "from": "default", "folders": ["access/new/"] });
+            assert_eq!(crate::places::order(&journey, "split_partition", split).await["outcome"], "done");
+        }
+        push(&journey, &[("access/hosts.txt", "one\n")]).await;
+        follow_all(&journey.relay).await;
+        let edits = json!([{ "path": "access/hosts.txt", "at": [], "add": "two" }]);
+        let stopped = sent(&journey, request(&json!({ "subject_id": "hosts", "action": "change", "change": { "edits": edits } }))).await;
+        let other = sent(&journey, job(41, &[("tag", "v41")])).await;
+        journey.forge.inject(Fault::bad_gateway("GET", "hosts.txt").times(u32::MAX));
 
-    merge_only(&journey, &other).await;
-    follow_all(&journey.runner_in(60).await).await;
-    assert_eq!(journey.round().await["outcome"], "held_back");
+        merge_only(&journey, &other).await;
+        follow_all(&journey.runner_in(60).await).await;
+        assert_eq!(journey.round().await["outcome"], "held_back");
 
-    journey.forge.git(&["branch", "next", "main"]).expect("a branch");
-    let moved = crate::places::order(&journey, "set_partition", json!({ "partition": "default", "target_branch": "next" })).await;
-    assert_eq!(moved["outcome"], "done", "{moved}");
-    journey.forge.clear_faults();
-    assert_ends(&journey, &stopped, "MERGED").await;
+        journey.forge.git(&["branch", "next", "main"]).expect("a branch");
+        let moved = crate::places::order(&journey, "set_partition", json!({ "partition": "default", "target_branch": "next" })).await;
+        assert_eq!(moved["outcome"], "done", "{moved}");
+        journey.forge.clear_faults();
+        assert_ends(&journey, &stopped, "MERGED").await;
+    }
 }
 
 #[tokio::test]
