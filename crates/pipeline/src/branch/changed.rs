@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::values::deployed::may_have_keys;
-use shared::read::partitions::Partition;
 use shared::read::sweep::unread::Work;
 
 use super::line::Line;
@@ -27,25 +25,16 @@ impl Reader<'_> {
         let compared: Vec<&Work> = part.iter().flat_map(|file| &file.rows).map(|row| &row.work).collect();
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
-        Box::pin(self.try_awaited_files(part, &at_head, &partitions)).await?;
+        Box::pin(self.try_awaited_files(part, &at_head)).await?;
         Box::pin(values::record(self, &moved, &partitions, &compared, &files)).await?;
         Box::pin(accesses::record(self.relay, &moved, &partitions, &files)).await
     }
 
-    /// A round adds a row without commits for a file that the forge does not give. That row must stay, also if the file has nothing to record.
-    async fn try_awaited_files(&self, part: &[FileRows<'_>], ids: &BTreeMap<String, String>, partitions: &[Partition]) -> ForgeResult<()> {
-        let is_recorded = |path: &str| {
-            partitions.iter().any(|partition| {
-                let layout = partition.settings.layout();
-                let places = layout.places();
-                places.is_source(path, None) || may_have_keys(&places, path)
-            })
-        };
-
+    /// The row of an awaited file must stay while the forge does not give it, also if the file has nothing to record.
+    async fn try_awaited_files(&self, part: &[FileRows<'_>], ids: &BTreeMap<String, String>) -> ForgeResult<()> {
         let mut files = Vec::new();
         for file in part {
-            let is_awaited = file.rows.iter().any(|row| row.work.before_sha == row.work.after_sha);
-            if is_awaited && !is_recorded(file.path) {
+            if file.rows.iter().flat_map(|row| row.work.files.iter().flatten()).any(|named| named.is_awaited) {
                 files.extend(ids.get(file.path).map(|id| (file.path.clone(), id.clone())));
             }
         }

@@ -103,7 +103,7 @@ async fn add_rows(store: &Store, project: &ProjectRef, head: &str, paths: BTreeS
         since_at: position.read_at,
         before_sha: head.to_owned(),
         after_sha: head.to_owned(),
-        files: Some(vec![UnreadFile::at(path)]),
+        files: Some(vec![UnreadFile { is_awaited: true, ..UnreadFile::at(path) }]),
         found_at: position.now,
     };
     let note = WorkNote::Done { next: paths.into_iter().map(row).collect() };

@@ -221,7 +221,7 @@ fn may_be_end_of_move(file: &FileDifference) -> bool {
 }
 
 fn with_ids(file: &FileDifference) -> UnreadFile {
-    UnreadFile { path: file.path.clone(), ids: Some([file.before.clone(), file.after.clone()]) }
+    UnreadFile { ids: Some([file.before.clone(), file.after.clone()]), ..UnreadFile::at(file.path.clone()) }
 }
 
 fn all_files(work: &Work) -> Vec<Work> {

@@ -32,11 +32,14 @@ pub struct UnreadFile {
     /// A part of a divided series has the ids of the whole series.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ids: Option<[Option<String>; 2]>,
+    /// The forge did not give it to a round. Its requests wait until the reader has got it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_awaited: bool,
 }
 
 impl UnreadFile {
     pub fn at(path: String) -> Self {
-        Self { path, ids: None }
+        Self { path, ids: None, is_awaited: false }
     }
 }
 
