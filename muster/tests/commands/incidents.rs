@@ -155,6 +155,13 @@ async fn an_operator_resets_a_wrong_number() {
     shop.expect("set FILE tag=v42 --sequence 42 --wait", 0, "MERGED").await;
     shop.expect("set FILE tag=v40 --sequence 40", 7, "already has 42").await;
     shop.expect("set FILE schema=s1 --sequence 8", 7, "already has 9").await;
+
+    let text = shop.journey.file_on_main(SHOP).expect("the file");
+    let moved = [(SHOP, None), ("access/store.yaml", Some(text.as_str()))];
+    shop.journey.forge.push_as("ann", "main", &moved, "Move").await.expect("a commit");
+    shop.expect("get FILE tag", 4, "has moved").await;
+    shop.expect("release FILE tag --reset-sequence -m typo", 4, "The file has moved to access/store.yaml").await;
+    shop.expect("release access/store.yaml tag --reset-sequence -m typo", 0, "Reset the sequence 42 of").await;
 }
 
 #[tokio::test]
