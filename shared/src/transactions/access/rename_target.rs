@@ -18,6 +18,7 @@ use serde_json::json;
 use self::plan::Plan;
 use super::by_hand::Committed;
 use crate::packet::Statement;
+use crate::read::access::renames;
 use crate::read::recorded::{self, READ_RECORDED_COMMAND};
 use crate::transactions::gates::lock_branch;
 use crate::tx::{Guarded, Tx, TxResult, outcomes, refuse};
@@ -96,7 +97,7 @@ impl Guarded for RenameTarget {
 
 impl RenameTarget {
     fn audit_id(&self) -> String {
-        recorded::key(RENAME, self.token)
+        recorded::key(&renames::key_start(&self.rename.from.target), self.token)
     }
 
     fn record(&self, plan: &Plan<'_>) -> Statement {
