@@ -2181,8 +2181,8 @@
 - id: R-redirect-hotfix
   what: "a waiting change does not replace a value that the move has set"
   file: crates/pipeline/src/relay/old_paths.rs
-  text: "history.changer(noted, &file.last.to, &following).await?.is_none()"
-  replacement: "history.changer(noted, &file.last.to, &following).await.is_ok()"
+  text: "history.changer(noted, &file.last.to, following).await?.is_none()"
+  replacement: "history.changer(noted, &file.last.to, following).await.is_ok()"
   killers: [values::recording::old_paths::a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key]
 
 - id: R-move-owner

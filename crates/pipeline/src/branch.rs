@@ -105,7 +105,11 @@ async fn compare_due_targets(relay: &Relay, project: &ProjectRef) -> Result<Stri
     reach(relay, project, Goal::DueTargets(OwnFiles { paths: &BTreeSet::new(), matches: &matches })).await
 }
 
-async fn places_of(store: &Store, project: &ProjectRef) -> Result<Vec<Places>, StoreError> {
+/// The places of the open partitions of a branch.
+///
+/// # Errors
+/// The database did not answer.
+pub async fn places_of(store: &Store, project: &ProjectRef) -> Result<Vec<Places>, StoreError> {
     let partitions = partitions_of(store, project).await?;
     Ok(partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect())
 }

@@ -289,7 +289,10 @@ impl Command {
                 let paths = [(format!("access/apps/{alice}.yaml"), format!("access/moved/{alice}.yaml"))].into();
                 let mut change = set(&alice, &[("tag", "v1")]).change.expect("a change");
                 change.move_files(&paths);
-                spawned(store, RedirectChange { batch, operation: cast.member.clone(), paths, change, head_sha: "d".repeat(40) })
+                spawned(
+                    store,
+                    RedirectChange { batch, operation: cast.member.clone(), paths, change, head_sha: "d".repeat(40), next_partition: None },
+                )
             }
             Self::ResetSequence => {
                 let path = format!("access/apps/{}.yaml", cast.subject("carol"));

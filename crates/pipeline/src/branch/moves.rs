@@ -25,7 +25,7 @@ pub(super) use carry::carry;
 pub(crate) use carry::carry_batch;
 pub(super) use replaced::with_moved_contents;
 pub use texts::has_returned;
-pub(crate) use texts::moved_text;
+pub(crate) use texts::{is_other_file, moved_text};
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
 const COMPARED_TEXTS_MAX: usize = 300;

@@ -37,7 +37,7 @@ pub struct Draft {
 }
 
 impl Relay {
-    /// Checks and renders the members. Also adjusts their changes.
+    /// Checks and renders the members. Also adjusts their changes, and removes those whose files have gone to another partition.
     ///
     /// # Errors
     /// If the database or the forge does not answer.

@@ -2,6 +2,8 @@
 //!
 //! A change that was sent before the move follows its file. Any other one is told the new path.
 
+mod taken;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Format;
@@ -9,12 +11,13 @@ use model::decide::order::verdict::{held_by, held_in_words};
 use model::decide::order::{CHANGED_BY_OTHERS, HELD, Mark};
 use model::decide::render::{Expelled, Members};
 use model::decide::reserved::Reserved;
-use model::ids::OperationId;
+use model::decide::route::route;
+use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::paths::{check_path, is_allowed};
 use model::request::{Change, Touched, place_of};
 use shared::StoreError;
 use shared::read::moves::{self, FileMove};
-use shared::read::{marks, rules};
+use shared::read::{marks, rules, siblings, targets};
 use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
 
 use super::{DraftScope, EffectError, Relay};
@@ -42,33 +45,50 @@ enum Fate {
     },
 }
 
+/// What a member does in its batch.
+enum Checked {
+    Stays,
+    /// Its files are in another partition now.
+    Leaves,
+    Refused(Expelled),
+}
+
 struct OldPaths<'o> {
     relay: &'o Relay,
     scope: &'o DraftScope<'o>,
     head: At<'o>,
     /// Of the old and the new paths, on this branch.
     marks: Vec<Mark>,
-    /// By the old ones.
-    new_paths: BTreeMap<String, String>,
+    /// By the old paths.
+    moved: BTreeMap<String, MovedAway>,
 }
 
 /// Gives the new paths to the members that follow their files, and returns those that must not land.
+/// It removes the members that go to another partition.
 pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
     let at = scope.project.at(&*relay.forge, head);
     let left = left_paths(relay, at, members).await?;
     let present = ids_of(at, &left.iter().map(String::as_str).collect()).await?;
     let (taken, gone): (BTreeSet<&str>, BTreeSet<&str>) = left.iter().map(String::as_str).partition(|path| present.contains_key(*path));
 
-    let mut refused = Box::pin(at_taken_paths(relay, at, members, &taken)).await?;
     let moved = moved_away(relay, at, &gone).await?;
+    let mut paths = taken.clone();
+    paths.extend(moved.iter().flat_map(|(old, file)| [old.as_str(), file.last.to.as_str()]));
+    if paths.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let mut marks = marks::of_paths(&relay.store, &paths).await?;
+    let branch = siblings::keys(&relay.store, scope.partition).await?;
+    marks.retain(|mark| branch.contains(&mark.partition_key));
+
+    let is_member = |mark: &Mark| members.iter().any(|(operation, _)| *operation == mark.operation_id);
+    let at_taken: Vec<&Mark> = marks.iter().filter(|mark| taken.contains(mark.path.as_str()) && is_member(mark)).collect();
+    let mut refused = Box::pin(taken::refused(relay, at, &at_taken)).await?;
     if moved.is_empty() {
         return Ok(refused);
     }
 
-    let paths = moved.iter().flat_map(|(old, file)| [old.as_str(), file.last.to.as_str()]).collect();
-    let mut marks = marks::of_paths(&relay.store, &paths).await?;
-    let branch = shared::read::siblings::keys(&relay.store, scope.partition).await?;
-    marks.retain(|mark| branch.contains(&mark.partition_key));
     let new_paths: BTreeMap<String, String> = moved.iter().map(|(old, file)| (old.clone(), file.last.to.clone())).collect();
 
     // The commits of others are judged as if the files had always had their new paths.
@@ -83,11 +103,16 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
         history.follow(file.earlier.iter().chain([&file.last]).cloned().collect());
     }
 
-    let old_paths = OldPaths { relay, scope, head: at, marks, new_paths };
-
-    for (operation, change) in members {
-        if refused.iter().all(|gone| gone.operation != *operation) {
-            refused.extend(old_paths.check_member(&mut history, operation, change, &moved).await?);
+    let old_paths = OldPaths { relay, scope, head: at, marks, moved };
+    for (operation, with_new_paths) in &following {
+        let Some(index) = members.iter().position(|(member, _)| member == operation) else { continue };
+        if refused.iter().any(|gone| gone.operation == *operation) {
+            continue;
+        }
+        match old_paths.check_member(&mut history, &mut members[index], with_new_paths).await? {
+            Checked::Stays => {}
+            Checked::Leaves => drop(members.remove(index)),
+            Checked::Refused(expelled) => refused.push(expelled),
         }
     }
     Ok(refused)
@@ -99,53 +124,6 @@ async fn left_paths(relay: &Relay, head: At<'_>, members: &Members) -> Result<BT
     let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
     let earlier = moves::from_paths(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
     Ok(earlier.into_iter().filter(FileMove::is_sure).map(|moved| moved.from).collect())
-}
-
-/// Rejects the changes that were sent for a file whose path has another file now.
-async fn at_taken_paths(relay: &Relay, head: At<'_>, members: &Members, paths: &BTreeSet<&str>) -> Result<Vec<Expelled>, EffectError> {
-    let mut refused: Vec<Expelled> = Vec::new();
-    if paths.is_empty() {
-        return Ok(refused);
-    }
-
-    let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, paths).await?;
-    let arrivals = moves::backwards(&relay.store, &head.project.path, &head.project.target_branch, paths).await?;
-    for mark in marks::of_paths(&relay.store, paths).await? {
-        let is_member = members.iter().any(|(operation, _)| *operation == mark.operation_id);
-        if !is_member || refused.iter().any(|gone| gone.operation == mark.operation_id) {
-            continue;
-        }
-        let chain = chains.get(&mark.path).map(Vec::as_slice).unwrap_or_default();
-        let (Some(first), Some(last)) = (chain.first(), chain.last()) else { continue };
-
-        if last.to == mark.path || !was_sent_before(head, &mark, first).await? {
-            continue;
-        }
-
-        // The files of two teams can have similar lines, so a swap would look like a return.
-        let is_replaced = arrivals.get(&mark.path).into_iter().flatten().any(|arrival| arrival.commit_sha == first.commit_sha);
-        if is_replaced || !branch::moves::has_returned(head, first).await? {
-            let moved = last.in_words(&mark.path);
-            let reason = format!("{moved}, after this change was first sent, and another file has the old path now; {SEND_AGAIN}");
-            refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });
-        }
-    }
-    Ok(refused)
-}
-
-async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeResult<bool> {
-    let Some(noted) = &mark.head_sha else { return Ok(false) };
-    if noted == head.commit || moved.found_at < mark.asked_at {
-        return Ok(false);
-    }
-    if *noted == moved.before_sha {
-        return Ok(true);
-    }
-
-    match head.forge.commits_between(head.project, noted, head.commit).await {
-        Err(ForgeError::NotFound { .. }) => Ok(false),
-        commits => Ok(commits?.iter().any(|commit| commit.id == moved.before_sha)),
-    }
 }
 
 /// By the old paths, which the head does not have.
@@ -188,59 +166,89 @@ pub(super) fn share_a_place(members: &Members) -> bool {
     false
 }
 
+fn stopped_by(moved: &str, obstacle: &str) -> String {
+    format!("{moved}, after this change was first sent, and {obstacle}; {SEND_AGAIN}")
+}
+
 fn creates(change: &Change, path: &str) -> bool {
     change.edits().iter().any(|file| file.path == path && file.edit.create)
         || change.files().iter().any(|file| file.path == path && file.content.is_some())
 }
 
 impl OldPaths<'_> {
+    /// `following`: the change with the new paths of all moved files.
     async fn check_member(
         &self,
         history: &mut History<'_>,
-        operation: &OperationId,
-        change: &mut Change,
-        moved: &BTreeMap<String, MovedAway>,
-    ) -> Result<Option<Expelled>, EffectError> {
+        (operation, change): &mut (OperationId, Change),
+        following: &Change,
+    ) -> Result<Checked, EffectError> {
         let mut paths = BTreeMap::new();
+        let mut first = None;
         for mark in &self.marks {
+            let Some(file) = self.moved.get(&mark.path) else { continue };
             if mark.operation_id != *operation {
                 continue;
             }
-            let Some(file) = moved.get(&mark.path) else { continue };
-            match self.fate(history, mark, change, file).await? {
+            match self.fate(history, mark, [&*change, following], file).await? {
                 Fate::Follows => paths.insert(mark.path.clone(), file.last.to.clone()),
                 Fate::Creates => continue,
-                Fate::Refused { code, reason } => return Ok(Some(Expelled { operation: operation.clone(), code, reason })),
+                Fate::Refused { code, reason } => return Ok(Checked::Refused(Expelled { operation: operation.clone(), code, reason })),
             };
+            first.get_or_insert((mark, file));
         }
-        if paths.is_empty() {
-            return Ok(None);
-        }
+        let Some((mark, file)) = first else { return Ok(Checked::Stays) };
+
+        let written: Vec<&str> = change.writes().paths().into_iter().map(|path| paths.get(path).map_or(path, String::as_str)).collect();
+        let Some(partition) = self.partition_for(&mark.target_key, &written).await? else {
+            let reason = stopped_by(&file.last.in_words(&mark.path), "no partition of its target has all its paths now");
+            return Ok(Checked::Refused(Expelled { operation: operation.clone(), code: CHANGED_BY_OTHERS, reason }));
+        };
+        let next_partition = (partition != *self.scope.partition).then_some(partition);
+        let checked = if next_partition.is_some() { Checked::Leaves } else { Checked::Stays };
 
         change.move_files(&paths);
-        let Some(batch) = self.scope.batch else { return Ok(None) };
+        let Some(batch) = self.scope.batch else { return Ok(checked) };
         let head_sha = self.head.commit.to_owned();
-        match self.relay.store.run(&RedirectChange { batch, operation: operation.clone(), paths, change: change.clone(), head_sha }).await?
-        {
-            RedirectChangeOutcome::Redirected => Ok(None),
+        let redirect = RedirectChange { batch, operation: operation.clone(), paths, change: change.clone(), head_sha, next_partition };
+        match self.relay.store.run(&redirect).await? {
+            RedirectChangeOutcome::Redirected => Ok(checked),
             RedirectChangeOutcome::Preempted => Err(ForgeError::Busy { detail: "another process renders this batch".to_owned() }.into()),
         }
     }
 
-    async fn fate(&self, history: &mut History<'_>, mark: &Mark, change: &Change, file: &MovedAway) -> Result<Fate, EffectError> {
+    /// The partition that would admit a change of these paths.
+    async fn partition_for(&self, target: &TargetKey, paths: &[&str]) -> Result<Option<PartitionKey>, StoreError> {
+        let has_all = |prefixes: &[String]| paths.iter().all(|path| is_allowed(path, prefixes));
+        if has_all(self.scope.allowed_prefixes) {
+            return Ok(Some(self.scope.partition.clone()));
+        }
+
+        let store = &self.relay.store;
+        let Some(home) = targets::home(store, target).await? else { return Ok(None) };
+        let branch = siblings::of_target(store, target).await?;
+        let Ok(owner) = route(target, &home, &branch, paths) else { return Ok(None) };
+        let is_sibling = branch.iter().any(|one| one.key == *self.scope.partition);
+        Ok((is_sibling && branch.iter().any(|one| one.key == owner && has_all(&one.prefixes))).then_some(owner))
+    }
+
+    async fn fate(
+        &self,
+        history: &mut History<'_>,
+        mark: &Mark,
+        [change, following]: [&Change; 2],
+        file: &MovedAway,
+    ) -> Result<Fate, EffectError> {
         let moved = file.last.in_words(&mark.path);
 
         if let Some(noted) = &mark.head_sha
             && self.id_at(noted, &mark.path).await?.is_some()
         {
             let obstacle = self.obstacle(mark, change, &file.last.to).await?;
-            let mut following = change.clone();
-            following.move_files(&self.new_paths);
-            if obstacle.is_none() && (mark.overwrites || history.changer(noted, &file.last.to, &following).await?.is_none()) {
+            if obstacle.is_none() && (mark.overwrites || history.changer(noted, &file.last.to, following).await?.is_none()) {
                 return Ok(Fate::Follows);
             }
-            let obstacle = obstacle.unwrap_or("a commit has also changed the value");
-            let reason = format!("{moved}, after this change was first sent, and {obstacle}; {SEND_AGAIN}");
+            let reason = stopped_by(&moved, obstacle.unwrap_or("a commit has also changed the value"));
             return Ok(Fate::Refused { code: CHANGED_BY_OTHERS, reason });
         }
 
@@ -268,8 +276,8 @@ impl OldPaths<'_> {
 
     /// Why the admission of the change does not count for the new path.
     async fn obstacle(&self, mark: &Mark, change: &Change, new: &str) -> Result<Option<&'static str>, EffectError> {
-        if check_path(new).is_err() || !is_allowed(new, self.scope.allowed_prefixes) {
-            return Ok(Some("the new path is outside its partition"));
+        if check_path(new).is_err() {
+            return Ok(Some("the new path is not valid"));
         }
         if Format::of(new) != Format::of(&mark.path) {
             return Ok(Some("the file has another format now"));

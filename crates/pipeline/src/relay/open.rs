@@ -221,6 +221,7 @@ impl Relay {
                     allowed_prefixes: &batch.allowed_prefixes,
                     secrets: &batch.secrets,
                 };
+                let claimed = members.len();
                 let drafted = Box::pin(self.draft(&scope, &head, &mut members)).await;
                 if let Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. })) = &drafted {
                     let work = branch::await_failing_files(self, project, &head, &places, &members).await?;
@@ -230,6 +231,11 @@ impl Relay {
                     }
                 }
                 let Draft { base, rendered: first, skipping } = drafted?;
+                if members.len() < claimed {
+                    self.give_up_commit(batch, TARGET_MOVED, "a commit has moved the file of a request to another partition".into())
+                        .await?;
+                    return Ok(Start::Ended);
+                }
                 if old_paths::share_a_place(&members) {
                     self.give_up_commit(batch, TARGET_MOVED, "two requests set one key of a moved file, so they take turns".into()).await?;
                     return Ok(Start::Ended);

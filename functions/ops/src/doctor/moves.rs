@@ -7,6 +7,7 @@ use model::decide::order::Mark;
 use model::ids::TargetKey;
 use model::state::{MoveEvidence, MoveState};
 use pipeline::branch::moves::has_returned;
+use pipeline::branch::places_of;
 use pipeline::forge::At;
 use pipeline::relay::EffectError;
 use shared::StoreError;
@@ -31,6 +32,7 @@ pub(super) async fn of_holds(store: &Store, head: At<'_>, own: &[Mark], all: &[M
     let paths: BTreeSet<&str> = own.iter().map(|hold| hold.path.as_str()).collect();
     let left = moves::from_paths(store, project, branch, &paths).await?;
     let arrived = moves::backwards(store, project, branch, &paths).await?;
+    let places = if arrived.is_empty() { Vec::new() } else { places_of(store, head.project).await? };
 
     let mut doubts = Vec::new();
     for hold in own {
@@ -40,7 +42,7 @@ pub(super) async fn of_holds(store: &Store, head: At<'_>, own: &[Mark], all: &[M
 
         let is_held = |path: &str| all.iter().any(|other| other.path == path && hold.each_place().all(|place| other.covers_place(place)));
         for moved in arrived.get(&hold.path).map(Vec::as_slice).unwrap_or_default() {
-            if doubt.is_none() && concerns_hold(&moved) && !is_held(&moved.from) && has_returned(head, moved).await? {
+            if doubt.is_none() && concerns_hold(&moved) && !is_held(&moved.from) && has_returned(head, &places, moved).await? {
                 doubt = Some(Doubt::Returned(moved.clone()));
             }
         }

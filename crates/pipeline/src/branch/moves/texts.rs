@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::moves::{Outline, Outlines};
-use model::state::MoveEvidence;
 use places::Places;
 use shared::read::moves::FileMove;
 use shared::read::partitions::Partition;
@@ -68,24 +67,29 @@ fn persons_of(places: &[Places], path: &str, text: &str, known: &BTreeSet<String
     persons
 }
 
+fn outline(places: &[Places], path: &str, text: &str) -> Outline {
+    Outline::of(path, text, persons_of(places, path, text, &BTreeSet::new()))
+}
+
+/// Whether the new text of a path is for another image, another chart or mostly other persons. So another file may have arrived there.
+pub(crate) fn is_other_file(places: &[Places], path: &str, old: &str, new: &str) -> bool {
+    outline(places, path, old).is_other_than(&outline(places, path, new))
+}
+
 /// Whether the file at the old path of a move is the moved one again. It may also be another file, or there may be none.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn has_returned(head: At<'_>, moved: &FileMove) -> ForgeResult<bool> {
+pub async fn has_returned(head: At<'_>, places: &[Places], moved: &FileMove) -> ForgeResult<bool> {
     let ids = file_ids(head, &[PathQuery { path: moved.from.clone(), hash: false }]).await?;
     let Some(id) = ids.get(&moved.from) else { return Ok(false) };
     if *id == moved.blob_id {
         return Ok(true);
     }
 
-    let before = Outline::of(&moved.from, &moved_text(head, moved).await?, BTreeSet::new());
-    let now = outline(head, (moved.from.clone(), id.clone())).await?;
-    Ok(before.evidence(&now, true).is_some_and(|evidence| evidence != MoveEvidence::OtherImage))
-}
-
-async fn outline(at: At<'_>, file: File) -> ForgeResult<Outline> {
-    Ok(Outline::of(&file.0, &text(at, file.clone()).await?, BTreeSet::new()))
+    let before = outline(places, &moved.from, &moved_text(head, moved).await?);
+    let now = outline(places, &moved.from, &text(head, (moved.from.clone(), id.clone())).await?);
+    Ok(before.evidence(&now, true).is_some() && !before.is_other_than(&now))
 }
 
 /// The text of a file just after its move. No commit has a file at a temporary path.

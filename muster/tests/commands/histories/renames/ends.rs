@@ -34,8 +34,6 @@ pub enum Aspect {
     Origins,
     /// Those that are merged or still open.
     Requests,
-    /// The changes whose message has the new path of their file.
-    ToldNewPath,
     /// The accesses that Muster has ended without a commit.
     Records,
     Holds,
@@ -97,10 +95,6 @@ impl Lists {
         for request in self.requests.iter().filter(|request| story.is_in(&request.target_key) || story.is_in(&request.subject_id)) {
             let RequestAnswer { action, status, requested_by, .. } = request;
             let about = if *action == Action::Change { format!("{:?}", request.sequence) } else { request.subject_id.clone() };
-            if request.message.as_ref().is_some_and(|message| message.contains(&format!("has moved to {}", story.after().path))) {
-                lines.push((Aspect::ToldNewPath, format!("{about} {status} {}", request.code.as_deref().unwrap_or_default())));
-            }
-
             if is_record(request) {
                 lines.extend((*action == Action::Revoke).then_some((Aspect::Records, about)));
             } else if story.kind == Move::Login && *action == Action::Revoke && requested_by == "muster" {

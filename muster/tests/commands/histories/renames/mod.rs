@@ -14,8 +14,8 @@ use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
-use self::ends::{Aspect, End, Ends, Moment};
-use self::stories::{Move, State, Story};
+use self::ends::{End, Ends};
+use self::stories::Story;
 use super::on_own_thread;
 
 /// The first difference of a story usually causes the others.
@@ -37,27 +37,6 @@ const READS: [Read; 3] = [Read::AtOnce, Read::AfterRequest, Read::AfterMerge];
 
 fn name_of(story: Story, read: Read) -> String {
     format!("{story}-{read:?}").to_lowercase()
-}
-
-/// A change that has not merged does not follow its file into another partition, because that one has not admitted it.
-fn loses_its_change(story: Story, read: Read) -> bool {
-    let is_unmerged = story.state == State::ChangeWaits || (story.state == State::ChangeInBatch && read != Read::AfterMerge);
-    story.kind == Move::OtherPartition && is_unmerged
-}
-
-fn twin_of(story: Story, read: Read) -> Story {
-    if loses_its_change(story, read) { Story { state: State::ChangeNotSent, ..story.twin() } } else { story.twin() }
-}
-
-/// The end of the twin. If the story loses its change, the job must also have been told the new path.
-fn wanted_end(story: Story, read: Read, twins: &Ends) -> End {
-    let mut end = twins.stories[&twin_of(story, read)].clone();
-    if loses_its_change(story, read) {
-        for moment in [Moment::AfterMove, Moment::AtEnd] {
-            end.insert((moment, Aspect::ToldNewPath), vec!["Some(20) REJECTED changed_by_others".to_owned()]);
-        }
-    }
-    end
 }
 
 fn play(stories: &[Story], read: Read) -> Result<Ends, String> {
@@ -84,8 +63,7 @@ fn common_faults(moved: &Ends, twins: &Ends) -> Vec<String> {
 
 /// Plays the stories of each column, and once more without their moves.
 fn check(columns: &[(Read, Vec<Story>)]) {
-    let twins: BTreeSet<Story> =
-        columns.iter().flat_map(|(read, stories)| stories.iter().map(move |story| twin_of(*story, *read))).collect();
+    let twins: BTreeSet<Story> = columns.iter().flat_map(|(_, stories)| stories).map(|story| story.twin()).collect();
     let (twins, played) = std::thread::scope(|scope| {
         let running: Vec<_> = columns.iter().map(|(read, stories)| scope.spawn(move || play(stories, *read))).collect();
         let twins = play(&Vec::from_iter(twins), Read::AtOnce);
@@ -106,7 +84,7 @@ fn check(columns: &[(Read, Vec<Story>)]) {
         faults.extend(common_faults(&moved, &twins).into_iter().map(|fault| format!("{read:?}: {fault}")));
 
         for story in stories {
-            let mut lines = differences(*story, &moved.stories[story], &wanted_end(*story, *read, &twins));
+            let mut lines = differences(*story, &moved.stories[story], &twins.stories[&story.twin()]);
             lines.extend(moved.checks_that_name(*story, &twins));
             if !lines.is_empty() {
                 failing += 1;

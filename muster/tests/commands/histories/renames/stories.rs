@@ -57,8 +57,6 @@ pub enum State {
     Closed,
     ChangeWaits,
     ChangeInBatch,
-    /// Only for twins: as `ChangeWaits`, without the change that waits.
-    ChangeNotSent,
     Numbered,
     Held,
     RolledBack,
@@ -84,9 +82,11 @@ pub enum Move {
     OtherPartition,
     /// The file stays, and the person's entry gets a linked login.
     Login,
-    /// The twins of the stories have this kind and the next one.
+    /// The twins of the stories have this kind and the next ones.
     Stays,
     StaysEdited,
+    /// No older build comes while the change is open.
+    StaysAlone,
 }
 
 const OF_FILES: [Move; 7] =
@@ -150,7 +150,12 @@ impl Story {
 
     /// The same story without the move.
     pub fn twin(self) -> Self {
-        Self { kind: if self.kind == Move::Edited { Move::StaysEdited } else { Move::Stays }, ..self }
+        let kind = match (self.kind, self.state) {
+            (Move::Edited, _) => Move::StaysEdited,
+            (Move::OtherPartition, ChangeWaits | ChangeInBatch) => Move::StaysAlone,
+            _ => Move::Stays,
+        };
+        Self { kind, ..self }
     }
 
     pub fn is_about_key(self) -> bool {
@@ -182,7 +187,7 @@ impl Story {
             Move::Plain | Move::Edited | Move::CopyFirst | Move::DeleteFirst => self.names(self.folder(), "new"),
             Move::OtherPartition => self.names(if self.is_about_key() { "apps/us" } else { "people" }, "new"),
             Move::Login => Names { person: login_of(&before.person), ..before },
-            Move::AwayAndBack | Move::OutAndBack | Move::Stays | Move::StaysEdited => before,
+            Move::AwayAndBack | Move::OutAndBack | Move::Stays | Move::StaysEdited | Move::StaysAlone => before,
         }
     }
 
@@ -263,7 +268,9 @@ impl Story {
             (Held, Turn::Second) => with(with(set("safe".to_owned()), "hold", json!(true)), "reason", json!("incident")),
             (RolledBack, Turn::Second) => build(11),
             (ChangeWaits, Turn::Waiting) | (ChangeInBatch, Turn::InBatch) | (Held | RolledBack, Turn::Next) => build(20),
-            (ChangeWaits | ChangeInBatch | ChangeNotSent, Turn::Next) => build(15),
+            // Two partitions run side by side, so an older build could land there first.
+            (ChangeWaits | ChangeInBatch, Turn::Next) if matches!(self.kind, Move::OtherPartition | Move::StaysAlone) => return None,
+            (ChangeWaits | ChangeInBatch, Turn::Next) => build(15),
             (Numbered, Turn::Next) => build(5),
             (_, Turn::Last) if self.is_about_key() => build(30),
             _ => return None,
@@ -282,7 +289,6 @@ impl Story {
             RevokeWaits | RevokeInBatch | Full | Closed => [None, None],
             Ended | LockedOut => [None, Some("reader")],
             ChangeWaits | ChangeInBatch => [Some("v20"), Some("v30")],
-            ChangeNotSent => [Some("v15"), Some("v30")],
             Numbered => [Some("v10"), Some("v30")],
             Held => [Some("safe"), Some("safe")],
             RolledBack => [Some("v10"), Some("v10")],

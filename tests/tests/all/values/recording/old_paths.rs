@@ -12,7 +12,7 @@ use shared::transactions::values::release_hold::ReleaseHold;
 
 use super::moved_files::{STORE, build, commit, held, move_file};
 use super::*;
-use crate::places::{CORE, file, grant_with, teams, with_places};
+use crate::places::{CORE, file, grant_with, order, teams, with_places};
 
 fn creating(tag: &str) -> Request {
     let edits = json!([{ "path": SHOP, "at": ["tag"], "set": tag, "create": true }]);
@@ -50,6 +50,33 @@ async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key()
     assert_ends(&journey, &replicas, "MERGED").await;
     assert_eq!((file(&journey, STORE), held(&journey).await), (text("hotfix", "two"), format!("default {STORE}")));
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_waiting_change_follows_its_file_into_another_partition() {
+    let journey = shop().await;
+    let split = order(&journey, "split_partition", json!({ "partition": "new", "from": "default", "folders": ["access/new/"] })).await;
+    assert_eq!(split["outcome"], "done", "{split}");
+    let tag = sent(&journey, job(20, &[("tag", "v20")])).await;
+    let replicas = sent(&journey, hold(&[("replicas", "two")])).await;
+    move_file(&journey, SHOP, STORE, "v40").await;
+
+    crate::places::finish(&journey).await;
+    assert_eq!([journey.status_of(&tag).await, journey.status_of(&replicas).await], ["MERGED", "MERGED"]);
+    assert_eq!((file(&journey, STORE), held(&journey).await), (text("v20", "two"), format!("new {STORE}")));
+    assert_eq!(journey.world.count("operation WHERE partition_key <> 'new'").await, 0);
+    assert!(matches!(journey.world.run(&admit(build(15, STORE))).await, AdmitOutcome::StaleSequence { sequence: 20, .. }));
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_waiting_change_does_not_follow_its_file_out_of_all_partitions() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
+    move_file(&journey, SHOP, "archive/shop.yaml", "v40").await;
+
+    assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: {SHOP} has moved to archive/shop.yaml")).await;
+    assert_eq!(file(&journey, "archive/shop.yaml"), text("v40", "one"));
 }
 
 #[tokio::test]
@@ -156,6 +183,7 @@ async fn a_change_gets_new_paths_only_once_and_only_before_it_is_rendered() {
         paths: [(from.to_owned(), to.to_owned())].into(),
         change: build(41, to).change.expect("a change"),
         head_sha: "d".repeat(40),
+        next_partition: None,
     };
 
     assert_eq!(world.run(&redirect(SHOP, STORE)).await, RedirectChangeOutcome::Redirected);

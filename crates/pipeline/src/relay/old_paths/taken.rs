@@ -1,0 +1,51 @@
+//! Rejects the changes that were sent for a file whose path has another file now.
+
+use model::decide::order::{CHANGED_BY_OTHERS, Mark};
+use model::decide::render::Expelled;
+use shared::read::moves::{self, FileMove};
+
+use super::stopped_by;
+use crate::branch;
+use crate::forge::{At, ForgeError, ForgeResult};
+use crate::relay::{EffectError, Relay};
+
+/// `own`: the marks of the members at paths that a file has left, and that the head has.
+pub(super) async fn refused(relay: &Relay, head: At<'_>, own: &[&Mark]) -> Result<Vec<Expelled>, EffectError> {
+    let mut refused: Vec<Expelled> = Vec::new();
+    if own.is_empty() {
+        return Ok(refused);
+    }
+
+    let paths = own.iter().map(|mark| mark.path.as_str()).collect();
+    let chains = moves::onwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let places = branch::places_of(&relay.store, head.project).await?;
+    for mark in own {
+        let chain = chains.get(&mark.path).map(Vec::as_slice).unwrap_or_default();
+        let (Some(first), Some(last)) = (chain.first(), chain.last()) else { continue };
+        if last.to == mark.path || refused.iter().any(|gone| gone.operation == mark.operation_id) {
+            continue;
+        }
+
+        if was_sent_before(head, mark, first).await? && !branch::moves::has_returned(head, &places, first).await? {
+            let moved = last.in_words(&mark.path);
+            let reason = stopped_by(&moved, "another file has the old path now");
+            refused.push(Expelled { operation: mark.operation_id.clone(), code: CHANGED_BY_OTHERS, reason });
+        }
+    }
+    Ok(refused)
+}
+
+async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeResult<bool> {
+    let Some(noted) = &mark.head_sha else { return Ok(false) };
+    if noted == head.commit || moved.found_at < mark.asked_at {
+        return Ok(false);
+    }
+    if *noted == moved.before_sha {
+        return Ok(true);
+    }
+
+    match head.forge.commits_between(head.project, noted, head.commit).await {
+        Err(ForgeError::NotFound { .. }) => Ok(false),
+        commits => Ok(commits?.iter().any(|commit| commit.id == moved.before_sha)),
+    }
+}
