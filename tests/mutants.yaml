@@ -2199,6 +2199,27 @@
   replacement: "old.is_other_than(new) || old_id != new_id"
   killers: [values::recording::replaced_files::a_promotion_by_copying_moves_no_file]
 
+- id: R-swap-open-batch
+  what: "an open batch is not merged into another file at its path"
+  file: crates/pipeline/src/settlement/start.rs
+  text: "has_other_file(&places, &at_start, &at_head)"
+  replacement: "has_other_file(&places, &at_head, &at_head)"
+  killers: [places::swapped_files::an_open_batch_is_made_again_for_the_new_path_of_its_file]
+
+- id: R-swap-unlisted
+  what: "a request waits for commits without a list that may have swapped its file"
+  file: crates/pipeline/src/branch/unlisted.rs
+  text: "is_other_file(places, path, &both[0], &both[1])"
+  replacement: "is_other_file(places, path, &both[1], &both[1])"
+  killers: [places::swapped_files::a_grant_waits_while_the_forge_does_not_list_the_files_of_the_swap]
+
+- id: R-swap-later-grant
+  what: "a grant that is younger than a swap does not follow the former file of its name"
+  file: crates/pipeline/src/relay/renamed.rs
+  text: "moved.found_at > sent_at"
+  replacement: "moved.found_at < sent_at"
+  killers: [places::swapped_files::a_grant_that_is_sent_between_the_swap_and_its_read_is_rejected]
+
 - id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
   statement: admit.read_last_numbers

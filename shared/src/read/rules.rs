@@ -1,6 +1,7 @@
 //! The stored rules of the partitions.
 
 use model::ids::{OperationId, TargetKey};
+use model::moment::Moment;
 use model::rules::Clearance;
 use mysql_async::Deserialized;
 use serde_json::json;
@@ -35,18 +36,21 @@ const READ_CLEARANCES: &str = sql!(
 );
 
 const READ_RENAMED_GRANTS: &str = sql!(
-    "/* rules.read_renamed_grants */ SELECT request.operation_id, request.first_target, request.target_key, request.clearance \
+    "/* rules.read_renamed_grants */ SELECT request.operation_id, request.first_target, request.target_key, request.clearance, \
+        request.created_at \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
-    WHERE request.clearance IS NOT NULL AND request.first_target <> request.target_key"
+    WHERE request.first_target <> request.target_key"
 );
 
-/// A grant that a rule has allowed for an earlier name of its target.
+/// A grant that was admitted for an earlier name of its target.
 pub struct RenamedGrant {
     pub operation: OperationId,
     pub first_target: TargetKey,
     pub target: TargetKey,
-    pub clearance: Clearance,
+    /// `None`: it has needed no rule.
+    pub clearance: Option<Clearance>,
+    pub sent_at: Moment,
 }
 
 /// One for each partition with rules.
@@ -60,9 +64,12 @@ pub async fn clearances(store: &Store, operations: &[&OperationId]) -> Result<Ve
     Ok(rows.into_iter().map(|(operation, Deserialized(clearance))| (operation, clearance)).collect())
 }
 
-/// Those of these grants whose target was renamed after a rule had allowed them.
+/// Those of these grants whose target was renamed after their admission.
 pub async fn renamed_grants(store: &Store, grants: &[&OperationId]) -> Result<Vec<RenamedGrant>, StoreError> {
     let rows = store.rows(READ_RENAMED_GRANTS, (json!(grants).to_string(),)).await?;
-    let grant = |(operation, first_target, target, Deserialized(clearance))| RenamedGrant { operation, first_target, target, clearance };
+    let grant = |(operation, first_target, target, clearance, sent_at): (_, _, _, Option<Deserialized<Clearance>>, _)| {
+        let clearance = clearance.map(|Deserialized(clearance)| clearance);
+        RenamedGrant { operation, first_target, target, clearance, sent_at }
+    };
     Ok(rows.into_iter().map(grant).collect())
 }

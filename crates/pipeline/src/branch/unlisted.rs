@@ -1,26 +1,29 @@
-//! Asks whether commits without a list of files may have moved some files. That takes two small calls, however large the commits are.
+//! Asks whether commits without a list of files may have moved some files. That takes a few small calls, however large the commits are.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use places::Places;
 use shared::read::marks;
 use shared::read::sweep::unread::Unread;
 
-use super::partitions_of;
+use super::moves::is_other_file;
 use super::reader::Reader;
-use crate::contents::file_ids;
-use crate::forge::{ForgeResult, PathQuery};
+use super::{partitions_of, places_of};
+use crate::contents::{file_ids, texts};
+use crate::forge::{ForgeError, ForgeResult, PathQuery};
 use crate::relay::EffectError;
 
 /// The files that differ between two commits, among those that were asked for.
 #[derive(Default)]
 pub(super) struct Differing {
     added_or_deleted: BTreeSet<String>,
-    edited: BTreeSet<String>,
+    /// With the ids of the old and the new content.
+    edited: BTreeMap<String, [String; 2]>,
 }
 
 impl Differing {
     pub fn contains(&self, path: &str) -> bool {
-        self.added_or_deleted.contains(path) || self.edited.contains(path)
+        self.added_or_deleted.contains(path) || self.edited.contains_key(path)
     }
 }
 
@@ -34,10 +37,14 @@ impl Reader<'_> {
         let mut differing = Differing::default();
         for path in paths {
             match (before.get(path), after.get(path)) {
-                (old, new) if old == new => continue,
-                (Some(_), Some(_)) => differing.edited.insert(path.clone()),
-                _ => differing.added_or_deleted.insert(path.clone()),
-            };
+                (old, new) if old == new => {}
+                (Some(old), Some(new)) => {
+                    differing.edited.insert(path.clone(), [old.clone(), new.clone()]);
+                }
+                _ => {
+                    differing.added_or_deleted.insert(path.clone());
+                }
+            }
         }
         Ok(differing)
     }
@@ -51,8 +58,27 @@ impl Reader<'_> {
         let partitions = partitions_of(&self.relay.store, self.project).await?;
         let has_secrets = partitions.iter().any(|partition| !partition.settings.secrets.secret.is_empty());
         let may_have_got_a_hold = |path: &String| held.iter().any(|other| other != path && differing.contains(other));
-        let replaced = differing.edited.intersection(paths).filter(|path| has_secrets || may_have_got_a_hold(path));
-        Ok(differing.added_or_deleted.intersection(paths).chain(replaced).cloned().collect())
+
+        let places = places_of(&self.relay.store, self.project).await?;
+        let mut moved: BTreeSet<String> = differing.added_or_deleted.intersection(paths).cloned().collect();
+        for (path, ids) in &differing.edited {
+            if paths.contains(path) && (has_secrets || may_have_got_a_hold(path) || self.may_be_replaced(row, &places, path, ids).await?) {
+                moved.insert(path.clone());
+            }
+        }
+        Ok(moved)
+    }
+
+    /// Also `true` if the forge does not give the texts.
+    async fn may_be_replaced(&self, row: &Unread, places: &[Places], path: &str, ids: &[String; 2]) -> ForgeResult<bool> {
+        let mut both = Vec::new();
+        for (commit, id) in [(&row.work.before_sha, &ids[0]), (&row.work.after_sha, &ids[1])] {
+            match texts(self.project.at(&*self.relay.forge, commit), &[(path.to_owned(), id.clone())]).await {
+                Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) => return Ok(true),
+                read => both.push(read?.pop().and_then(Result::ok).unwrap_or_default()),
+            }
+        }
+        Ok(is_other_file(places, path, &both[0], &both[1]))
     }
 
     /// Whether a move among these paths may continue one of the row.

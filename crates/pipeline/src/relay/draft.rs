@@ -53,7 +53,7 @@ impl Relay {
         refused.retain(|late| at_old_paths.iter().all(|moved| moved.operation != late.operation));
         refused.extend(at_old_paths);
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
-        let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), partition, members)).await?;
+        let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), scope, members)).await?;
         unconfirmed.append(&mut not_allowed);
         unconfirmed.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
         refused.extend(unconfirmed);

@@ -1,42 +1,90 @@
-//! Finds the grants whose target was renamed after their admission, and which the rules of the new name do not allow.
+//! Finds the grants whose target was renamed after their admission, and which must not follow it.
 
 use model::decide::render::{Expelled, Members};
 use model::ids::{OperationId, PartitionKey, TargetKey};
+use model::moment::Moment;
+use model::request::Change;
 use model::rules::{FILE, Rules};
 use model::state::Action;
+use places::Places;
 use shared::StoreError;
 use shared::read::access::renames;
+use shared::read::moves::{self, FileMove};
 use shared::read::rules::{self, RenamedGrant};
 use shared::store::Store;
 
-use super::{EffectError, Relay};
+use super::{DraftScope, EffectError, Relay};
 use crate::contents::{file_ids, texts};
-use crate::forge::{At, PathQuery};
+use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
 
 const NOT_ALLOWED: &str = "renamed_target_refused";
 
-pub(super) async fn refused(relay: &Relay, at: At<'_>, partition: &PartitionKey, members: &Members) -> Result<Vec<Expelled>, EffectError> {
+pub(super) async fn refused(relay: &Relay, at: At<'_>, scope: &DraftScope<'_>, members: &Members) -> Result<Vec<Expelled>, EffectError> {
     let grants: Vec<&OperationId> = members.iter().filter(|(_, change)| change.as_grant().is_some()).map(|(id, _)| id).collect();
     let renamed = if grants.is_empty() { Vec::new() } else { rules::renamed_grants(&relay.store, &grants).await? };
     if renamed.is_empty() {
         return Ok(Vec::new());
     }
-    let Some(stored) = rules::rule_sets(&relay.store).await?.into_iter().find(|set| set.partition == *partition) else {
-        return Ok(Vec::new());
-    };
-
-    // The commit that renames a file often corrects the rules, too. The stored rules may not have that yet.
-    let newest = rules_at(at).await?;
-    let present = newest.as_ref().unwrap_or(&stored.rules);
+    let present = present_rules(relay, at, scope.partition).await?;
 
     let mut expelled = Vec::new();
     for grant in renamed {
-        if let Some(why) = objection(present, &grant) {
-            let reason = format!("{} was renamed to {}, and {why}; ask again for the new name", grant.first_target, grant.target);
-            expelled.push(Expelled { operation: grant.operation, code: NOT_ALLOWED, reason });
-        }
+        let Some((_, change)) = members.iter().find(|(operation, _)| *operation == grant.operation) else { continue };
+        let rename = format!("{} was renamed to {}", grant.first_target, grant.target);
+
+        let reason = if let Some(why) = present.as_ref().and_then(|rules| objection(rules, &grant)) {
+            format!("{rename}, and {why}; ask again for the new name")
+        } else if Box::pin(may_mean_next_file(relay, at, scope.places, change, grant.sent_at)).await? {
+            format!(
+                "{rename} by a commit that is older than this grant, and another file has got the old name; ask again for the one you mean"
+            )
+        } else {
+            continue;
+        };
+        expelled.push(Expelled { operation: grant.operation, code: NOT_ALLOWED, reason });
     }
     Ok(expelled)
+}
+
+/// Whether the grant was sent after a commit that gave the path of its file to another one, and before Muster read that commit.
+async fn may_mean_next_file(relay: &Relay, head: At<'_>, places: &Places, change: &Change, sent_at: Moment) -> Result<bool, EffectError> {
+    // The return of an earlier role belongs to its access, and not to a name.
+    let Some(grant) = change.as_grant().filter(|grant| !grant.is_restore) else { return Ok(false) };
+    let sources: Vec<String> = change.wishes(places).iter().flat_map(|wish| places.sources(Some(wish)).paths).collect();
+    let mut paths = grant.paths();
+    paths.extend(sources.iter().map(String::as_str));
+
+    let chains = moves::backwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
+    let later: Vec<FileMove> = chains.into_values().flatten().filter(|moved| moved.found_at > sent_at).collect();
+    for moved in &later {
+        match was_replaced_before(head, moved, sent_at).await {
+            // A force-push has removed the commit.
+            Ok(false) | Err(ForgeError::NotFound { .. }) => {}
+            answer => return Ok(answer?),
+        }
+    }
+    Ok(false)
+}
+
+/// Whether the commit of a move has another file at the old path, and is older than this time. Git counts whole seconds.
+async fn was_replaced_before(head: At<'_>, moved: &FileMove, time: Moment) -> ForgeResult<bool> {
+    let old_path = [PathQuery { path: moved.from.clone(), hash: false }];
+    if file_ids(At { commit: &moved.commit_sha, ..head }, &old_path).await?.is_empty() {
+        return Ok(false);
+    }
+
+    let mut commits = head.forge.commits_between(head.project, &moved.before_sha, &moved.commit_sha).await?;
+    // Without an author, any of these commits may have made the move.
+    commits.retain(|commit| moved.author.is_none() || commit.id == moved.commit_sha);
+    Ok(commits.iter().any(|commit| commit.committed_at.is_none_or(|date| date.unix_s() < time.unix_s())))
+}
+
+/// The commit that renames a file often corrects the rules, too. The stored rules may not have that yet. `None`: rules are off.
+async fn present_rules(relay: &Relay, at: At<'_>, partition: &PartitionKey) -> Result<Option<Rules>, EffectError> {
+    let Some(stored) = rules::rule_sets(&relay.store).await?.into_iter().find(|set| set.partition == *partition) else {
+        return Ok(None);
+    };
+    Ok(Some(rules_at(at).await?.unwrap_or(stored.rules)))
 }
 
 /// Tells the new name to each rejected request that was sent for the old one.
@@ -61,7 +109,7 @@ async fn rules_at(at: At<'_>) -> Result<Option<Rules>, EffectError> {
 
 /// Muster does not keep the caller's token. So only the rule that has allowed the grant can allow it for the new name.
 fn objection(rules: &Rules, grant: &RenamedGrant) -> Option<String> {
-    let cleared = &grant.clearance;
+    let cleared = grant.clearance.as_ref()?;
     for rule in &rules.rules {
         if !rule.actions.contains(&Action::Grant) || !rule.has_target(&grant.target) {
             continue;

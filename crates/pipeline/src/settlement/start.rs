@@ -4,9 +4,10 @@ mod paths;
 mod untouched;
 
 use model::decide::fit::{self, has_same_files};
-use model::decide::render::Members;
+use model::decide::render::{BaseFiles, Members};
 use model::decide::settlement::Start;
 use model::ids::BatchId;
+use places::Places;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::corrections;
 use shared::store::Store;
@@ -151,14 +152,27 @@ async fn compare_with(relay: &Relay, batch: &Batch, head: &str) -> Result<Start,
     let at = |commit| project.at(forge, commit);
     if !has_same_files(&base_ids(at(compared), &places, &members).await?, &base_ids(at(head), &places, &members).await?) {
         crate::rollback::prepare_again(relay, &batch.partition, &project, &mut members).await?;
-        let found = fit::compare(&places, &members, &base(at(start), &places, &members).await?, &base(at(head), &places, &members).await?);
+        let at_start = base(at(start), &places, &members).await?;
+        let at_head = base(at(head), &places, &members).await?;
+        let found = fit::compare(&places, &members, &at_start, &at_head);
         if found != Start::Fits {
             return Ok(found);
+        }
+        if has_other_file(&places, &at_start, &at_head) {
+            return Ok(Start::Outdated);
         }
     }
     let found = Found::Fit { start_sha: start.to_owned(), target_sha: head.to_owned() };
     let _ = relay.store.run(&NoteLook { batch: batch.id, found }).await?;
     Ok(Start::Fits)
+}
+
+/// Git merges the lines of a batch into any file that has the path now. After a swap, that is the file of another team or service.
+fn has_other_file(places: &Places, start: &BaseFiles, head: &BaseFiles) -> bool {
+    start.iter().any(|(path, before)| match (&before.text, head.get(path).and_then(|now| now.text.as_ref())) {
+        (Some(Ok(old)), Some(Ok(new))) => old != new && branch::moves::is_other_file(std::slice::from_ref(places), path, old, new),
+        _ => false,
+    })
 }
 
 async fn has_changed_value(history: &mut History<'_>, since: &str, members: &Members) -> ForgeResult<bool> {

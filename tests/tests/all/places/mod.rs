@@ -9,6 +9,7 @@ mod reading;
 mod renamed_files;
 mod renaming;
 mod searching;
+mod swapped_files;
 
 mod e2e {
     mod chains;
