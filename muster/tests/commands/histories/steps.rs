@@ -54,6 +54,8 @@ pub enum Kind {
     Replace,
     /// A file moves, and then comes back to its first path as well.
     Return,
+    /// A file and a new one exchange their names, or each takes the next name of a chain. A later commit undoes that.
+    Swap,
     Delete,
     /// A person brings the deleted files back.
     Restore,
@@ -111,6 +113,7 @@ const HAND_ROLES: Choices = &["reader", "writer", "admin", "none"];
 /// The last three fail: the texts of files, their comparisons and lists, or the lists of commits.
 pub const TROUBLES: Choices = &["slow", "limited", "files", "trees", "commits"];
 pub const SETTINGS: Choices = &["squash", "delete"];
+const ROTATIONS: Choices = &["pair", "chain"];
 /// `keep`: the grant names no end.
 const ENDS: Choices = &["keep", "for", "until", "never"];
 
@@ -147,6 +150,7 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Move, &[FILES], [6, 8]),
     (Kind::Replace, &[APPS], [3, 0]),
     (Kind::Return, &[APPS], [2, 0]),
+    (Kind::Swap, &[FILES, ROTATIONS], [3, 4]),
     (Kind::Delete, &[FILES], [2, 2]),
     (Kind::Break, &[FILES], [1, 2]),
     (Kind::Restore, &[], [0, 0]),

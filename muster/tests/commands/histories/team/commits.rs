@@ -63,6 +63,14 @@ impl Team {
         self.push(Cause::Commit, commit, files).await;
     }
 
+    /// Commits the present texts under the paths of `tree`. The judge knows a file only by its own paths, so it sees no change.
+    pub(super) async fn commit_under_other_paths(&mut self, tree: &Files) {
+        let date_s = self.next_date().await;
+        let message = format!("Rename {} by hand", self.seen.now);
+        let commit = self.forge.git.commit(&[&self.seen.branch.head().commit], tree, &message, date_s).await;
+        self.push(Cause::Commit, commit, self.seen.branch.files().clone()).await;
+    }
+
     /// A commit with the date of a request may count as the earlier one.
     async fn next_date(&self) -> u64 {
         until("the next second", async || Some(get_current_timestamp()).filter(|now| *now > self.last_sent_s)).await

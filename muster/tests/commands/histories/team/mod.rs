@@ -123,6 +123,7 @@ impl Team {
             Kind::Move => self.move_file(File { name: words[0] }).await,
             Kind::Replace => self.replace_service(File { name: words[0] }).await?,
             Kind::Return => self.move_and_return(File { name: words[0] }).await?,
+            Kind::Swap => self.swap(File { name: words[0] }, words[1] == "chain").await?,
             Kind::Delete => self.delete(File { name: words[0] }).await,
             Kind::Restore => self.restore().await,
             Kind::Break => self.break_file(File { name: words[0] }).await?,
