@@ -1,15 +1,17 @@
 //! Finds the grants whose target was renamed after their admission, and which must not follow it.
 
+use model::decide::order::CHANGED_BY_OTHERS;
 use model::decide::render::{Expelled, Members};
-use model::ids::{OperationId, PartitionKey, TargetKey};
+use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::Change;
 use model::rules::{FILE, Rules};
 use model::state::Action;
 use places::Places;
 use shared::StoreError;
-use shared::read::access::renames;
+use shared::read::access::{recorded, renames};
 use shared::read::moves::{self, FileMove};
+use shared::read::persons::names_of;
 use shared::read::rules::{self, RenamedGrant};
 use shared::store::Store;
 
@@ -95,9 +97,20 @@ pub(super) async fn add_new_names(store: &Store, members: &Members, expelled: &m
         let target = TargetKey::parse(purpose.access.target.as_str())?;
         if let Some(rename) = renames::in_words(store, &target).await? {
             rejected.reason = format!("{rename}; {}", rejected.reason);
+        } else if rejected.code == CHANGED_BY_OTHERS
+            && let Some(login) = linked_holder(store, &SubjectId::parse(purpose.access.subject.as_str())?, &target).await?
+        {
+            rejected.reason = format!("this person has the access as {login} now; {}", rejected.reason);
         }
     }
     Ok(())
+}
+
+/// Another name of this person that has an access to the target.
+async fn linked_holder(store: &Store, person: &SubjectId, target: &TargetKey) -> Result<Option<SubjectId>, StoreError> {
+    let others: Vec<_> = names_of(store, person).await?.into_iter().skip(1).map(|name| (name, target.clone())).collect();
+    let accesses = recorded::of_names(store, &others).await?;
+    Ok(accesses.into_iter().find(|access| access.row.in_force).map(|access| access.row.subject_id))
 }
 
 /// `None`: the commit has no valid rules file.
