@@ -48,6 +48,8 @@ pub(crate) struct Unread {
     partitions: BTreeMap<String, Vec<Partition>>,
     /// The folded targets of grants that may be the new names of other targets.
     doubted: BTreeSet<String>,
+    /// The folded targets of grants whose files have an edit that the reader has not recorded yet. An entry may have another login.
+    edited: BTreeSet<String>,
     /// Where the accesses of a renamed target are now, by its old folded name.
     renames: BTreeMap<String, String>,
 }
@@ -56,9 +58,16 @@ impl Unread {
     /// `None`: the entries of the member's target are recorded. Only an operator gets the names of repositories.
     pub fn problem(&self, member: &Member) -> Option<Problem> {
         if member.request.action == Action::Grant {
-            let why = "this target has no access yet, and Muster is still reading commits that may have renamed another target to it. \
-                       Send the request again in a moment. If this lasts, `muster status` shows the cause";
-            return self.doubted.contains(&member.request.target.folded()).then(|| problems::try_again(why));
+            let target = member.request.target.folded();
+            let why = if self.doubted.contains(&target) {
+                "this target has no access yet, and Muster is still reading commits that may have renamed another target to it"
+            } else if self.edited.contains(&target) {
+                "Muster is still reading a commit that has changed the entries of this target"
+            } else {
+                return None;
+            };
+            let advice = "Send the request again in a moment. If this lasts, `muster status` shows the cause";
+            return Some(problems::try_again(&format!("{why}. {advice}")));
         }
 
         if let Some(rename) = self.renames.get(&member.request.target.folded()) {
@@ -161,6 +170,7 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     if is_underway {
         unread.doubted = granted_without_accesses(store, members).await?;
     }
+    unread.edited = granted_in_unread_files(store, members, &open).await?;
 
     for (target, partition) in awaited {
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
@@ -178,6 +188,30 @@ async fn is_being_read(store: &Store, partition: &Partition) -> Result<bool, Sto
 
     let rows = unread::of_branch(store, project, branch).await?;
     Ok(rows.iter().any(|row| matches!(row.work.kind, WorkKind::Commits | WorkKind::Comparison | WorkKind::Moves)))
+}
+
+/// A round would reject the change of an access whose entry has got another login. A file that the reader fails on does not count.
+async fn granted_in_unread_files(store: &Store, members: &[Member], open: &[Partition]) -> Result<BTreeSet<String>, StoreError> {
+    let grants = members.iter().filter(|member| member.request.action == Action::Grant);
+    let granted: BTreeSet<String> = grants.map(|member| member.request.target.folded()).collect();
+    let mut edited = BTreeSet::new();
+    if granted.is_empty() {
+        return Ok(edited);
+    }
+
+    for Partition { settings, .. } in open {
+        let rows = unread::of_branch(store, &settings.project, &settings.target_branch).await?;
+        let layout = settings.layout();
+        let places = layout.places();
+        let paths = rows.iter().filter(|row| row.last_error.is_none()).flat_map(|row| row.work.paths());
+        for path in paths.filter(|path| places.is_source(path, None)) {
+            match places.target_of_path(path).and_then(|name| TargetKey::parse(name).ok()) {
+                Some(target) => edited.extend(granted.get(&target.folded()).cloned()),
+                None => edited.extend(granted.iter().filter(|target| places.can_have(target)).cloned()),
+            }
+        }
+    }
+    Ok(edited)
 }
 
 /// A grant for any other target is safe without the read: its round rejects it if the entry has another name.

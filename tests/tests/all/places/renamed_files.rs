@@ -265,9 +265,24 @@ async fn a_change_of_an_access_finds_the_linked_login_of_an_unread_commit() {
     order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
     push(&journey, &[(CORE, &team("owl42: admin"))]).await;
     let (runner, _asked) = tokio::sync::mpsc::channel(8);
-    let api = waiting_api(&journey, Rounds::within(runner));
+    let mut api = waiting_api(&journey, Rounds::within(runner));
 
     let longer = longer_admin("ann", "core");
+
+    // A slow reader has listed the file, and has not recorded its entries yet.
+    let pause = Pause::new("note_comparison", At::Named("note_comparison.set_other_head"));
+    let slow = Relay { store: journey.world.store_probed(pause.clone()), ..journey.relay.clone() };
+    let call_limit = std::mem::replace(&mut api.state.call_limit, std::time::Duration::from_secs(2));
+    let meanwhile = async {
+        pause.reached().await;
+        let early = api.post(OLGA, "longer", &longer).await;
+        pause.release();
+        early
+    };
+    let (early, ()) = tokio::join!(meanwhile, follow_all(&slow));
+    assert!(early.status == 503 && early.text("detail").contains("has changed the entries"), "{early:?}");
+    api.state.call_limit = call_limit;
+
     let (answer, ()) = tokio::join!(api.post(OLGA, "longer", &longer), read_when_asked(&journey));
     assert_eq!(answer.status, 201, "{answer:?}");
 
