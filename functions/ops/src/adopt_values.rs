@@ -2,15 +2,14 @@
 
 use std::time::Instant;
 
-use api::ops::Refusal;
 use api::ops::branch::AdoptedValues;
 use model::ids::PartitionKey;
 use pipeline::branch::values::first::Inventory;
 use pipeline::relay::{EffectError, Relay};
-use serde_json::Value;
 use shared::read::partitions::{partition, unknown_partition};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::branch;
 use crate::fields::Fields;
 
 pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
@@ -25,10 +24,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
     let mut inventory = Inventory { is_dry_run: command.dry_run, after: after.clone(), ..Inventory::default() };
     match inventory.go_on(relay, &partition, stop_at).await {
         Err(EffectError::Store(error)) => Err(error.into()),
-        Err(EffectError::Forge(error)) if inventory.after == after => {
-            let reason = format!("the target branch could not be read: {error}");
-            Ok(OpsAnswer::of_refusal(&Refusal { reason, is_transient: Some(error.is_transient()), ..Refusal::default() }, Value::Null))
-        }
+        Err(EffectError::Forge(error)) if inventory.after == after => Ok(branch::refusal(&error)),
         Ok(()) | Err(EffectError::Forge(_)) => {
             Ok(OpsAnswer::done(&AdoptedValues { new_values: inventory.values, next: (!inventory.is_finished).then_some(inventory.after) }))
         }

@@ -8,7 +8,7 @@ use model::decide::likeness::Likeness;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
 use model::moment::Span;
 use pipeline::accesses::{Difference, Finding, Recorder, compare, compare_own_changes};
-use pipeline::forge::ProjectRef;
+use pipeline::forge::{ForgeError, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use pipeline::survey::{Accesses, Only, Part, Survey};
 use places::Places;
@@ -201,6 +201,22 @@ pub fn next(cursor: Option<impl serde::Serialize>) -> Option<String> {
     serde_json::to_string(&cursor?).ok()
 }
 
+/// Refuses an order for which the branch could not be read.
+pub fn refusal(error: &ForgeError) -> OpsAnswer {
+    let refusal = Refusal {
+        reason: format!("the target branch could not be read: {error}"),
+        is_transient: Some(error.is_transient()),
+        retry_after_s: rate_limit_s(error),
+        ..Refusal::default()
+    };
+    OpsAnswer::of_refusal(&refusal, Value::Null)
+}
+
+/// How long the rate limit lasts, if the error is one.
+pub fn rate_limit_s(error: &ForgeError) -> Option<u64> {
+    if let ForgeError::RateLimited { retry_after_s } = error { Some(*retry_after_s) } else { None }
+}
+
 impl Reader<'_> {
     /// The part at the cursor. `None`: all parts are done, or the time is over.
     ///
@@ -246,11 +262,7 @@ impl Reader<'_> {
     pub fn check(&self, result: Result<(), EffectError>) -> Answered<()> {
         match result {
             Err(EffectError::Store(error)) if !self.has_progressed || !error.is_fault() => Err(error.into()),
-            Err(EffectError::Forge(error)) if !self.has_progressed => {
-                let reason = format!("the target branch could not be read: {error}");
-                let refusal = Refusal { reason, is_transient: Some(error.is_transient()), ..Refusal::default() };
-                Err(Halt::Refused(OpsAnswer::of_refusal(&refusal, Value::Null)))
-            }
+            Err(EffectError::Forge(error)) if !self.has_progressed => Err(Halt::Refused(refusal(&error))),
             _ => Ok(()),
         }
     }

@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::{Entry, OffboardState, Offboarded, ProbableEntry, Revoke};
-use api::ops::{Refusal, texts};
+use api::ops::texts;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::state::ForgeState;
 use pipeline::forge::ForgeError;
@@ -37,7 +37,7 @@ use crate::rules;
 use entries::read_branch;
 use revokes::revoke_all;
 
-/// The command waits for a rate limit that ends within this time, and then continues where it was.
+/// An order waits for a rate limit that ends within this time. During a longer one, it first revokes the recorded accesses of all partitions.
 const LIMIT_WAIT_MAX_S: u64 = 60;
 
 /// Where the next order continues.
@@ -71,6 +71,8 @@ struct Report {
     refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     transient: Vec<String>,
+    /// The longest rate limit among them.
+    retry_after_s: Option<u64>,
     /// The partitions whose branch this order could not read.
     unread: BTreeSet<PartitionKey>,
     /// This order has read a part of a branch.
@@ -99,7 +101,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let from = branch::after::<Position>(&mut fields);
     let (command, subject) = fields.checked(command.zip(subject))?;
     if !from.partition.is_empty() {
-        refuse_during_limit(relay).await?;
+        refuse_during_limit(relay, &from).await?;
     }
     let store = &relay.store;
     let person = Person::read(store, &subject, &other_persons).await?;
@@ -148,7 +150,9 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         next = search::all_branches(relay, &open, names, from, stop_at, &mut report).await?;
     }
     let is_unknown = person.is_unknown(store).await?;
-    let Report { mut requests, entries, mut probable, similar, mentions, unreadable, not_searched, refused, transient, .. } = report;
+    let Report {
+        mut requests, entries, mut probable, similar, mentions, unreadable, not_searched, refused, transient, retry_after_s, ..
+    } = report;
     // A dry run lists the unrecorded accesses first.
     requests.sort_by_cached_key(|one| (one.partition.clone(), one.target_key.clone(), one.subject_id.clone()));
     let is_dismissed = |one: &mut ProbableEntry| other_persons.contains(&edits::folded(&one.name));
@@ -179,6 +183,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
         is_unknown,
         refused,
         transient,
+        retry_after_s,
         lockout,
         ended_proposals: texts(ended),
         other_names: texts(&names[1..]),
@@ -198,14 +203,15 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
 }
 
 /// A later part is refused as a whole, so the caller keeps its position and sends it again.
-async fn refuse_during_limit(relay: &Relay) -> Answered<()> {
+async fn refuse_during_limit(relay: &Relay, from: &Position) -> Answered<()> {
     let known = shared::read::forge::forge(&relay.store, relay.forge.place()).await?;
     let forge = known.map(|known| known.condition).unwrap_or_default();
-    if forge.state != ForgeState::Limited || !(1..=LIMIT_WAIT_MAX_S).contains(&forge.hold_s) {
-        return Ok(());
+    let is_limited = forge.state == ForgeState::Limited && forge.hold_s > 0;
+    let has_revoked_all = from.search.is_some();
+    if is_limited && (has_revoked_all || forge.hold_s <= LIMIT_WAIT_MAX_S) {
+        return Err(Halt::Refused(branch::refusal(&ForgeError::RateLimited { retry_after_s: forge.hold_s })));
     }
-    let reason = ForgeError::RateLimited { retry_after_s: forge.hold_s }.to_string();
-    Err(Halt::Refused(OpsAnswer::of_refusal(&Refusal { reason, is_transient: Some(true), ..Refusal::default() }, Value::Null)))
+    Ok(())
 }
 
 /// Whether the next order can begin with the call that has failed. Only for an order that has done some work.
@@ -237,6 +243,7 @@ impl Report {
 
     fn refuse_branch(&mut self, key: &PartitionKey, error: &ForgeError) {
         self.refuse(format!("partition {key}: the target branch could not be read: {error}"), error.is_transient());
+        self.retry_after_s = self.retry_after_s.max(branch::rate_limit_s(error));
         self.unread.insert(key.clone());
         self.has_progressed = true;
     }

@@ -55,6 +55,9 @@ pub struct Refusal {
     /// Whether the same order may succeed later.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_transient: Option<bool>,
+    /// A rate limit of the forge prevents the order for this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retry_after_s: Option<u64>,
     /// Everything that prevents `set_rules`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacles: Option<Vec<String>>,

@@ -54,6 +54,9 @@ pub struct Offboarded {
     pub refused: Vec<String>,
     /// The refusals that the same order may not meet later.
     pub transient: Vec<String>,
+    /// One of these refusals is a rate limit of the forge, which lasts for this time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub retry_after_s: Option<u64>,
     pub lockout: Option<Lockout>,
     /// The person's merged revokes that no check has confirmed.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use api::ops::persons::Mention;
 use model::ids::{PartitionKey, SubjectId};
-use pipeline::forge::{ForgeResult, ProjectRef};
+use pipeline::forge::{ForgeError, ForgeResult, ProjectRef};
 use pipeline::relay::Relay;
 use pipeline::search::{self, Layouts, Names, Search};
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,8 @@ pub(super) async fn all_branches(
         let mut pass = Pass { partition, layouts, cursor: cursor.unwrap_or_default(), stop_at };
         match pass.run(relay, &names, report).await {
             Ok(Progress::Finished) => continue,
-            Ok(Progress::OutOfTime) => {}
+            // All revokes are admitted, so the search can wait for a rate limit of any length.
+            Ok(Progress::OutOfTime) | Err(ForgeError::RateLimited { .. }) => {}
             Err(error) if report.has_progressed && leaves_call_to_next_order(&error, stop_at) => {}
             Err(error) => {
                 report.refuse_branch(key, &error);

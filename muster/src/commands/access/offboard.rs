@@ -171,7 +171,7 @@ async fn order(client: &Client, wanted: &orders::Offboard, signed: &Signed, scre
             sum.update(|answer| orders::Offboard::add(answer, earlier));
         }
         match sum.typed.more.transient.first() {
-            Some(why) if retries.pause(why, screen).await => {}
+            Some(why) if retries.pause(why, sum.typed.more.retry_after_s, screen).await => {}
             _ => return Ok(sum),
         }
         // The next pass finds these again.
@@ -180,6 +180,7 @@ async fn order(client: &Client, wanted: &orders::Offboard, signed: &Signed, scre
         sum.typed.more.unlisted = Some(Unlisted::default());
         sum.typed.more.refused.clear();
         sum.typed.more.transient.clear();
+        sum.typed.more.retry_after_s = None;
         earlier = Some(sum.typed);
     }
 }
@@ -207,6 +208,7 @@ impl InParts for orders::Offboard {
         join(earlier.not_searched, &mut sum.not_searched);
         join(earlier.refused, &mut sum.refused);
         join(earlier.transient, &mut sum.transient);
+        sum.retry_after_s = sum.retry_after_s.max(earlier.retry_after_s);
         join(earlier.ended_proposals, &mut sum.ended_proposals);
     }
 

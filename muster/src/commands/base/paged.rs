@@ -16,11 +16,15 @@ use crate::screen::Screen;
 
 /// The pauses before the tries that follow a failure, in milliseconds. They outlast the restart of a server.
 const PAUSES_MS: [u64; 12] = [100, 400, 1_000, 2_000, 4_000, 7_500, 10_000, 10_000, 10_000, 10_000, 10_000, 10_000];
+/// Longest sum of the waits for rate limits without progress. It is more than the longest limit, which is that of an hour.
+const LIMITED_MAX_S: u64 = 90 * 60;
 
 /// Counts the failed tries of a call.
 #[derive(Default)]
 pub struct Retries {
     made: usize,
+    /// The time that it has waited for rate limits.
+    limited_s: u64,
     /// A call has reached the server. Without one, the address may be wrong.
     has_reached: bool,
 }
@@ -28,15 +32,29 @@ pub struct Retries {
 impl Retries {
     /// For a server that an earlier call has reached.
     pub fn of_reached_server() -> Self {
-        Self { made: 0, has_reached: true }
+        Self { has_reached: true, ..Self::default() }
     }
 
-    /// Waits for the next try. `false`: there is none.
-    pub async fn pause(&mut self, why: &str, screen: &Screen) -> bool {
+    /// Waits for the next try. `false`: there is none. `retry_after_s`: the cause is a rate limit of the forge, which lasts for this time.
+    pub async fn pause(&mut self, why: &str, retry_after_s: Option<u64>, screen: &Screen) -> bool {
+        if let Some(wait_s) = retry_after_s {
+            return self.wait_for_limit(wait_s.max(1), screen).await;
+        }
+
         let Some(pause_ms) = PAUSES_MS.get(self.made) else { return false };
         screen.progress(&format!("Trying again, because {}", why.lines().next().unwrap_or_default()));
         tokio::time::sleep(Duration::from_millis(*pause_ms)).await;
         self.made += 1;
+        true
+    }
+
+    async fn wait_for_limit(&mut self, wait_s: u64, screen: &Screen) -> bool {
+        self.limited_s = self.limited_s.saturating_add(wait_s);
+        if self.limited_s > LIMITED_MAX_S {
+            return false;
+        }
+        screen.progress(&format!("Waiting {wait_s} s, because the forge limits the rate of calls. Then the command continues."));
+        tokio::time::sleep(Duration::from_secs(wait_s)).await;
         true
     }
 
@@ -45,7 +63,11 @@ impl Retries {
         self.has_reached |= !failure.is_unsent;
         let refusal = Refusal::deserialize(failure.to_json()).unwrap_or_default();
         let is_transient = failure.kind() == Kind::Unavailable || refusal.is_transient == Some(true);
-        if self.has_reached && is_transient && self.pause(failure.message(), screen).await { Ok(()) } else { Err(failure) }
+        if self.has_reached && is_transient && self.pause(failure.message(), refusal.retry_after_s, screen).await {
+            Ok(())
+        } else {
+            Err(failure)
+        }
     }
 }
 
@@ -93,8 +115,8 @@ pub async fn all_parts<O: InParts>(
         let Some(next) = O::next(&sum.typed).cloned() else { return Ok(sum) };
         let why = "the server does not get further in the branch";
         if has_stored || order.after().as_ref() != Some(&next) {
-            retries.made = 0;
-        } else if !retries.pause(why, screen).await {
+            retries = Retries::of_reached_server();
+        } else if !retries.pause(why, None, screen).await {
             return Err(Failure::new(Kind::No, format!("the command did not finish: {why}; run it again")).with(sum.json));
         }
         *order.after() = Some(next);

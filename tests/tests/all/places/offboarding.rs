@@ -82,14 +82,25 @@ async fn offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read() {
 async fn offboard_continues_its_search_after_a_rate_limit() {
     let team = with_places(teams(), &[(CORE, "reader: [ben]\n"), ("deploy.yaml", "push: [kim]\n")]).await;
     // Only the search lists the root folder.
-    team.forge.inject(Fault::rate_limited("GET", "&path=&recursive=true", Some(60)));
+    team.forge.inject(Fault::rate_limited("GET", "&path=&recursive=true", Some(600)));
     let first = order(&team, "offboard", json!({ "subject_id": "kim", "dry_run": true })).await;
     assert!(first["next"].is_string() && first["refused"] == json!([]), "{first}");
 
     let rest = json!({ "subject_id": "kim", "dry_run": true, "after": first["next"] });
     let early = order(&team, "offboard", rest.clone()).await;
     assert_eq!((&early["outcome"], &early["is_transient"]), (&json!("refused"), &json!(true)), "{early}");
+    assert!(early["retry_after_s"].as_u64() > Some(60), "{early}");
 
-    let last = ops::handle(&team.runner_in(120).await, journey::order("offboard", rest), stop_at()).await.expect("the database answers");
+    let last = ops::handle(&team.runner_in(660).await, journey::order("offboard", rest), stop_at()).await.expect("the database answers");
     assert_eq!(json!([last["next"], last["refused"], last["mentions"][0]["path"]]), json!([null, [], "deploy.yaml"]), "{last}");
+}
+
+#[tokio::test]
+async fn offboard_revokes_the_recorded_accesses_during_a_long_rate_limit_and_names_the_wait() {
+    let team = with_places(teams(), &[(CORE, "reader: [kim]\n")]).await;
+    order(&team, "adopt", json!({ "partition": "default" })).await;
+    team.forge.inject(Fault::rate_limited("GET", "/repository/branches/", Some(1_800)));
+    let answer = order(&team, "offboard", json!({ "subject_id": "kim" })).await;
+    assert!(answer["requests"][0]["operation_id"].is_string() && answer["retry_after_s"].as_u64() > Some(60), "{answer}");
+    assert_ne!(answer["transient"], json!([]));
 }
