@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::io::Write;
 
 use proptest::collection::vec;
@@ -40,6 +41,7 @@ fn a_small_pack_cannot_fill_the_memory() {
     let base = vec![b'a'; 0x10000];
     let copies = [vec![0, 0], vec![0x80; BYTES_MAX / base.len()]].concat();
     assert_eq!(Objects::of(&answer(&[(&[0x30], &base), (&delta_of(&base), &copies)])).0.len(), 1);
+    assert_eq!(patched(&base, &[0, 0, 0], base.len()), None);
     assert_eq!(patched(&base, &[0, 0, 0x80], base.len()), Some(base));
 }
 
