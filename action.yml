@@ -69,8 +69,8 @@ runs:
         elif program=$(command -v muster); then
           echo "$MUSTER_URL did not send the command, so this job uses $program."
         else
-          fail "$MUSTER_URL did not send the command for $system. A stack on AWS never does." \
-            "Set the input program to the address of the command, or install muster before this step."
+          fail "$MUSTER_URL did not send the command for $system. A stack on AWS needs that file at its parameter CommandUrl." \
+            "You can also set the input program to the address of the command, or install muster before this step."
         fi
         if [[ -n $checksum ]]; then
           actual=$( (sha256sum || shasum -a 256) <"$program" 2>/dev/null | cut -d ' ' -f 1)

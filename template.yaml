@@ -22,7 +22,7 @@ Metadata:
       - Label: { default: Database }
         Parameters: [DatabaseHost, DatabasePort, DatabaseName, DatabaseAdminSecret, DatabaseCa, DatabaseCaLayer]
       - Label: { default: Network and address }
-        Parameters: [VpcId, SubnetIds, DatabaseSecurityGroup, Endpoints, VpcCidr, DomainName, CertificateArn]
+        Parameters: [VpcId, SubnetIds, DatabaseSecurityGroup, Endpoints, VpcCidr, DomainName, CertificateArn, CommandUrl]
       - Label: { default: Callers and operators }
         Parameters: [CallersSignInWith, JwtIssuer, JwtAudience, JwtScopes, MemberClaims, PersonClaim, NamesClaim,
           GroupsClaim, AssumeEmailVerified, OperatorClaim, OperatorValue, StrictTargets]
@@ -156,6 +156,12 @@ Parameters:
     Default: ""
     AllowedPattern: (arn:\S+:acm:\S+:certificate/\S+)?
     Description: Certificate of DomainName, in AWS Certificate Manager of this region.
+  CommandUrl:
+    Type: String
+    Default: ""
+    AllowedPattern: ((https://[A-Za-z0-9.-]+|http://127\.0\.0\.1)(:[0-9]{1,5})?(/[A-Za-z0-9._~%+/-]*)?)?
+    ConstraintDescription: must be the https address of a folder, without a password or a query, such as https://files.example.com/muster
+    Description: Folder with muster-Linux-x86_64 and its .sha256 from make package. CI jobs download the command from there, without sign-in.
 
   # --- callers and operators -----------------------------------------------------------------------------------------
   CallersSignInWith:
@@ -743,6 +749,7 @@ Resources:
           # admit starts a round if the partition's slot is free.
           CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
           STRICT_TARGETS: !Ref StrictTargets
+          COMMAND_URL: !Ref CommandUrl
           # admit never calls the forge. It only names it in GET /repositories.
           FORGE_URL: !Ref ForgeUrl
           GITLAB_URL: !Ref GitlabUrl
@@ -1402,6 +1409,17 @@ Resources:
     Properties:
       <<: *to-admit
       RouteKey: GET /problems/{name}
+      AuthorizationType: NONE
+  GetDownloadRoute:
+    Type: AWS::ApiGatewayV2::Route
+    Metadata:
+      checkov:
+        skip:
+          - id: CKV_AWS_309
+            comment: A job needs the command before it can sign in.
+    Properties:
+      <<: *to-admit
+      RouteKey: GET /download/{name}
       AuthorizationType: NONE
   OrdersIntegration:
     Type: AWS::ApiGatewayV2::Integration

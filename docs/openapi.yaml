@@ -30,7 +30,7 @@ info:
     unknown routes, 429 above the stack's rate limit, and 500 or 503 if the function is throttled or timed out. After 429, 500 or
     503, you can send the same request again with the same Idempotency-Key.
 
-    `muster serve` has two routes that AWS does not have: `GET /download/{name}` and `GET /metrics`.
+    Only `muster serve` has the route `GET /metrics`.
 servers:
   - url: http://127.0.0.1:8080
     description: muster serve
@@ -1224,7 +1224,7 @@ paths:
   /download/{name}:
     get:
       operationId: getProgram
-      summary: The program of `muster serve`, or its checksum
+      summary: The command `muster`, or its checksum
       security: []
       parameters:
         - name: name
@@ -1234,13 +1234,18 @@ paths:
           schema: { type: string, examples: [muster-linux-x86_64.sha256] }
       responses:
         "200":
-          description: The program, or one line for `sha256sum --check`.
+          description: "`muster serve` sends its own program, or one line for `sha256sum --check`."
           content:
             application/octet-stream: {}
             text/plain:
               schema: { type: string }
+        "302":
+          description: A stack on AWS names the file in the folder of its parameter `CommandUrl`.
+          headers:
+            Location:
+              schema: { type: string }
         "404":
-          description: The server runs on another system.
+          description: The server runs on another system, or the stack has no valid `CommandUrl`.
           content:
             application/problem+json:
               schema: { $ref: "#/components/schemas/Problem" }

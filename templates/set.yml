@@ -76,8 +76,8 @@ spec:
       elif program=$(command -v muster); then
         echo "$MUSTER_URL did not send the command, so this job uses $program."
       else
-        fail "$MUSTER_URL did not send the command for $system. A stack on AWS never does." \
-          "Set the input program to the address of the command, or choose an image that has muster."
+        fail "$MUSTER_URL did not send the command for $system. A stack on AWS needs that file at its parameter CommandUrl." \
+          "You can also set the input program to the address of the command, or choose an image that has muster."
       fi
       if [ -n "$checksum" ]; then
         echo "$checksum  $program" | sha256sum -c ||

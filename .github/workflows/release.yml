@@ -41,6 +41,7 @@ jobs:
           name: package
           path: |
             target/package/*.tar.gz
+            target/package/muster-Linux-*
             target/package/SHA256SUMS
           if-no-files-found: error
 
@@ -55,13 +56,13 @@ jobs:
       - uses: actions/download-artifact@v7
         with:
           name: package
-      - name: Attach the archive to the tag's release, or to a new draft
+      - name: Attach the files to the tag's release, or to a new draft
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
         run: |
           if gh release view "$GITHUB_REF_NAME" >/dev/null; then
-            gh release upload "$GITHUB_REF_NAME" --clobber ./*.tar.gz SHA256SUMS
+            gh release upload "$GITHUB_REF_NAME" --clobber ./*.tar.gz ./muster-Linux-* SHA256SUMS
           else
-            gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' ./*.tar.gz SHA256SUMS
+            gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes 'See CHANGELOG.md.' ./*.tar.gz ./muster-Linux-* SHA256SUMS
           fi

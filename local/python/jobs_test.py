@@ -3,7 +3,7 @@
 usage: jobs_test.py MUSTER    MUSTER is the binary; `act`, `gitlab-ci-local`, `rsync` and `wget` must be on PATH
 
 The jobs are those of docs/guides/DEPLOY_JOBS.md. They run in a shell, and sign in with a token of Muster.
-A proxy without /download stands for a stack. `make journey` runs the action's script against a deployed one.
+A proxy stands for a stack without CommandUrl. `make journey` runs the action's script against a deployed one.
 """
 
 import base64
@@ -223,7 +223,7 @@ def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, 
     files = f"{stack.url}/latest"
     # What the job does, whether the command is installed, the job's inputs, and its error.
     cases: list[tuple[str, bool, dict[str, str], str | None]] = [
-        ("says how to get the command", False, {}, "A stack on AWS never does"),
+        ("says how to get the command", False, {}, "its parameter CommandUrl"),
         ("uses an installed command", True, {}, None),
         ("accepts its checksum", True, {"sha256": right}, None),
         ("refuses it with another checksum", True, {"sha256": other}, f"has the checksum {right}"),

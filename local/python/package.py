@@ -3,7 +3,8 @@
 usage: package.py
 
 target/package/muster-VERSION-ARCHITECTURE.tar.gz contains the static binary, its manual and completions. Its folder aws has
-template.yaml, network.yaml and a zip for each function: there, `sam deploy` needs no build. SHA256SUMS lies beside it.
+template.yaml, network.yaml and a zip for each function: there, `sam deploy` needs no build.
+Beside it lie SHA256SUMS, and the bare command with its checksum for a stack's parameter CommandUrl.
 """
 
 import hashlib
@@ -68,11 +69,21 @@ def pack(program: pathlib.Path, built: pathlib.Path, into: pathlib.Path) -> path
     archive = folder.parent / f"{name}.tar.gz"
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(folder, name)
-    sums = [
-        f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.relative_to(folder.parent)}\n" for path in (archive, folder / "bin/muster")
-    ]
+    sums = [f"{checksum(path)}  {path.relative_to(into)}\n" for path in (archive, folder / "bin/muster", publish(program, into))]
     (folder.parent / "SHA256SUMS").write_text("".join(sums))
     return archive
+
+
+def publish(program: pathlib.Path, into: pathlib.Path) -> pathlib.Path:
+    """Writes the two files that a job downloads, as `muster serve` sends them. Returns the command."""
+    command = into / f"muster-{platform.system()}-{platform.machine()}"
+    shutil.copy2(program, command)
+    command.with_name(f"{command.name}.sha256").write_text(f"{checksum(command)}  muster\n")
+    return command
+
+
+def checksum(path: pathlib.Path) -> str:
+    return hashlib.sha256(path.read_bytes()).hexdigest()
 
 
 def pack_for_aws(built: pathlib.Path, folder: pathlib.Path, architecture: str) -> None:

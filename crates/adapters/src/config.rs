@@ -59,6 +59,8 @@ pub struct AdmitConfig {
     pub stack: Option<Stack>,
     /// `FORGE_URL` or `GITLAB_URL`. `admit` never calls the forge, but a command compares its remotes with this address.
     pub forge_url: Option<String>,
+    /// `COMMAND_URL`. Only its route checks it, so that a mistake here does not stop the API.
+    pub command_url: Option<String>,
     /// `STRICT_TARGETS`: `true` refuses requests for a target that no operator has set up.
     pub strict_targets: bool,
     /// `HOT_ROW_MODE`, `HOT_ROW_GROUP_MAX` and `HOT_ROW_WAITING_MAX`: how one process merges grants of one target.
@@ -149,6 +151,7 @@ impl AdmitConfig {
                 stack: reading.stack(callers.mode),
                 callers,
                 forge_url: reading.shown_forge_url(),
+                command_url: reading.optional("COMMAND_URL"),
                 strict_targets: reading.switch("STRICT_TARGETS"),
                 merging: reading.merging(),
                 sign_in: reading.sign_in(),

@@ -26,6 +26,13 @@ pub(crate) fn json_at(status: StatusCode, location: &str, body: &impl Serialize)
     Ok(answer)
 }
 
+/// Sends the caller on to another address.
+pub(crate) fn redirect(location: &str) -> Response<String> {
+    let mut answer = response(StatusCode::FOUND, "text/plain", format!("{location}\n"));
+    set(&mut answer, LOCATION, location);
+    answer
+}
+
 /// A table that a browser saves as a file of this name.
 pub(crate) fn table(name: &str, csv: String) -> Response<String> {
     let mut answer = response(StatusCode::OK, "text/csv; charset=utf-8", csv);

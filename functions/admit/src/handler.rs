@@ -11,6 +11,7 @@ mod bounded;
 mod caller;
 pub mod csv;
 mod decisions;
+mod download;
 mod gateway;
 mod gateway_claims;
 mod history;
@@ -72,6 +73,8 @@ pub struct AdmitState {
     pub stack: Option<Stack>,
     /// For `GET /repositories`.
     pub forge_url: Option<String>,
+    /// The folder to which `GET /download/{name}` redirects.
+    pub command_url: Option<String>,
     /// The commit from which the program was built, if it is known.
     pub commit: Option<&'static str>,
     /// `None`: no caller is an operator.
@@ -119,6 +122,7 @@ impl AdmitState {
             sign_in: config.sign_in,
             stack: config.stack,
             forge_url: config.forge_url,
+            command_url: config.command_url,
             ..Self::with_claims(store, config.callers)
         })
     }
@@ -145,6 +149,7 @@ impl AdmitState {
             bearer: None,
             stack: None,
             forge_url: None,
+            command_url: None,
             commit: None,
             operators: None,
             claim_names: ClaimNames::default(),

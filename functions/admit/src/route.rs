@@ -8,7 +8,7 @@ use percent_encoding::percent_decode_str;
 use crate::answer::Answered;
 use crate::caller::Caller;
 use crate::sight::Act;
-use crate::{AdmitState, accesses, batches, decisions, history, holds, identity, me, offers, page};
+use crate::{AdmitState, accesses, batches, decisions, download, history, holds, identity, me, offers, page};
 use crate::{post_batch, post_request, problems, proposals, public, repositories, requests, reviews, sign_in, values};
 
 /// Makes the list of routes and the function that calls their handlers from the same lines. `{id}` stands for any part of a path.
@@ -16,7 +16,7 @@ macro_rules! routes {
     (|$state:ident, $caller:ident, $id:ident, $request:ident| $($method:literal $path:literal => $call:expr,)+) => {
         /// The first route that fits a path counts.
         pub const ROUTES: &[(&str, &str)] = &[
-            ("GET", PAGE), ("GET", SIGN_IN), ("GET", HEALTH), ("GET", STACK), ("GET", OPENAPI), ("GET", PROBLEM),
+            ("GET", PAGE), ("GET", SIGN_IN), ("GET", HEALTH), ("GET", STACK), ("GET", OPENAPI), ("GET", PROBLEM), ("GET", DOWNLOAD),
             $(($method, $path)),+
         ];
 
@@ -35,6 +35,7 @@ const HEALTH: &str = "/health";
 const STACK: &str = "/stack";
 const OPENAPI: &str = "/openapi.json";
 const PROBLEM: &str = "/problems/{id}";
+const DOWNLOAD: &str = "/download/{id}";
 
 routes! { |state, caller, id, request|
     "GET" "/requests" => requests::list(state, caller, request),
@@ -77,6 +78,7 @@ pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered
             STACK => public::stack(state),
             OPENAPI => Ok(public::openapi()),
             PROBLEM => public::problem(&id),
+            DOWNLOAD => download::redirect(state.command_url.as_deref(), &id),
             _ => Err(problems::no_such_path(path)),
         };
     }

@@ -2,8 +2,12 @@
 
 import contextlib
 import dataclasses
+import functools
+import http.server
 import json
+import pathlib
 import sys
+import threading
 from collections.abc import Iterator
 from typing import Any
 
@@ -30,6 +34,11 @@ class Stack:
     outputs: dict[str, str]
 
 
+class QuietFiles(http.server.SimpleHTTPRequestHandler):
+    def log_message(self, format: str, *args: Any) -> None:
+        pass
+
+
 class OnStack(Deployment):
     name = "stack"
     setup = f"setup --stack {STAGING}"
@@ -45,6 +54,14 @@ class OnStack(Deployment):
         cloud, self.endpoint = local_cloud.start(self.folder)
         self.running.callback(stop, cloud)
         self.installer = self.installer.given(**local_cloud.environment(self.endpoint))
+
+    def serve_files(self, folder: pathlib.Path) -> str:
+        """Returns the address of this new folder."""
+        folder.mkdir()
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), functools.partial(QuietFiles, directory=str(folder)))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.running.callback(server.shutdown)
+        return f"http://127.0.0.1:{server.server_port}"
 
     def aws(self, service: str) -> Any:
         """A client of the account's owner."""

@@ -5,6 +5,7 @@ import pathlib
 from collections.abc import Callable
 from typing import Any
 
+import package
 from journey.deployment import DOMAIN, OPERATORS
 from journey.on_stack import PRODUCTION, STAGING, OnStack
 from journey.repository import Repository
@@ -41,7 +42,8 @@ def two_stacks_are_deployed_and_migrate_their_databases(site: OnStack) -> None:
     rarely = "rate(7 days)"
     site.production = site.deploy(PRODUCTION, RoundSchedule=rarely, SweepSchedule=rarely, AuditSchedule=rarely)
     people = {"JwtIssuer": site.people.url, "JwtAudience": site.people.audience, "PersonClaim": "email", "OperatorValue": OPERATORS}
-    site.staging = site.deploy(STAGING, ForgeUrl=site.gateway.url, CallersSignInWith="tokens", MemberClaims=f"hd={DOMAIN}", **people)
+    addresses = {"ForgeUrl": site.gateway.url, "CommandUrl": site.serve_files(site.folder / "published")}
+    site.staging = site.deploy(STAGING, CallersSignInWith="tokens", MemberClaims=f"hd={DOMAIN}", **addresses, **people)
     site.url = site.staging.url
 
 
@@ -130,6 +132,16 @@ def neither_the_list_of_functions_nor_the_log_shows_a_secret(site: OnStack) -> N
     values = {value for one in documents for key, value in one.items() if key.endswith(("password", "token")) and value}
     assert values > {site.repository.muster_token, site.database.password}, "the secrets have other keys"
     same([value for value in [*values, site.portal_token["token"]] if value in shown], [])
+
+
+@after
+def a_job_without_the_command_downloads_it_by_the_address_of_the_stack(site: OnStack) -> None:
+    command = package.publish(site.release.muster, site.folder / "published")
+    added_path = site.folder / "path-of-download"
+    site.run_action(site.job().given(PATH=site.shell.variables["PATH"], GITHUB_PATH=str(added_path)), {})
+    same(package.checksum(pathlib.Path(added_path.read_text().strip(), "muster")), package.checksum(command))
+
+    site.shell.run("curl", "--silent", f"{site.production.url}/download/{command.name}", says="CommandUrl")
 
 
 @after

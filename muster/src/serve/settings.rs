@@ -147,6 +147,8 @@ impl Sources {
             "EVENTS_QUEUE_URL" | "MR_STATUS_QUEUE_URL" => self.get(name).or_else(|| Some("http://localhost".to_owned())),
             // `serve` posts the messages itself.
             "NOTICES_QUEUE_URL" => None,
+            // `serve` sends its own program.
+            "COMMAND_URL" => None,
             "CLAIM_ROUND_FUNCTION" => Some("muster-claim-round".to_owned()),
             _ => self.get(name),
         };

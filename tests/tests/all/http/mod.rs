@@ -1,6 +1,7 @@
 //! The HTTP API for tests: events in the form of API Gateway, processed by the real handler.
 
 mod batch;
+mod download;
 mod persons;
 mod queue;
 mod reads;

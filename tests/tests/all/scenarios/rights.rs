@@ -18,7 +18,7 @@ const OF_ACCESS: &str = "subject owner docs reader operator portal";
 const OF_FILE: &str = "proposer approver holder reader operator job";
 /// RULES.md: "Owners, readers and operators read the decisions."
 const OF_REVIEWS: &str = "owner reader operator";
-const PUBLIC: [&str; 6] = ["/", "/sign-in", "/health", "/stack", "/openapi.json", "/problems/{id}"];
+const PUBLIC: [&str; 7] = ["/", "/sign-in", "/health", "/stack", "/openapi.json", "/problems/{id}", "/download/{id}"];
 
 /// The routes and actions that were tried, and the differences from the manual.
 #[derive(Default)]

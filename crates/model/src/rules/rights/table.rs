@@ -25,7 +25,7 @@ macro_rules! rights {
 
 rights! {
     ReadPublic "read what contains no data"
-        ["GET /", "GET /sign-in", "GET /health", "GET /stack", "GET /openapi.json", "GET /problems/{id}"]
+        ["GET /", "GET /sign-in", "GET /health", "GET /stack", "GET /openapi.json", "GET /problems/{id}", "GET /download/{id}"]
         => Anyone,
     ReadStatus "read the status, the batches, and the caller's own rights"
         ["GET /status", "GET /history", "GET /batches", "GET /batches/{id}", "GET /me", "GET /offers", "GET /repositories"]

@@ -19,7 +19,8 @@ const LAMBDA_LIMIT_S: u64 = 900;
 const VISIBILITY_MIN_S: u64 = 30;
 /// Longest time for which SQS keeps messages.
 const RETENTION_MAX_S: u64 = 1_209_600;
-const OPEN: [&str; 6] = ["GET /", "GET /sign-in", "GET /health", "GET /stack", "GET /openapi.json", "GET /problems/{name}"];
+const OPEN: [&str; 7] =
+    ["GET /", "GET /sign-in", "GET /health", "GET /stack", "GET /openapi.json", "GET /problems/{name}", "GET /download/{name}"];
 
 /// The variables that a configuration reads.
 pub fn asked_by(binary: &str) -> Option<BTreeSet<String>> {
