@@ -166,20 +166,24 @@ crash-matrix: ## Kill every function at every boundary, after every answer of th
 close-races: ## Close a merge request while the forge merges it, 500 times, in every order
 	@RACES=$${RACES:-500} $(MUSTER) with-mysql -- cargo test --quiet --workspace --test crashes -- --exact --nocapture close_races::no_merge_is_lost_in_any_order_of_close_and_merge
 
+# The profile of `make package`. With the package muster, the libraries also have the same features, and are compiled once.
+BUILD_DIST := cargo build --quiet --profile dist --package muster
+DIST := $(or $(CARGO_TARGET_DIR),target)/dist
+
 # The build comes first, so that no compiler runs during the measurement. ARGS='--quick' takes a minute and writes nothing.
 bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes docs/benchmarks (15 minutes)
-	@cargo build --quiet --profile bench-run --package muster-bench
-	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin hot-row -- $(ARGS)
+	@$(BUILD_DIST) --package muster-bench --bin hot-row
+	@$(MUSTER) with-replicated-mysql -- $(DIST)/hot-row $(ARGS)
 
 bench-admission: bench-landing ## Measure grants of a popular target: in groups, alone, plain, as released before; writes docs/benchmarks (15 minutes)
-	@cargo build --quiet --profile bench-run --package muster-bench
-	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- --landing .muster/landing.json $(ARGS)
+	@$(BUILD_DIST) --package muster-bench --bin admission
+	@$(MUSTER) with-replicated-mysql -- $(DIST)/admission --landing .muster/landing.json $(ARGS)
 
 # The local Runtime API needs little processor time, so only `admit` is optimized.
 bench-lambda: ## Measure `admit` with 64 invocations in one process, and in 64 sandboxes; writes docs/benchmarks (two minutes after the build)
-	@cargo build --quiet --release --workspace --bin admit
+	@$(BUILD_DIST) --package admit --bin admit
 	@cargo build --quiet --workspace --bin admission
-	@built="$${CARGO_TARGET_DIR:-target}"; $(MUSTER) with-replicated-mysql -- "$$built/debug/admission" --lambda "$$built/release/admit" $(ARGS)
+	@built="$${CARGO_TARGET_DIR:-target}"; $(MUSTER) with-replicated-mysql -- "$$built/debug/admission" --lambda $(DIST)/admit $(ARGS)
 
 bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks, and beside a direct merge on Gitea; two minutes
 	@$(MUSTER) tools nextest
@@ -187,21 +191,21 @@ bench-landing: ## Measure the time from a POST to MERGED in an idle partition, w
 	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture landing::seconds_of_a_set_without_ci_and_webhook
 
 bench-kernel: ## Compare admissions with the least work of the database, and only print the result; bench-growth measures claims
-	@cargo build --quiet --profile bench-run --package muster-bench
-	@$(MUSTER) with-replicated-mysql -- cargo run --quiet --profile bench-run --package muster-bench --bin admission -- --quick $(filter-out --quick,$(ARGS))
+	@$(BUILD_DIST) --package muster-bench --bin admission
+	@$(MUSTER) with-replicated-mysql -- $(DIST)/admission --quick $(filter-out --quick,$(ARGS))
 
-# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md. BENCH_MUSTER=FILE names a ready release build.
+# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md. BENCH_MUSTER=FILE names the command of `make package`.
 bench-day: ## Replay a rough and a clean day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (hours, or by parts)
-	@$(if $(BENCH_MUSTER),true,[ '$(ARGS)' = --report ] || cargo build --quiet --release --bin muster)
-	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(or $(CARGO_TARGET_DIR),target)/release/muster))'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
+	@$(if $(BENCH_MUSTER),true,[ '$(ARGS)' = --report ] || $(BUILD_DIST) --bin muster)
+	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
-# FILES='250 2500' chooses other sizes. BENCH_MUSTER=FILE measures that binary instead of a new release build.
+# FILES='250 2500' chooses other sizes. BENCH_MUSTER=FILE measures that binary instead of a new build.
 bench-adopt: ## Time adopt, drift, offboard and a grant on a real Gitea with 2,500 and 25,000 files, and measure the server's memory
-	@$(if $(BENCH_MUSTER),true,cargo build --quiet --release --bin muster)
-	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(or $(CARGO_TARGET_DIR),target)/release/muster))'; $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture large::adopt_by_size
+	@$(if $(BENCH_MUSTER),true,$(BUILD_DIST) --bin muster)
+	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))'; $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture large::adopt_by_size
 
 bench-edits: ## Time 1,000 edits of a 2 MB file, by format
-	@cargo test --quiet --profile bench-run --package edits --test editor -- --ignored --nocapture
+	@cargo test --quiet --profile dist --package edits --test editor -- --ignored --nocapture
 
 # ARGS=--quick is a short trial. ARGS=--counts omits the times, and ARGS='--ended 100000 --waiting 10000' takes them with fewer requests.
 GROWTH_TIMES = + test(=database::growth::table::ratios) + test(/^values::recording::slow::/)
@@ -322,9 +326,8 @@ test-fresh-system: ## Start the demo in a new minimal Debian, as a user who is n
 	@cargo build --quiet --bin muster
 	@python3 local/python/fresh_system_test.py "$${CARGO_TARGET_DIR:-target}/debug/muster"
 
-# This is an optimized build: it takes half an hour on two cores.
+# It optimizes each program at link time, which takes long.
 package: ## Pack a static binary, its manual and completions, template.yaml and the functions' zips into target/package
-	@$(MUSTER) tools lambda
 	@python3 local/python/package.py
 
 clean: ## Remove builds, downloads and temporary files

@@ -12,7 +12,7 @@ jobs:
   # This job runs the build scripts of other projects, so it cannot write. It uses no cache, so no other run can change its result.
   package:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     permissions:
       contents: read
     # Functions that are built on a system newer than Debian 12 need a newer glibc than Lambda has.
@@ -30,7 +30,7 @@ jobs:
       - name: Install the system's tools
         run: |
           apt-get update
-          apt-get install --yes --no-install-recommends debian-archive-keyring python3-venv
+          apt-get install --yes --no-install-recommends debian-archive-keyring python3
           # The checkout belongs to the runner's user, and the steps run as root.
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - run: make package

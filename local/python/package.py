@@ -8,7 +8,7 @@ Beside it lie SHA256SUMS, and the bare command with its checksum for a stack's p
 """
 
 import hashlib
-import os
+import json
 import pathlib
 import platform
 import re
@@ -21,7 +21,6 @@ import zipfile
 import static_binary
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
-BUILT = CHECKOUT / ".aws-sam/build"
 # The path below /usr/local/share where each shell finds its completions.
 COMPLETIONS = {
     "bash": "bash-completion/completions/muster",
@@ -32,7 +31,7 @@ COMPLETIONS = {
 ZIP_TIME = (1980, 1, 1, 0, 0, 0)
 # The version in Lambda's runtime provided.al2023.
 LAMBDA_GLIBC = (2, 34)
-RESOURCE = re.compile(r"^  (\w+):\n(?:    .*\n|\n)+", re.MULTILINE)
+RESOURCE = re.compile(r"^  \w+:\n(?:    .*\n|\n)+", re.MULTILINE)
 BINARY = re.compile(r"^        Binary: (\S+)$", re.MULTILINE)
 
 
@@ -40,17 +39,35 @@ def main(arguments: list[str]) -> int:
     if arguments:
         sys.exit(__doc__)
     print("step 1 of 3: building the functions", flush=True)
-    subprocess.run([sys.executable, CHECKOUT / "local/python/check_template.py", "build"], cwd=CHECKOUT, check=True)
+    functions = build_functions()
     print("step 2 of 3: building and testing the command", flush=True)
     program = static_binary.checked_binary()
     print("step 3 of 3: writing the archive", flush=True)
-    archive = pack(program, BUILT, CHECKOUT / "target/package")
-    print(f"package: {archive.relative_to(CHECKOUT)} has {archive.stat().st_size / 1e6:.1f} MB")
+    archive = pack(program, functions, CHECKOUT / "target/package")
+    for name, function in sorted(functions.items()):
+        print(f"  {name:12} {megabytes(function)}")
+    largest = max(functions.values(), key=lambda function: function.stat().st_size)
+    print(f"package: {archive.relative_to(CHECKOUT)} has {megabytes(archive)}, and its largest function {megabytes(largest)}")
     return 0
 
 
-def pack(program: pathlib.Path, built: pathlib.Path, into: pathlib.Path) -> pathlib.Path:
-    """Returns the archive. `built` has each function as RESOURCE/bootstrap, like the result of `sam build`."""
+def megabytes(path: pathlib.Path) -> str:
+    return f"{path.stat().st_size / 1e6:.1f} MB"
+
+
+def build_functions() -> dict[str, pathlib.Path]:
+    """Returns each program by its name, which is also the name of its package."""
+    # With the package muster, the libraries have the same features as for the command, and are compiled once.
+    cargo = ["cargo", "build", "--locked", "--profile", "dist", "--package", "muster", "--message-format", "json-render-diagnostics"]
+    for name in sorted(set(BINARY.findall((CHECKOUT / "template.yaml").read_text()))):
+        cargo += ["--package", name, "--bin", name]
+    done = subprocess.run(cargo, cwd=CHECKOUT, stdout=subprocess.PIPE, text=True, check=True)
+    messages = map(json.loads, done.stdout.splitlines())
+    return {message["target"]["name"]: pathlib.Path(message["executable"]) for message in messages if message.get("executable")}
+
+
+def pack(program: pathlib.Path, functions: dict[str, pathlib.Path], into: pathlib.Path) -> pathlib.Path:
+    """Returns the archive."""
     architecture = "arm64" if platform.machine() in ("arm64", "aarch64") else "x86_64"
     version = subprocess.run([program, "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()[1]
     name = f"muster-{version}-{architecture}"
@@ -65,7 +82,7 @@ def pack(program: pathlib.Path, built: pathlib.Path, into: pathlib.Path) -> path
         (folder / "share" / place).write_bytes(script)
     shutil.copy2(CHECKOUT / "LICENSE", folder)
     shutil.copy2(CHECKOUT / "prometheus/alerts.yaml", folder / "share/prometheus-alerts.yaml")
-    pack_for_aws(built, folder / "aws", architecture)
+    pack_for_aws(functions, folder / "aws", architecture)
     archive = folder.parent / f"{name}.tar.gz"
     with tarfile.open(archive, "w:gz") as packed:
         packed.add(folder, name)
@@ -86,13 +103,13 @@ def checksum(path: pathlib.Path) -> str:
     return hashlib.sha256(path.read_bytes()).hexdigest()
 
 
-def pack_for_aws(built: pathlib.Path, folder: pathlib.Path, architecture: str) -> None:
+def pack_for_aws(functions: dict[str, pathlib.Path], folder: pathlib.Path, architecture: str) -> None:
     (folder / "functions").mkdir(parents=True)
     template = (CHECKOUT / "template.yaml").read_text()
     for resource in RESOURCE.finditer(template):
         if binary := BINARY.search(resource[0]):
             path = f"functions/{binary[1]}.zip"
-            write_zip((built / resource[1] / "bootstrap").read_bytes(), folder / path)
+            write_zip(functions[binary[1]].read_bytes(), folder / path)
             template = replaced(template, resource[0], with_zip(resource[0], path))
     if "BuildMethod:" in template:
         sys.exit("template.yaml has a function without a zip: give it Metadata.BuildProperties.Binary")
@@ -132,5 +149,4 @@ def replaced(text: str, old: str, new: str) -> str:
 
 
 if __name__ == "__main__":
-    os.environ.setdefault("SAM_CLI_TELEMETRY", "0")
     sys.exit(main(sys.argv[1:]))

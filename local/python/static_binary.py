@@ -16,8 +16,8 @@ CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 
 
 def build() -> pathlib.Path:
-    """Only the last step gets the option, so the crates of `cargo install` are used again."""
-    cargo = ["cargo", "rustc", "--locked", "--release", "--package", "muster", "--bin", "muster"]
+    """Only the last step gets the option, so the libraries of the functions are used again."""
+    cargo = ["cargo", "rustc", "--locked", "--profile", "dist", "--package", "muster", "--bin", "muster"]
     static = ["--message-format", "json-render-diagnostics", "--", "-C", "target-feature=+crt-static"]
     done = subprocess.run(cargo + static, cwd=CHECKOUT, stdout=subprocess.PIPE, text=True, check=True)
     [program] = [message["executable"] for message in map(json.loads, done.stdout.splitlines()) if message.get("executable")]

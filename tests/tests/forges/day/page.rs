@@ -40,7 +40,7 @@ an interruption. `ARGS` can have:
   The four parts of the rough day are only replaced together.
 - `--quick`: a trial with five changes, which writes only into `.muster`.
 
-The command makes a release build of `muster`. `BENCH_MUSTER=FILE` names a ready release build of the same version.
+The command builds `muster` with the profile of `make package`. `BENCH_MUSTER=FILE` names such a build of the same version.
 ";
 
 pub fn markdown(results: &Results) -> String {
