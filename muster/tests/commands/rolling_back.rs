@@ -73,7 +73,10 @@ async fn an_unread_commit_makes_history_warn_and_stops_a_rollback() {
     shop.journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", "shop.yaml").times(u32::MAX));
     shop.push("tag: bad\n").await;
 
-    shop.expect("olga", "rollback FILE tag --yes", 5, "nothing was sent: Muster has not read the commits").await;
+    // The history has a plan for the first line, and none for the second.
+    for line in ["rollback FILE tag --yes", "rollback FILE --to bad --yes"] {
+        shop.expect("olga", line, 5, "nothing was sent: Muster has not read the commits").await;
+    }
     assert_eq!(shop.journey.world.count("place_mark WHERE holds = 1").await, 0);
     shop.expect("olga", "history FILE tag", 0, "may be out of date").await;
 }

@@ -185,9 +185,7 @@ async fn checked_plan(
             return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));
         }
         // A commit has changed the file, so the plan may have the wrong values.
-        Err(failure) if RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::Unavailable) => {
-            return Err(Failure::new(Kind::Unavailable, format!("nothing was sent: {}", failure.message())).then(NEXT_STEP));
-        }
+        Err(failure) if is_unread(&failure) => return Err(not_sent(&failure)),
         // In an outage of the forge, the hold must still begin.
         Err(failure) => notes.push(format!("Not checked: whether the target branch still has these values ({}).", failure.message())),
     }
@@ -198,17 +196,32 @@ async fn checked_plan(
 async fn fresh_plan(client: &Client, rollback: &Rollback, query: &Parameters) -> Result<deploys::Rollback, Failure> {
     let plan = || read_plan(client, query.clone(), rollback.sending.key.as_ref());
     let [("path", path), ("target", target), ..] = &query[..] else { return plan().await };
-    // If this fails, the plan or its trial says why.
-    let _ = tried(client, target, json!({ "path": path })).await;
-    match (plan().await, &rollback.only_key) {
-        (Err(failure), Some(key)) if failure.kind() == Kind::NotFound => {
-            let named = || Reading::default().edit(&Location::current()?, &rollback.named, assignment::place(key)?, edits::Action::Unset);
-            let Ok(file) = named() else { return Err(failure) };
-            let _ = tried(client, target, json!({ "path": path, "place": json!(file.edit).to_string() })).await;
-            plan().await
-        }
-        (plan, _) => plan,
+    let is_missing = |planned: &Result<deploys::Rollback, Failure>| matches!(planned, Err(failure) if failure.kind() == Kind::NotFound);
+    let named = |key: &str| Reading::default().edit(&Location::current()?, &rollback.named, assignment::place(key)?, edits::Action::Unset);
+
+    let mut read = tried(client, target, json!({ "path": path })).await;
+    let mut planned = plan().await;
+    if is_missing(&planned)
+        && let Some(Ok(file)) = rollback.only_key.as_deref().map(named)
+    {
+        read = tried(client, target, json!({ "path": path, "place": json!(file.edit).to_string() })).await;
+        planned = plan().await;
     }
+
+    match read {
+        // The missing value may be in the commits that the server has not read.
+        Err(failure) if is_missing(&planned) && (is_unread(&failure) || failure.kind() == Kind::Unavailable) => Err(not_sent(&failure)),
+        // A plan gets its own trial.
+        _ => planned,
+    }
+}
+
+fn is_unread(failure: &Failure) -> bool {
+    RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::Unavailable)
+}
+
+fn not_sent(failure: &Failure) -> Failure {
+    Failure::new(Kind::Unavailable, format!("nothing was sent: {}", failure.message())).then(NEXT_STEP)
 }
 
 async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedRollback, Failure> {
