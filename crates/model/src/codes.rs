@@ -83,7 +83,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("forgotten", "an operator removed the data of a person in the proposal"),
     ("not_admitted", "the request had its approvals, but Muster could not admit it"),
     (OFFBOARDED, "an operator offboarded the subject or the requester"),
-    ("rule_changed", "the rules changed while the proposal was open, and do not allow the request any more"),
+    ("rule_changed", "the rules do not allow the request any more, because they have changed or its target was renamed"),
     (PARTITION_REMOVED, "an operator removed the partition, so Muster no longer manages its files"),
     ("rules_off", "an operator turned the rules of the partition off"),
     ("target_closed", "an operator closed the target"),
