@@ -121,7 +121,9 @@ impl ValueRow {
             known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value))));
         }
         let differs = stages::differences(&known);
-        let is_version = self.cells().any(|(_, cell)| versions::is_version(&cell.path, &cell.key));
+        let is_version = self
+            .cells()
+            .any(|(_, cell)| versions::is_version(&cell.path, &cell.key) || versions::is_version_of_service(&self.service, &cell.key));
         Self { is_version, differs, ..self }
     }
 }

@@ -40,6 +40,11 @@ pub(super) fn may_be_version(path: &str, key: &str) -> bool {
     is_version(path, key) || key.ends_with(".version")
 }
 
+/// Whether this is `cart.version` of the service `cart`. That is usually the version of its chart, but only the file can tell.
+pub fn is_version_of_service(service: &str, key: &str) -> bool {
+    key.strip_suffix(".version").is_some_and(|map| map.rsplit(['.', ' ']).next() == Some(service))
+}
+
 fn has_versioned_parent(key: &str) -> bool {
     // The key follows the name of a document.
     let Some(parent) = key.strip_suffix(".version") else { return true };
@@ -67,7 +72,21 @@ pub(super) fn split_image(image: &str) -> (&str, &str) {
 
 #[cfg(test)]
 mod tests {
-    use super::{is_version, without_name};
+    use super::{is_version, is_version_of_service, without_name};
+    use crate::decide::values::environments::rows;
+
+    #[test]
+    fn the_version_below_the_name_of_a_service_is_its_own() {
+        for (path, key, is_own) in [
+            ("envs/prod/values.yaml", "cart.version", true),
+            ("envs/prod/cart/values.yaml", "cart.version", true),
+            ("envs/prod/cart/values.yaml", "postgres.version", false),
+            ("envs/prod/cart/values.yaml", "cart.replicas", false),
+        ] {
+            let (row, _) = &rows(&[(path, key)])[0];
+            assert_eq!(is_version_of_service(&row.service(), key), is_own, "{path} {key}");
+        }
+    }
 
     #[test]
     fn only_a_whole_image_has_a_name_to_leave_out() {
