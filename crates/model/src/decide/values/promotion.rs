@@ -4,12 +4,14 @@
 
 mod copy;
 mod doubts;
+mod files;
 mod pairs;
 
 use serde::{Deserialize, Serialize};
 
-pub use copy::{Copied, File, Files, Plan, plan};
+pub use copy::{Copied, Plan, plan};
 pub use doubts::{rolled_back, unapplied};
+pub use files::{File, Files};
 pub use pairs::{Pair, Selection, select};
 
 /// The two environments of a promotion.

@@ -2,31 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use edits::{Action, Edit, Step};
-use places::Places;
+use edits::{Action, Edit};
 use serde_json::Value;
 
+use super::files::{Files, keys_of, read, read_version};
 use super::{Direction, Pair, State};
 use crate::decide::order::ChangedPlace;
+use crate::decide::values::Kept;
 use crate::decide::values::changed::ChangedValue;
-use crate::decide::values::deployed::is_literal;
 use crate::decide::values::versions::{includes, is_version, split_image};
-use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
-use crate::secrets::Patterns;
 
 /// A `version` beside a text with one of these keys is that of a chart or an image.
 const VERSIONED_BY: [&str; 4] = ["chart", "repository", "image", "digest"];
-
-/// A file at the head of the branch, with the settings of its partition.
-pub struct File<'f> {
-    pub text: &'f str,
-    pub layout: &'f Places,
-    pub patterns: &'f Patterns,
-}
-
-/// By path. An error says why the file is not available. A file that does not exist has no entry.
-pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
 
 /// One key of a promotion, with its values in the destination and in the source.
 #[derive(Debug, Clone)]
@@ -154,65 +142,6 @@ fn is_same_place(one: &FileEdit, other: &FileEdit) -> bool {
     one.path == other.path && edits::collide(&one.edit, &other.edit)
 }
 
-/// The steps to the whole value, without the step to a part of its text.
-pub(super) fn whole_value(at: &[Step]) -> &[Step] {
-    match at {
-        [whole @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => whole,
-        _ => at,
-    }
-}
-
-fn with_steps(place: &FileEdit, at: Vec<Step>) -> FileEdit {
-    FileEdit { path: place.path.clone(), edit: Edit { at, ..place.edit.clone() } }
-}
-
-/// The map that has the key. `None`: the file has only one value.
-fn parent(place: &FileEdit) -> Option<FileEdit> {
-    let (_, above) = whole_value(&place.edit.at).split_last()?;
-    Some(with_steps(place, above.to_vec()))
-}
-
-impl Pair {
-    fn below(&self, key: &str) -> Self {
-        let step = [Step::Key(key.to_owned())];
-        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, [place.edit.at.as_slice(), &step].concat()));
-        Self { from, to }
-    }
-
-    fn whole(&self) -> Self {
-        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, whole_value(&place.edit.at).to_vec()));
-        Self { from, to }
-    }
-
-    fn parent(&self) -> Option<Self> {
-        Some(Self { from: parent(&self.from)?, to: parent(&self.to)? })
-    }
-
-    pub(super) fn is_image(&self) -> bool {
-        matches!(self.to.edit.at.last(), Some(Step::Key(key)) if key.to_lowercase().ends_with("image"))
-    }
-}
-
-fn read(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
-    let Some(file) = files.get(place.path.as_str()) else { return Ok(Kept::Missing) };
-    let file = file.as_ref().map_err(String::clone)?;
-    Ok(found(file.layout, &place.path, Some(file.text), &[&place.edit], file.patterns).pop().unwrap_or_default())
-}
-
-fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
-    let named = ChangedPlace(Some(&place.edit)).in_words(&place.path);
-    match read(place, files)? {
-        Kept::Unknown => Err(format!("Muster cannot read {named}")),
-        Kept::Digest(_) => Err(format!("{named} is a secret, a list or a map")),
-        // A setting such as `pinDigest: true`.
-        Kept::Value(Value::Bool(_)) => Ok(Kept::Missing),
-        Kept::Value(value) if value.is_string() && value != "" && !is_literal(&value) => {
-            Err(format!("{named} is no version, but {}", edits::in_words(&value)))
-        }
-        kept => Ok(kept),
-    }
-}
-
 /// Whether the key is a `version` of neither a chart nor an image, such as `postgres.version`.
 fn is_setting(pair: &Pair, files: &Files<'_>) -> bool {
     let source = &pair.from;
@@ -270,14 +199,6 @@ fn of_image(pair: Pair, files: &Files<'_>) -> Result<Copied, String> {
     }
     let whole = Copied::read(pair, files)?;
     Ok(Copied { new: Kept::Value(format!("{name}{version}").into()), ..whole })
-}
-
-fn keys_of(map: &FileEdit, files: &Files<'_>) -> Vec<String> {
-    let Some(Ok(file)) = files.get(map.path.as_str()) else { return Vec::new() };
-    match edits::value_at(&map.path, file.text, &map.edit) {
-        Ok(Some(Value::Object(members))) => members.into_iter().map(|(key, _)| key).collect(),
-        _ => Vec::new(),
-    }
 }
 
 /// A note for each name of the image or the chart that differs between the environments.

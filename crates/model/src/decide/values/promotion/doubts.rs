@@ -5,7 +5,8 @@
 use edits::Edit;
 use serde_json::Value;
 
-use super::copy::{is_set, whole_value};
+use super::copy::is_set;
+use super::pairs::whole_value;
 use super::{Copied, Direction};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;

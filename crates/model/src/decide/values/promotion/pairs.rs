@@ -24,6 +24,45 @@ pub struct Pair {
     pub to: FileEdit,
 }
 
+/// The steps to the whole value, without the step to a part of its text.
+pub(super) fn whole_value(at: &[Step]) -> &[Step] {
+    match at {
+        [whole @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => whole,
+        _ => at,
+    }
+}
+
+fn with_steps(place: &FileEdit, at: Vec<Step>) -> FileEdit {
+    FileEdit { path: place.path.clone(), edit: Edit { at, ..place.edit.clone() } }
+}
+
+/// The map that has the key. `None`: the file has only one value.
+fn parent(place: &FileEdit) -> Option<FileEdit> {
+    let (_, above) = whole_value(&place.edit.at).split_last()?;
+    Some(with_steps(place, above.to_vec()))
+}
+
+impl Pair {
+    pub(super) fn below(&self, key: &str) -> Self {
+        let step = [Step::Key(key.to_owned())];
+        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, [place.edit.at.as_slice(), &step].concat()));
+        Self { from, to }
+    }
+
+    pub(super) fn whole(&self) -> Self {
+        let [from, to] = [&self.from, &self.to].map(|place| with_steps(place, whole_value(&place.edit.at).to_vec()));
+        Self { from, to }
+    }
+
+    pub(super) fn parent(&self) -> Option<Self> {
+        Some(Self { from: parent(&self.from)?, to: parent(&self.to)? })
+    }
+
+    pub(super) fn is_image(&self) -> bool {
+        matches!(self.to.edit.at.last(), Some(Step::Key(key)) if key.to_lowercase().ends_with("image"))
+    }
+}
+
 /// The known places of one row, by environment.
 type Cells<'k> = BTreeMap<&'k str, FileEdit>;
 
