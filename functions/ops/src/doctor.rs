@@ -1,6 +1,7 @@
 //! doctor: checks on the live database, queue and forge everything that Muster depends on, and finds stalled work. Writes nothing.
 
 mod accesses;
+mod deploy_files;
 mod files;
 mod holds;
 mod lost;
@@ -138,10 +139,11 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }
         checks.extend(accesses::examine_places(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
-        // This check makes the most calls, so it comes last. All partitions share its time.
+        // These checks make the most calls, so they come last. All partitions share their time.
         let until = stop_at.min(Instant::now() + PREFLIGHT_LIMIT);
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
             checks.extend(files::examine(&*relay.forge, partition, until).await);
+            checks.extend(deploy_files::examine(relay, partition, until).await?);
         }
         if let Some(groups) = gitea_groups {
             checks.extend(rules::open_groups(&relay.store, &groups).await?);

@@ -51,6 +51,22 @@ async fn history(journey: &Journey) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn doctor_names_a_deploy_file_that_a_commit_has_broken() {
+    let journey = shop().await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    let problem = async || {
+        let answer = ops::handle(&journey.relay, order("doctor", json!({})), stop_at()).await.expect("an answer");
+        let checks = answer["doctor"]["checks"].as_array().expect("checks");
+        checks.iter().find(|check| check["name"] == "deploy_files.default").map(|check| check["problem"].to_string())
+    };
+    assert_eq!(problem().await, None);
+
+    by_hand(&journey, "main", "tag: [v42\n").await;
+    let said = problem().await.expect("a warning");
+    assert!(said.contains(&format!("{SHOP}: the file cannot be read as YAML")), "{said}");
+}
+
+#[tokio::test]
 async fn only_a_merge_that_brings_news_joins_the_history() {
     let journey = shop().await;
     let first = landed(&journey, job(41, &[("tag", "v41")])).await;
