@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -294,6 +294,10 @@ api-fuzz: ## Send valid and invalid calls to `muster serve`, and compare its ans
 	@$(MUSTER) tools fuzz
 	@cargo build --quiet --workspace --bin muster --bin local
 	@$(MUSTER) with-mysql -- .muster/venv/bin/python local/python/api_fuzz.py
+
+# ARGS=pack runs one target.
+fuzz: ## Give generated inputs to the reader of Git packs and to the editor, each for FUZZ_S seconds (600)
+	@python3 local/python/fuzz.py $(ARGS)
 
 # local/python/page_test.py clicks. It finds Chromium on PATH or by MUSTER_BROWSER. If there is none, root installs it with apt.
 page-test: ## Test the page in headless Chromium with mouse, keyboard and a telephone's screen; a minute

@@ -52,6 +52,7 @@ PARTS = {
     "crowd": ["crowd"],
     "failover": ["failover"],
     "release": ["test-release"],
+    "fuzz": ["fuzz"],
     "mariadb": ["test-mariadb"],
     "mutants": ["mutants"],
     "package": ["package"],

@@ -23,6 +23,7 @@ const PARTS: &[(&str, &str)] = &[
     ("crash-matrix", "a killed function at each call of the forge or a queue"),
     ("storm", "many rounds, admissions and settlements at once"),
     ("soak", "random transactions, compared with a model"),
+    ("fuzz", "generated inputs for the readers of Git packs and of files"),
     ("renames", "each kind of move in each state of an access or a key"),
     ("histories", "a random team on the stand-in for GitLab"),
     ("histories-gitea", "a random team on a real Gitea"),
