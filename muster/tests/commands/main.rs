@@ -6,6 +6,7 @@ mod approving;
 mod asking;
 mod audit_log;
 mod branches;
+mod busy;
 mod changing;
 mod chat;
 mod cloud;

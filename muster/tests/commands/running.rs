@@ -29,6 +29,11 @@ pub fn muster(words: &[&str]) -> Command {
     command_of(env!("CARGO_BIN_EXE_muster"), words)
 }
 
+/// The binary that `PROGRAM` names, or that of this checkout.
+pub fn program() -> String {
+    local::environment::variable("PROGRAM").unwrap_or_else(|| env!("CARGO_BIN_EXE_muster").to_owned())
+}
+
 /// As [`muster`], for another binary.
 pub fn command_of(binary: &str, words: &[&str]) -> Command {
     let mut command = Command::new(binary);

@@ -15,7 +15,7 @@ use super::forge::Forge;
 use super::judge::{BEHIND, Verdict};
 use super::patience::Patience;
 use crate::issuer::Issuer;
-use crate::running::{Done, Server, command_of, run};
+use crate::running::{Done, Server, command_of, program, run};
 
 pub const RULES: &str = "rules:
   - {name: on-call, actions: change, targets: default, subjects: '*', paths: apps/, callers: operators, hold: true}
@@ -57,10 +57,6 @@ pub fn http_client() -> Client {
 /// Whether an order was refused because the forge does not answer now.
 pub fn is_unavailable(answer: &Value) -> bool {
     answer["code"] == "unavailable"
-}
-
-fn program() -> String {
-    local::environment::variable("PROGRAM").unwrap_or_else(|| env!("CARGO_BIN_EXE_muster").to_owned())
 }
 
 async fn serve(settings: &[(&'static str, String)]) -> Server {
