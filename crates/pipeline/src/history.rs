@@ -65,6 +65,8 @@ pub struct History<'h> {
     lines: BTreeMap<String, Option<Vec<String>>>,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
+    /// By a commit that a force-push has removed, and the present path of a file: the commit and the path that have it.
+    removed: BTreeMap<(String, String), (String, String)>,
     /// By two commits: the blob ids of the files that only the first one has.
     deleted: BTreeMap<(String, String), BTreeSet<String>>,
 }
@@ -103,6 +105,7 @@ impl<'h> History<'h> {
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
             moves: BTreeMap::new(),
+            removed: BTreeMap::new(),
             deleted: BTreeMap::new(),
         }
     }
@@ -222,6 +225,7 @@ impl<'h> History<'h> {
         let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
         let Some(line) = line.clone() else {
             // After a rebase, old commits look like new ones. So only the two ends count.
+            self.find_in_removed(since, path).await?;
             if !self.has_changed(since, path, change).await? {
                 return Ok(None);
             }

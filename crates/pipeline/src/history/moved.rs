@@ -39,6 +39,10 @@ impl History<'_> {
 
     /// The commit and the path that have the file as it was at this commit. Between the two commits of a move, no path has it.
     pub(super) fn locate(&self, commit: &str, path: &str) -> (String, String) {
+        if let Some(found) = self.removed.get(&(commit.to_owned(), path.to_owned())) {
+            return found.clone();
+        }
+
         let mut found = (commit, path);
         for moved in self.moves.get(path).into_iter().flatten().rev() {
             let is_later = self.commits.contains_key(&moved.commit_sha) && !self.contains(found.0, &moved.commit_sha);
@@ -49,6 +53,25 @@ impl History<'_> {
             found = (if has_begun { moved.before_sha.as_str() } else { found.0 }, moved.from.as_str());
         }
         (found.0.to_owned(), found.1.to_owned())
+    }
+
+    /// No list shows which moves are later than a commit that a force-push has removed. So its files say where the file was.
+    pub(super) async fn find_in_removed(&mut self, commit: &str, path: &str) -> ForgeResult<()> {
+        if !self.moves.contains_key(path) {
+            return Ok(());
+        }
+        match self.blob(commit, path).await {
+            Ok(None) => {}
+            Ok(Some(_)) | Err(ForgeError::NotFound { .. }) => return Ok(()),
+            Err(error) => return Err(error),
+        }
+
+        let (read, _) = self.locate(commit, path);
+        let last = self.moves[path].iter().rfind(|moved| self.files[&read].contains_key(&moved.from));
+        if let Some(old) = last.map(|moved| moved.from.clone()) {
+            self.removed.insert((commit.to_owned(), path.to_owned()), (read, old));
+        }
+        Ok(())
     }
 
     /// Whether the listed commits lead from `tip` to `commit`.

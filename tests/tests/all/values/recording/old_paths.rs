@@ -201,6 +201,21 @@ async fn opened(journey: &Journey, request: Request) -> (OperationId, BatchId) {
     (operation, batch)
 }
 
+#[tokio::test]
+async fn a_change_follows_its_file_back_if_a_force_push_removes_the_move() {
+    let journey = shop().await;
+    let waiting = sent(&journey, job(20, &[("tag", "v20")])).await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    move_file(&journey, SHOP, STORE, "v40").await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    journey.armed(journey.claimed().await).await;
+
+    journey.forge.git(&["update-ref", "refs/heads/main", before.trim()]).expect("a force-push");
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    assert_ends(&journey, &waiting, "MERGED").await;
+    assert_eq!(file(&journey, SHOP), text("v20", "one"));
+}
+
 /// The forge merges before Muster looks at the merge request.
 async fn merge_into(journey: &Journey, path: &str, new_text: &str, batch: BatchId) {
     let pipeline = deadline::until("a pipeline", async || journey.forge.merge_requests().pop()?.pipeline).await;
