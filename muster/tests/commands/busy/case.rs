@@ -92,6 +92,8 @@ impl Case {
             if !is_counting && muster.fewest_batches() == 2 {
                 muster.forge.take_calls().await;
                 is_counting = true;
+                // Each batch also costs the deletion of its branch, which would come after the count.
+                muster.world.sql("UPDATE outbox SET due_at = CURRENT_TIMESTAMP(6) WHERE kind = 'delete_branch'", ()).await;
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
