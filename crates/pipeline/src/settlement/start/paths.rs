@@ -29,7 +29,7 @@ impl BasePaths {
         for wish in wishes_of(places, members) {
             let sources = places.sources(Some(&wish));
             files.extend(sources.paths.into_iter().filter(|path| is_possible(path)));
-            searched.extend(sources.folders.into_iter().map(|(folder, _)| folder));
+            searched.extend(sources.folders.into_keys());
         }
         if !searched.iter().all(|folder| is_possible(folder)) {
             return None;
