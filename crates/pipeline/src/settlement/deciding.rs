@@ -1,12 +1,14 @@
 //! Reads the facts that the decision asks for, until it can act.
 
+use model::decide::landed::Judged;
 use model::decide::settlement::{FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided};
+use model::state::{FailCause, TARGET_MOVED};
 use shared::StoreError;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::convictions::was_dropped_before;
 use shared::transactions::settle::record_render::Expelled;
 
-use super::look::{Observed, ask_target, observe, report};
+use super::look::{Observed, ask_target, held_at_head, observe, report};
 use super::moved_files::Moves;
 use super::pause;
 use super::{convictions, head, start};
@@ -104,6 +106,18 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
             },
             Next::AskConvictions if asked.convicted_in_a_row.is_none() => {
                 asked.convicted_in_a_row = Some(convictions::before(&relay.store, batch).await?);
+            }
+            // A person can squash the branch in a checkout, push that, and close the merge request. That is no rejection.
+            next @ Next::BeginFail { cause: FailCause::Rejected, .. } if batch.start_sha.is_some() => {
+                return Ok(match Box::pin(held_at_head(relay, batch, Judged::AsRendered)).await? {
+                    Ok(held) if held.missing.is_empty() => Decided {
+                        next: Next::BeginFail { cause: FailCause::Infrastructure, code: TARGET_MOVED },
+                        said: Some("the target branch already has all its changes".to_owned()),
+                        ..unknown(batch)
+                    },
+                    Ok(_) => Decided { next, ..unknown(batch) },
+                    Err(error) => unanswered(&error, batch),
+                });
             }
             next if next.is_question() => return Ok(unknown(batch)),
             next => return Ok(Decided { next, merge_sha, missing, moves, said, start_sha }),

@@ -193,13 +193,17 @@ pub struct Held {
 /// # Errors
 /// The outer error if the database did not answer, the inner one if the forge did not.
 pub async fn held_now(relay: &Relay, batch: &Batch) -> Result<Result<Held, ForgeError>, StoreError> {
+    held_at_head(relay, batch, Judged::AsItIs).await
+}
+
+pub(super) async fn held_at_head(relay: &Relay, batch: &Batch, judged: Judged) -> Result<Result<Held, ForgeError>, StoreError> {
     let mut members = members(&relay.store, batch).await?;
     let project = project_of(batch);
     let prepared = Box::pin(crate::rollback::prepare_comparison(relay, &batch.partition, &project, &mut members)).await?;
     let held = async {
         prepared?;
         let head_sha = relay.forge.target_head(&project).await?;
-        let missing = moved_files::check(relay, batch, &head_sha, &members, Judged::AsItIs).await?.missing;
+        let missing = moved_files::check(relay, batch, &head_sha, &members, judged).await?.missing;
         Ok::<_, EffectError>(Held { head_sha, missing })
     };
     match held.await {

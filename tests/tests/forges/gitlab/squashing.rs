@@ -69,6 +69,27 @@ async fn a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook() {
     assert_eq!(handlers.status_of(&request).await, "MERGED");
 }
 
+#[tokio::test]
+async fn a_close_after_a_squash_in_a_checkout_rejects_nothing() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let request = handlers.grant("ann").await;
+    handlers.round().await;
+    let tree = format!("{}^{{tree}}", handlers.sweep_until_open().await.head_sha.unwrap());
+    let by_hand = ["-c", "user.name=Paula", "-c", "user.email=paula@example.com", "commit-tree", &tree, "-p", "main", "-m", "Own words"];
+    let squash = tested.git(&by_hand).await;
+    tested.gitlab().close_as(1, "paula").await.unwrap();
+    tested.force_push(&squash).await;
+
+    let has_ended = async || {
+        handlers.round().await;
+        !["WAITING", "IN_BATCH"].contains(&handlers.status_of(&request).await)
+    };
+    handlers.sweep_until("the end of the request", has_ended).await;
+    assert_eq!((handlers.status_of(&request).await, tested.head().await), ("MERGED", squash));
+    assert_eq!(tested.gitlab().merge_requests().len(), 1);
+}
+
 async fn opens_second_merge_request(call: &'static str, meanwhile: Meanwhile) -> bool {
     Box::pin(wakes_up(&squashing_project().await, ForgeKind::GitLab, call, meanwhile)).await
 }
