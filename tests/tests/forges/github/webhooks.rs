@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use adapters::config::Secret;
 use adapters::forge::ForgeKind;
-use adapters::forge::webhook::{BatchName, Delivery, Secrets};
+use adapters::forge::webhook::{BatchName, Delivery, Ignored, Secrets};
 use hmac::{Hmac, KeyInit, Mac};
 use model::ids::ClaimToken;
 use reqwest::header::HeaderMap;
@@ -66,6 +66,10 @@ fn a_published_example_causes_a_hint_only_if_it_names_a_batch_or_is_a_push() {
                 *source = json!(id + 1);
                 assert!(matches!(delivered(name, &body), Delivery::Ignored(_)), "{name} of a fork");
                 body["pull_request"]["head"]["repo"]["id"] = json!(id);
+            }
+            if name == "pull_request" && body["action"] == "opened" {
+                assert_eq!(delivered(name, &body), Delivery::Ignored(Ignored::Opened));
+                continue;
             }
             let Delivery::Event(hint) = delivered(name, &body) else { panic!("{name} causes no hint") };
             assert_eq!((hint.project_id, hint.mr_iid, hint.batch), (id, body["pull_request"]["number"].as_u64(), batch));
