@@ -4,6 +4,7 @@
 //! because that also merges a commit that another writer pushes later.
 
 mod branch_checks;
+mod broken_lists;
 mod checks;
 mod comments;
 mod commits;

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::repository::{Repository, parsed};
 use crate::forge::git::{Commit, Git, ListedCommit, OWN_COMMITS_MAX, newest_commits};
 use crate::forge::http::encoding::encoded;
+use crate::forge::http::reply::Reply;
 use crate::forge::{ExistingFile, ForgeError, ForgeResult, PathQuery, Symptom};
 
 /// Without these parameters Gitea computes the diff of each commit, and checks its signature.
@@ -73,14 +74,22 @@ impl Repository<'_> {
         let reply =
             self.get("list commits", &format!("commits?sha={head}&path={}&limit={most}&files=false&{BRIEF}", encoded(path))).await?;
         // With a path, Gitea ignores the limit, and answers 404 in place of an empty list.
-        Ok(parsed::<Vec<ListedCommit>>(&reply)?.into_iter().flatten().take(most).map(Commit::from).collect())
+        Ok(self.listed(&reply).await?.into_iter().flatten().take(most).collect())
     }
 
     /// One page of commits, and the query of the next page.
     async fn commits(&self, query: &str) -> ForgeResult<(Vec<Commit>, Option<String>)> {
         let reply = self.get("list commits", &format!("commits?{query}")).await?;
-        let commits: Vec<ListedCommit> = parsed(&reply)?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
-        Ok((commits.into_iter().map(Commit::from).collect(), reply.next_page))
+        let commits = self.listed(&reply).await?.ok_or_else(|| self.lacks(&format!("branch {}", self.target_branch)))?;
+        Ok((commits, reply.next_page))
+    }
+
+    /// `None`: the status is 404.
+    async fn listed(&self, reply: &Reply) -> ForgeResult<Option<Vec<Commit>>> {
+        match parsed::<Vec<ListedCommit>>(reply) {
+            Ok(listed) => Ok(listed.map(|commits| commits.into_iter().map(Commit::from).collect())),
+            Err(error) => Box::pin(self.commits_of_broken(reply)).await?.ok_or(error).map(Some),
+        }
     }
 
     pub async fn is_on_target(&self, id: &str) -> ForgeResult<bool> {
@@ -93,8 +102,12 @@ impl Repository<'_> {
     }
 
     pub async fn commit(&self, id: &str) -> ForgeResult<Commit> {
-        let found = self.find::<ListedCommit>("read a commit", &format!("git/commits/{id}?files=false&{BRIEF}")).await?;
-        found.map(Commit::from).ok_or_else(|| self.lacks(&format!("commit {id}")))
+        let reply = self.get("read a commit", &format!("git/commits/{id}?files=false&{BRIEF}")).await?;
+        let found = match parsed::<ListedCommit>(&reply) {
+            Ok(found) => found.map(Commit::from),
+            Err(error) => Box::pin(self.commits_of_broken(&reply)).await?.ok_or(error)?.pop(),
+        };
+        found.ok_or_else(|| self.lacks(&format!("commit {id}")))
     }
 
     /// Whether a file that the pull request changes is different in two commits.

@@ -13,6 +13,7 @@ use crate::forge::{FileDifference, ForgeResult};
 use objects::Objects;
 
 const ONLY_TREES: &[&str] = &["deepen 1", "filter blob:none"];
+const ONLY_COMMITS: &[&str] = &["deepen 1", "filter tree:0"];
 
 impl Repository<'_> {
     /// The texts of these blobs, in no order. Some may be missing.
@@ -23,6 +24,11 @@ impl Repository<'_> {
     /// The trees below a tree or a commit, without history and files.
     pub async fn fetch_trees(&self, id: &str) -> ForgeResult<Objects> {
         self.fetch(BTreeSet::from([id]), ONLY_TREES).await
+    }
+
+    /// Some may be missing.
+    pub async fn fetch_commits(&self, ids: BTreeSet<&str>) -> ForgeResult<Objects> {
+        self.fetch(ids, ONLY_COMMITS).await
     }
 
     /// `None`: the trees cannot be fetched.

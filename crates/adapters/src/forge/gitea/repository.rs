@@ -140,17 +140,10 @@ impl Repository<'_> {
 /// `None`: the status is 404.
 pub(super) fn parsed<T: DeserializeOwned>(reply: &Reply) -> ForgeResult<Option<T>> {
     match reply.status {
-        200..300 => reply.parse().or_else(|_| with_null_dates(reply).parse()).map(Some),
+        200..300 => reply.parse().map(Some),
         404 => Ok(None),
         _ => Err(reply.unexpected()),
     }
-}
-
-/// Gitea writes no value for a date after the year 9999, so its JSON is invalid. No string can contain these texts, because of their quotes.
-fn with_null_dates(reply: &Reply) -> Reply {
-    let text = String::from_utf8_lossy(&reply.body);
-    let body = text.replace(r#""created":,"#, r#""created":null,"#).replace(r#""created":}"#, r#""created":null}"#);
-    Reply { call: reply.call, status: reply.status, body: body.into_bytes(), next_page: None, clock: reply.clock }
 }
 
 /// The error for an answer to a write, if the caller has no rule for it.

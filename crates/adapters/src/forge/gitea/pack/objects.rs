@@ -111,9 +111,14 @@ impl Objects {
         Some(files)
     }
 
+    pub fn commit(&self, id: &str) -> Option<&[u8]> {
+        let ("commit", content) = self.0.get(id)? else { return None };
+        Some(content)
+    }
+
     /// The id of a commit's tree. Any other id stays as it is.
     fn root_tree(&self, id: &str) -> Option<String> {
-        let ("commit", content) = self.0.get(id)? else { return Some(id.to_owned()) };
+        let Some(content) = self.commit(id) else { return self.0.contains_key(id).then(|| id.to_owned()) };
         let tree = content.strip_prefix(b"tree ")?.get(..2 * ID_BYTES)?;
         Some(str::from_utf8(tree).ok()?.to_owned())
     }
