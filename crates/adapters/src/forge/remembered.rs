@@ -13,6 +13,9 @@ const RECENT_FOR: Duration = Duration::from_secs(10);
 /// How long the name alone is used, to read the head of a branch.
 const NAME_KEPT_FOR: Duration = Duration::from_secs(3_600);
 
+/// Muster does not follow the number alone, because another server may have the same one.
+pub(super) const NAME_IS_TAKEN: &str = "another repository has this name now; give the new name with `muster partition set --project`";
+
 type Key = (String, Option<u64>, String);
 type ByProject<T> = BTreeMap<Key, (Instant, Arc<T>)>;
 

@@ -9,6 +9,7 @@ use super::Gitea;
 use super::wire::{Branch, Settings};
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
+use crate::forge::remembered::NAME_IS_TAKEN;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// Most pages of one list.
@@ -56,7 +57,7 @@ impl Gitea {
         };
         let settings: Settings = parsed(&reply)?.ok_or_else(|| unknown(", or Muster's user may not see it"))?;
         match project.id {
-            Some(id) if id != settings.id => Err(unknown(&format!(" with the number {id}: another repository has this name now"))),
+            Some(id) if id != settings.id => Err(unknown(&format!(" with the number {id}: {NAME_IS_TAKEN}"))),
             _ => Ok(settings),
         }
     }

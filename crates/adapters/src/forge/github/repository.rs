@@ -13,6 +13,7 @@ use crate::forge::git::Object;
 use crate::forge::http::client::too_large;
 use crate::forge::http::encoding::encoded_path;
 use crate::forge::http::reply::Reply;
+use crate::forge::remembered::NAME_IS_TAKEN;
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
 
 /// GraphQL also finds a repository by an earlier name.
@@ -100,7 +101,7 @@ impl GitHub {
         graph.errors.retain(|error| !error.path.iter().any(|field| field == "refUpdateRule" || field == "mergeQueue"));
         let settings = graph.take::<Option<Settings>>("/repository")?.ok_or_else(|| unknown(", or Muster may not see it"))?;
         match project.id {
-            Some(id) if id != settings.database_id => Err(unknown(&format!(" with the number {id}: another repository has this name now"))),
+            Some(id) if id != settings.database_id => Err(unknown(&format!(" with the number {id}: {NAME_IS_TAKEN}"))),
             _ => Ok(settings),
         }
     }
