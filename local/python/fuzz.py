@@ -37,6 +37,13 @@ def first_packs() -> list[bytes]:
 
 def first_edits() -> list[bytes]:
     cases = json.loads((CHECKOUT / "crates/edits/tests/editor/cases.json").read_text())
+    # These cases have only five of the formats.
+    set_tag = [{"at": ["TAG"], "set": "v2"}]
+    cases += [
+        {"format": "env", "file": "export TAG='v1' # shop\nA=b\n", "edits": set_tag},
+        {"format": "dockerfile", "file": 'ARG A=b \\\n  TAG="v1"\nFROM shop\n', "edits": set_tag},
+        {"format": "text", "file": "# shop\nv1\n", "edits": [{"set": "v2"}]},
+    ]
     return [f"{case['format']}\0{case.get('file') or ''}\0{json.dumps(case['edits'])}".encode() for case in cases]
 
 
