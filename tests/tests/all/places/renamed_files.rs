@@ -297,15 +297,15 @@ async fn a_change_of_an_access_finds_the_linked_login_of_an_unread_commit() {
 async fn a_waiting_change_of_an_access_is_told_the_new_login_and_loses_no_end() {
     let journey = promoted().await;
     order(&journey, "link", json!({ "subject_id": "ann", "other_names": ["owl42"], "is_one_person": true })).await;
-    let longer = || request(&longer_admin("ann", "core"));
-    let waiting = journey.world.admitted(longer()).await;
+    let longer = |login| request(&longer_admin(login, "core"));
+    let waiting = journey.world.admitted(longer("ann")).await;
     edit(&journey, "owl42: admin").await;
     finish(&journey).await;
 
     let end = end_of(&journey, &waiting).await;
     assert!(end.starts_with("REJECTED changed_by_others: this person has the access as owl42 now"), "{end}");
     follow_all(&journey.relay).await;
-    assert_eq!(ended(&journey, longer()).await, "MERGED");
+    assert_eq!(ended(&journey, longer("owl42")).await, "MERGED");
     for _ in 0..2 {
         expire(&journey, "owl42").await;
     }

@@ -55,7 +55,9 @@ async fn a_grant_waits_while_the_forge_does_not_list_the_files_of_the_swap() {
     let journey = two_teams().await;
     let grant = journey.world.admitted(with_role("zoe", "core", "admin")).await;
     let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
-    journey.forge.inject(Fault::bad_gateway("GET", &format!("from={before}")).times(u32::MAX));
+    for route in [format!("from={before}"), "/repository/tree".to_owned()] {
+        journey.forge.inject(Fault::bad_gateway("GET", &route).times(u32::MAX));
+    }
     swap(&journey).await;
 
     let batch = journey.claimed().await;
