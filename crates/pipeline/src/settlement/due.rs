@@ -2,9 +2,6 @@
 //!
 //! A hint from the forge and the order of an operator always cause a look.
 
-#[cfg(test)]
-mod tests;
-
 use std::time::Duration;
 
 use model::ids::BatchId;
@@ -58,7 +55,8 @@ pub async fn take_look(store: &Store, batch: BatchId, timer: Timer) -> Result<bo
     Ok(store.run(&NoteLook { batch, found }).await? == NoteLookOutcome::Noted)
 }
 
-fn is_due(timer: Timer, batch: &Timing, experience: Experience) -> bool {
+/// The decision of [`take_look`].
+pub fn is_due(timer: Timer, batch: &Timing, experience: Experience) -> bool {
     // A look in the future shows that the clock was set back.
     let Some(since_look) = batch.look_age_ms.and_then(|age_ms| u64::try_from(age_ms).ok()).map(Duration::from_millis) else { return true };
     let has_webhooks = batch.has_pipeline_hint || experience.has_pipeline_hint;

@@ -1,5 +1,7 @@
 //! When sweeps, rounds and reminders look at a batch.
 
+mod due;
+
 use std::time::Duration;
 
 use adapters::outbound::reminder;

@@ -1,6 +1,10 @@
-use model::ids::PartitionKey;
+//! The decision whether a look is due.
 
-use super::*;
+use std::time::Duration;
+
+use model::ids::PartitionKey;
+use pipeline::settlement::due::{Timer, is_due};
+use shared::read::settle::looks::{Experience, Timing};
 
 const NONE: Experience = Experience { shortest_s: None, has_pipeline_hint: false };
 const FIVE_MINUTES: Experience = Experience { shortest_s: Some(300), has_pipeline_hint: false };
@@ -14,7 +18,7 @@ fn sweep(period_s: u64) -> Timer {
 fn running(age_s: i64, since_look_s: i64) -> Timing {
     Timing {
         partition_key: PartitionKey::default_partition(),
-        step: PIPELINE_UNDERWAY.to_owned(),
+        step: "pipeline_underway".to_owned(),
         age_s,
         step_age_s: age_s,
         merge_attempt_age_s: None,
