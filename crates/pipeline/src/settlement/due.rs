@@ -23,6 +23,8 @@ const GAP_MAX: Duration = Duration::from_secs(60);
 const GAP_MAX_WITH_WEBHOOKS: Duration = Duration::from_secs(90);
 /// A round or a reminder looks if the sweeps have not done so for this long.
 const SWEEPS_ARE_LATE: Duration = Duration::from_secs(55);
+/// Until then, a look would only search for a merge request that the relay has not opened yet.
+const OPENED_WITHIN_S: i64 = 30;
 /// For this long, the forge may not know what a new merge request needs, such as a review.
 const NEW_FOR_S: i64 = 10;
 const PAUSE_WHILE_NEW: Duration = Duration::from_secs(8);
@@ -57,6 +59,11 @@ pub async fn take_look(store: &Store, batch: BatchId, timer: Timer) -> Result<bo
 
 /// The decision of [`take_look`].
 pub fn is_due(timer: Timer, batch: &Timing, experience: Experience) -> bool {
+    let is_being_opened = batch.step == "claimed" || batch.step == "rendered";
+    if is_being_opened && batch.age_s < OPENED_WITHIN_S {
+        return false;
+    }
+
     // A look in the future shows that the clock was set back.
     let Some(since_look) = batch.look_age_ms.and_then(|age_ms| u64::try_from(age_ms).ok()).map(Duration::from_millis) else { return true };
     let has_webhooks = batch.has_pipeline_hint || experience.has_pipeline_hint;

@@ -80,6 +80,12 @@ fn a_round_or_a_reminder_relies_on_the_sweeps_unless_news_is_near() {
 }
 
 #[test]
+fn no_timer_searches_for_a_merge_request_that_is_just_being_opened() {
+    let rendered = |age_s| Timing { step: "rendered".to_owned(), look_age_ms: None, ..running(age_s, 0) };
+    assert_eq!([5, 30].map(|age_s| is_due(sweep(10), &rendered(age_s), NONE)), [false, true]);
+}
+
+#[test]
 fn a_look_at_a_new_merge_request_is_repeated_once() {
     assert!(!is_due(Timer::RoundOrReminder, &running(4, 2), WITH_WEBHOOKS));
     assert!(is_due(Timer::RoundOrReminder, &running(12, 10), WITH_WEBHOOKS));
