@@ -82,7 +82,7 @@ impl Case {
         while muster.fewest_batches() < 3 {
             // The changes of all partitions are spread evenly over each minute.
             if started.elapsed() >= MINUTE.mul_f64(sent as f64 / self.partitions as f64) {
-                assert!(sent / self.partitions < MINUTES_MAX, "{self}: the third batches have not begun");
+                assert!(sent / self.partitions < MINUTES_MAX, "{self}: only {} batches in time", muster.pipelines.len());
                 muster.send_change(sent % self.partitions, sent / self.partitions).await;
                 sent += 1;
             }

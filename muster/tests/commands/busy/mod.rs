@@ -1,6 +1,6 @@
 //! `make bench-growth`: the calls to the forge and the delays of busy partitions, in real time and with all timers of `muster serve`.
 //!
-//! All cases run side by side for 12 minutes. `PROGRAM=/path/muster` measures another binary.
+//! All cases run side by side for 12 minutes, and need a machine without other work. `PROGRAM=/path/muster` measures another binary.
 
 mod case;
 mod forge;
@@ -8,7 +8,7 @@ mod forge;
 use std::time::Duration;
 
 use muster_tests::goals;
-use tokio::task::{LocalSet, spawn_local};
+use tokio::task::LocalSet;
 
 use case::{Case, Measured, SecondPipeline};
 use forge::Kind;
@@ -46,7 +46,8 @@ fn goals_of(case: Case, measured: &Measured, all: &[(Case, Measured)]) -> Vec<Go
         return if case.kind == Kind::GitHub { vec![queries] } else { Vec::new() };
     }
 
-    let (_, alone) = all.iter().find(|(other, _)| *other == Case { partitions: 1, ..case }).expect("the case with one partition");
+    let alone = Case { partitions: 1, ..case };
+    let Some((_, alone)) = all.iter().find(|(other, _)| *other == alone) else { return Vec::new() };
     let ratio = measured.calls.all() as f64 / case.partitions as f64 / alone.calls.all() as f64;
     let merged_s = if case.has_webhooks { MERGED_WITH_WEBHOOKS_S } else { MERGED_WITHOUT_WEBHOOKS_S };
     vec![
@@ -75,22 +76,26 @@ fn print(case: Case, Measured { calls, delays }: &Measured) {
     }
 }
 
-#[tokio::test]
+async fn measure_and_print(case: Case) -> Measured {
+    let measured = case.measure().await;
+    print(case, &measured);
+    measured
+}
+
+#[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark: make bench-growth"]
 async fn the_cost_of_a_busy_partition_reaches_its_goal() {
-    let side_by_side = async {
-        let running: Vec<_> = cases().into_iter().map(|case| (case, spawn_local(case.measure()))).collect();
-        let mut all = Vec::new();
-        for (case, task) in running {
-            let measured = task.await.expect("the case runs to its end");
-            print(case, &measured);
-            all.push((case, measured));
-        }
-        all
-    };
-    let all = LocalSet::new().run_until(side_by_side).await;
-
+    let side_by_side = LocalSet::new();
+    let running: Vec<_> = cases().into_iter().map(|case| (case, side_by_side.spawn_local(measure_and_print(case)))).collect();
+    let mut all = Vec::new();
     let mut missed = Vec::new();
+    for (case, task) in running {
+        match side_by_side.run_until(task).await {
+            Ok(measured) => all.push((case, measured)),
+            Err(error) => missed.push(format!("{case}: {error}")),
+        }
+    }
+
     for Goal { what, measured, at_most } in all.iter().flat_map(|(case, measured)| goals_of(*case, measured, &all)) {
         let is_met = measured <= at_most;
         goals::report(&what, &((measured * 100.0).round() / 100.0).to_string(), &at_most.to_string(), is_met);
