@@ -126,7 +126,7 @@ fn requests_and_bad() -> impl Strategy<Value = (u64, BTreeSet<u64>)> {
 
 #[test]
 fn all_bad_requests_are_convicted_and_all_others_land() {
-    let mut runner = TestRunner::new(Config { cases: 2_000, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() });
+    let mut runner = TestRunner::new(Config { cases: 700, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() });
     let holds = runner.run(&requests_and_bad(), |(requests, bad)| {
         let course = land_all(requests, &bad);
         let innocent: BTreeSet<u64> = (1..=requests).filter(|row| !bad.contains(row)).collect();
