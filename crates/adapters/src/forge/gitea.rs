@@ -37,8 +37,8 @@ use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
-    Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, MrState, OpenMergeRequest, PathQuery, Preflight,
+    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -92,7 +92,7 @@ impl Gitea {
         })
     }
 
-    /// Sets how long a closed pull request that could be merged counts as [`Locked`](super::MrState::Locked).
+    /// Sets how long a closed pull request that could be merged counts as [`Locked`](MrState::Locked).
     #[must_use]
     pub fn with_close_delay(self, close_delay: Duration) -> Self {
         Self { close_delay, ..self }
@@ -164,7 +164,7 @@ impl Forge for Gitea {
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
-        self.repository(project).await?.ensure_pull(plan).await
+        self.recent_repository(project).await?.ensure_pull(plan).await
     }
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> ForgeResult<ArmAnswer> {
@@ -177,13 +177,13 @@ impl Forge for Gitea {
     }
 
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         repository.cancel_auto_merge(iid).await?;
         repository.facts(iid).await
     }
 
     async fn withdraw(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         repository.cancel_auto_merge(iid).await?;
         repository.close(iid).await?;
         repository.facts(iid).await
@@ -195,8 +195,15 @@ impl Forge for Gitea {
             Some(iid) => Some(iid),
             None => repository.pull_of(branch).await?.map(|pull| pull.number),
         };
-        let Some(number) = number else { return Ok(None) };
-        repository.find_facts(number).await
+        let facts = match number {
+            Some(number) => repository.find_facts(number).await?,
+            None => None,
+        };
+        // A missing, ended or foreign pull request may be that of another repository, which has got the name.
+        if facts.as_ref().is_none_or(|facts| facts.state != MrState::Opened || facts.source_branch != branch) {
+            self.recent_repository(project).await?;
+        }
+        Ok(facts)
     }
 
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>> {
@@ -208,7 +215,7 @@ impl Forge for Gitea {
     }
 
     async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
-        self.repository(project).await?.ensure_comment(iid, comment).await
+        self.recent_repository(project).await?.ensure_comment(iid, comment).await
     }
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
@@ -223,7 +230,7 @@ impl Forge for Gitea {
     }
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
-        self.repository(project).await?.range(start, head).await
+        self.recent_repository(project).await?.range(start, head).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {

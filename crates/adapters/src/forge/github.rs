@@ -36,8 +36,8 @@ use super::remembered::Remembered;
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
-    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, MrState, OpenMergeRequest, PathQuery, PipelineState,
+    Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -160,7 +160,7 @@ impl Forge for GitHub {
     }
 
     async fn ensure_merge_request(&self, project: &ProjectRef, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
-        self.repository(project).await?.ensure_pull(plan).await
+        self.recent_repository(project).await?.ensure_pull(plan).await
     }
 
     async fn arm_or_merge(&self, project: &ProjectRef, iid: u64, head_sha: &str, _: &str) -> ForgeResult<ArmAnswer> {
@@ -173,13 +173,13 @@ impl Forge for GitHub {
     }
 
     async fn disarm(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         repository.disarm(&repository.pull(iid).await?).await?;
         repository.facts(iid).await
     }
 
     async fn withdraw(&self, project: &ProjectRef, iid: u64) -> ForgeResult<MrFacts> {
-        let repository = self.repository(project).await?;
+        let repository = self.recent_repository(project).await?;
         repository.withdraw(&repository.pull(iid).await?).await?;
         repository.facts(iid).await
     }
@@ -190,8 +190,15 @@ impl Forge for GitHub {
             Some(iid) => Some(iid),
             None => repository.pull_of(branch).await?.map(|pull| pull.iid),
         };
-        let Some(number) = number else { return Ok(None) };
-        repository.find_facts(number).await
+        let facts = match number {
+            Some(number) => repository.find_facts(number).await?,
+            None => None,
+        };
+        // A missing, ended or foreign pull request may be that of another repository, which has got the name.
+        if facts.as_ref().is_none_or(|facts| facts.state != MrState::Opened || facts.source_branch != branch) {
+            self.recent_repository(project).await?;
+        }
+        Ok(facts)
     }
 
     async fn activity(&self, project: &ProjectRef, iid: u64) -> ForgeResult<Option<String>> {
@@ -203,7 +210,7 @@ impl Forge for GitHub {
     }
 
     async fn ensure_comment(&self, project: &ProjectRef, iid: u64, comment: &Comment) -> ForgeResult<()> {
-        self.repository(project).await?.ensure_comment(iid, comment).await
+        self.recent_repository(project).await?.ensure_comment(iid, comment).await
     }
 
     async fn merge_base(&self, project: &ProjectRef, head_sha: &str, compared_sha: &str) -> ForgeResult<Option<String>> {
@@ -218,7 +225,7 @@ impl Forge for GitHub {
     }
 
     async fn commits_between(&self, project: &ProjectRef, start: &str, head: &str) -> ForgeResult<Vec<git::Commit>> {
-        self.repository(project).await?.range(start, head, super::LISTED_COMMITS_MAX).await
+        self.recent_repository(project).await?.range(start, head, super::LISTED_COMMITS_MAX).await
     }
 
     async fn changed_files(&self, project: &ProjectRef, before: &str, after: &str) -> ForgeResult<Vec<FileDifference>> {
@@ -263,7 +270,7 @@ impl Forge for GitHub {
 
     async fn run_again(&self, project: &ProjectRef, facts: &MrFacts) -> ForgeResult<Rerun> {
         let Some(head) = &facts.head_sha else { return Ok(Rerun::Impossible) };
-        self.repository(project).await?.run_again(head).await
+        self.recent_repository(project).await?.run_again(head).await
     }
 
     async fn open_with_prefix(&self, project: &ProjectRef, prefix: &str) -> ForgeResult<Vec<OpenMergeRequest>> {

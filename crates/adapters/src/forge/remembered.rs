@@ -8,7 +8,7 @@ use super::{ForgeResult, ProjectRef};
 
 /// How long the name and settings of a repository are used without a new read.
 const REMEMBERED_FOR: Duration = Duration::from_secs(600);
-/// A commit, a merge and the report of a force-push use no older settings. Another repository may have got the name.
+/// Another repository may have got the name. So a write, a list of new commits and the end of a pull request use no older settings.
 const RECENT_FOR: Duration = Duration::from_secs(10);
 /// How long the name alone is used, to read the head of a branch.
 const NAME_KEPT_FOR: Duration = Duration::from_secs(3_600);
@@ -46,7 +46,7 @@ impl<T> Remembered<T> {
         self.all().retain(|key, (read_at, _)| *key != own || read_at.elapsed() < RECENT_FOR);
     }
 
-    /// Settings that `get_or_read` would read again. A branch at rest needs only the name.
+    /// Settings that `get_or_read` would read again. A branch at rest needs only the name; if it has moved, the list of commits checks that.
     pub fn outdated(&self, project: &ProjectRef) -> Option<Arc<T>> {
         let all = self.all();
         let (read_at, settings) = all.get(&key_of(project))?;
