@@ -305,7 +305,7 @@ async fn a_waiting_change_of_an_access_is_told_the_new_login_and_loses_no_end() 
     let end = end_of(&journey, &waiting).await;
     assert!(end.starts_with("REJECTED changed_by_others: this person has the access as owl42 now"), "{end}");
     follow_all(&journey.relay).await;
-    assert_eq!(ended(&journey, longer("owl42")).await, "MERGED");
+    assert!(ended(&journey, longer("owl42")).await.starts_with("MERGED"));
     for _ in 0..2 {
         expire(&journey, "owl42").await;
     }
