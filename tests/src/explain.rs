@@ -246,7 +246,7 @@ fn literal(word: &str, before: &str, sample: &Sample<'_>) -> Option<String> {
         "dedup_key" if before.contains("audit_record") => "'admit:01880000-0000-7000-8000-000000000000'".to_owned(),
         "dedup_key" => "'publish:01880000-0000-7000-8000-000000000000:3'".to_owned(),
         "created_at" | "updated_at" | "delivered_at" | "expires_at" | "rank_at" | "settled_at" | "recorded_at" | "ended"
-        | "counted_until" | "due_at" | "at" => "'2025-01-01 00:10:00'".to_owned(),
+        | "counted_until" | "due_at" | "last_look_at" | "at" => "'2025-01-01 00:10:00'".to_owned(),
         _ => return None,
     })
 }
