@@ -18,7 +18,7 @@ pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreErr
     if once_for(batch, "hold", "").is_recorded(store).await? {
         return Ok(batch.convictions);
     }
-    Ok(in_a_row(store, &batch.partition).await?.len() as u64)
+    Ok(in_a_row(store, batch).await?.len() as u64)
 }
 
 pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
@@ -32,7 +32,7 @@ pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) 
         tracing::error!(event = "alarm", alarm = "pipeline_fails_everybody", batch = %batch.id, partition = %batch.partition, url);
         pause_rounds(store, batch, command).await?;
     }
-    for (operation, version, action) in in_a_row(store, &batch.partition).await? {
+    for (operation, version, action) in in_a_row(store, batch).await? {
         if action == Action::Change {
             continue;
         }

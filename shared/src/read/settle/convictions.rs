@@ -1,7 +1,7 @@
 //! Earlier failures of requests: consecutive convictions without a success between them, and drops from a merge train.
 
 use model::decide::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
-use model::ids::{OperationId, PartitionKey};
+use model::ids::OperationId;
 use model::rows::FromRow;
 use model::state::{ALREADY_APPLIED, Action, BatchStatus};
 use serde_json::json;
@@ -15,10 +15,14 @@ use crate::store::Store;
 /// Code of the batch that showed that the pipeline is broken.
 pub const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
 
+/// A search among 1,000 requests takes 11 batches and the retries of the last one, and new requests take turns with them.
+const BATCHES_FOR_CONVICTION: u64 = 30;
+const BATCHES_MIN: u64 = 200;
+
 /// Newest first. Only these batches are searched for a success.
 const READ_NEWEST_BATCHES: &str = "/* convictions.read_newest_batches */ \
     SELECT id, status, code FROM merge_batch FORCE INDEX (idx_partition_created) \
-    WHERE partition_key = ? ORDER BY created_at DESC, id DESC LIMIT 200";
+    WHERE partition_key = ? ORDER BY created_at DESC, id DESC LIMIT ?";
 
 #[derive(FromRow)]
 struct EndedBatch {
@@ -95,9 +99,10 @@ pub async fn doubtful_grants(store: &Store, page: Page) -> Result<Vec<(Operation
 }
 
 /// Requests that failed in their pipeline and are still FAILED, each with its version and its action. They count since the partition's last
-/// success, or its last pause for a broken pipeline.
-pub async fn in_a_row(store: &Store, partition: &PartitionKey) -> Result<Vec<(OperationId, u64, Action)>, StoreError> {
-    let newest = store.rows::<EndedBatch>(READ_NEWEST_BATCHES, (partition,)).await?;
+/// success, or its last pause for a broken pipeline. It reads enough batches for the partition's setting `convictions`.
+pub async fn in_a_row(store: &Store, batch: &Batch) -> Result<Vec<(OperationId, u64, Action)>, StoreError> {
+    let batches = (batch.convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN);
+    let newest = store.rows::<EndedBatch>(READ_NEWEST_BATCHES, (&batch.partition, batches)).await?;
     let is_success = |one: &EndedBatch| one.status == BatchStatus::Succeeded && one.code.as_deref() != Some(ALREADY_APPLIED);
     let is_failure = |one: &&EndedBatch| one.status == BatchStatus::Failed && one.code.as_deref() == Some(PIPELINE_FAILED);
     let has_paused = |one: &EndedBatch| one.code.as_deref() == Some(FAILS_EVERYBODY);
