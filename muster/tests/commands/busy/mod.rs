@@ -13,7 +13,7 @@ use tokio::task::LocalSet;
 use case::{Case, Measured, SecondPipeline};
 use forge::Kind;
 
-/// The mean seconds from the end of a pipeline to MERGED, with and without webhooks: those of 0.4.0, and a second for the machine.
+/// The mean seconds from the end of a pipeline to MERGED. The merge may take 2 s. Without webhooks, half the period of the sweeps is added.
 const MERGED_WITH_WEBHOOKS_S: f64 = 2.0;
 const MERGED_WITHOUT_WEBHOOKS_S: f64 = 7.0;
 const FAILURE_SEEN_S: f64 = 60.0;
