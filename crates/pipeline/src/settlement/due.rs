@@ -13,12 +13,14 @@ use shared::transactions::settle::note_progress::waits_for_people;
 
 use super::waiting::{PIPELINE_ABSENT, PIPELINE_UNDERWAY};
 
-/// Most steps end within this time after they could first end. A step that takes longer usually waits for people.
+/// Most steps end within this time after their usual end. A step that takes longer usually waits for people.
 const OFTEN_FOR_S: i64 = 180;
 /// A pipeline can end a tenth sooner than the shortest of the last batches, and at least this much sooner.
 const SOONER_S: i64 = 15;
-/// Most time between two looks of sweeps.
-const GAP_MAX: Duration = Duration::from_secs(60);
+/// Muster may have seen the end of an earlier pipeline this late, and the time of that batch contains the delay.
+const SEEN_LATE_S: i64 = 60;
+/// Most time between two looks of sweeps. The rest of a minute is for the look itself.
+const GAP_MAX: Duration = Duration::from_secs(55);
 /// The same if webhooks arrive. It is longer than the usual period of sweeps, so a sweep can rely on a look of another process.
 const GAP_MAX_WITH_WEBHOOKS: Duration = Duration::from_secs(90);
 /// A round or a reminder looks if the sweeps have not done so for this long.
@@ -97,8 +99,8 @@ fn is_news_near(batch: &Timing, shortest_s: Option<i64>, has_webhooks: bool) -> 
     match shortest_s {
         // If this batch has waited for people, the time of the earlier ones probably contains such a wait too.
         Some(shortest_s) if waits_for_pipeline && !batch.has_waited => {
-            let earliest_end_s = shortest_s - (shortest_s / 10).max(SOONER_S);
-            batch.age_s >= earliest_end_s && (is_step_young || batch.age_s < earliest_end_s + OFTEN_FOR_S)
+            let earliest_end_s = shortest_s - SEEN_LATE_S - (shortest_s / 10).max(SOONER_S);
+            batch.age_s >= earliest_end_s && (is_step_young || batch.age_s < shortest_s + OFTEN_FOR_S)
         }
         _ => is_step_young,
     }

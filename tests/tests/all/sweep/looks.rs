@@ -89,7 +89,7 @@ impl Running {
 async fn timers_share_one_look_a_minute_until_the_pipeline_can_end() {
     let running = Running::new().await;
     running.journey.world.admitted(grant("cleo", "db")).await;
-    assert_eq!(running.looks_of_sweeps_s(10, 80).await, [10, 70]);
+    assert_eq!(running.looks_of_sweeps_s(10, 80).await, [10, 60]);
 
     let relay = running.at(90);
     assert!(!running.looks_after_hint(90, &reminder(Some(7), &running.branch())).await);
@@ -97,7 +97,7 @@ async fn timers_share_one_look_a_minute_until_the_pipeline_can_end() {
     assert!(running.looks(claim_round::handle(&relay, json!({}), stop_at())).await, "an operator's round looks");
     assert!(running.looks(sweep::handle(&relay, json!({}), stop_at())).await, "an operator's sweep looks");
 
-    assert_eq!(running.looks_of_sweeps_s(250, 300).await, [250, 270, 280, 290, 300]);
+    assert_eq!(running.looks_of_sweeps_s(150, 230).await, [150, 200, 210, 220, 230]);
 }
 
 #[tokio::test]

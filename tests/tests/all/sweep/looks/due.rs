@@ -45,15 +45,21 @@ fn each_s(period_s: usize, first_s: i64, last_s: i64) -> Vec<i64> {
 }
 
 #[test]
-fn sweeps_look_often_only_for_three_minutes_from_the_earliest_end_of_a_pipeline() {
-    assert_eq!(looks_s(sweep(10), FIVE_MINUTES), [each_s(60, 10, 250), each_s(10, 270, 440), each_s(60, 500, 600)].concat());
-    assert_eq!(looks_s(sweep(10), NONE), [each_s(10, 10, 170), each_s(60, 230, 600)].concat());
+fn sweeps_look_often_only_around_the_usual_end_of_a_pipeline() {
+    assert_eq!(looks_s(sweep(10), FIVE_MINUTES), [each_s(50, 10, 160), each_s(10, 210, 470), each_s(50, 520, 600)].concat());
+    assert_eq!(looks_s(sweep(10), NONE), [each_s(10, 10, 170), each_s(50, 220, 600)].concat());
 }
 
 #[test]
-fn with_webhooks_or_a_low_budget_sweeps_look_each_minute() {
+fn a_pipeline_whose_end_was_seen_a_minute_late_does_not_delay_the_next_one() {
+    let seen_late = Experience { shortest_s: Some(360), ..FIVE_MINUTES };
+    assert!(is_due(sweep(10), &running(300, 10), seen_late));
+}
+
+#[test]
+fn with_webhooks_or_a_low_budget_sweeps_look_about_each_minute() {
     assert_eq!(looks_s(sweep(10), WITH_WEBHOOKS), each_s(60, 10, 600));
-    assert_eq!(looks_s(Timer::Sweep { period: Duration::from_secs(10), is_budget_low: true }, NONE), each_s(60, 10, 600));
+    assert_eq!(looks_s(Timer::Sweep { period: Duration::from_secs(10), is_budget_low: true }, NONE), each_s(50, 10, 600));
 }
 
 #[test]
