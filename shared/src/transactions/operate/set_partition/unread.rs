@@ -32,7 +32,8 @@ const ASK_FOR_ALL_FILES: &str = "/* set_partition.ask_for_all_files */ \
     UPDATE unread_work SET kind = 'all_files', files = 'null', last_error = NULL, attempts = 0, version = version + 1 WHERE id = ?";
 
 const LIST_POSTPONED_REQUESTS: &str = "/* set_partition.list_postponed_requests */ \
-    SELECT id FROM merge_batch_request FORCE INDEX (idx_waiting_rank) WHERE partition_key = ? AND unread_work_id IS NOT NULL";
+    SELECT id FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
+    WHERE partition_key = ? AND batch_id IS NULL AND unread_work_id IS NOT NULL";
 
 const END_WAITS: &str = "/* set_partition.end_waits_for_unread */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS listed \
