@@ -13,9 +13,10 @@ use tokio::task::LocalSet;
 use case::{Case, Measured, SecondPipeline};
 use forge::Kind;
 
-/// The mean seconds from the end of a pipeline to MERGED. The merge may take 2 s. Without webhooks, half the period of the sweeps is added.
+/// The mean seconds from the end of a pipeline to MERGED. The merge may take 2 s. Without webhooks, one period of the sweeps is added:
+/// all pipelines of a case end at the same time, which can be just after a sweep. 0.4.0 needs 18 s there.
 const MERGED_WITH_WEBHOOKS_S: f64 = 2.0;
-const MERGED_WITHOUT_WEBHOOKS_S: f64 = 7.0;
+const MERGED_WITHOUT_WEBHOOKS_S: f64 = 12.0;
 const FAILURE_SEEN_S: f64 = 60.0;
 
 struct Goal {
