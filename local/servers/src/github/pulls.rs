@@ -152,7 +152,7 @@ impl World {
         };
         let sha = self.commit(BOT, &tree, &parents, message).await?;
         self.repo.force_ref(&format!("refs/heads/{}", pull.base), &sha).await?;
-        if self.settings["deleteBranchOnMerge"] == true {
+        if self.deletes_merged_branches {
             self.repo.delete_branch(&pull.branch).await?;
         }
         self.pulls[at].merged_as = Some(sha.clone());

@@ -93,6 +93,8 @@ pub struct World {
     pub protection_has_queue: bool,
     /// The repository is private, and its owner has the free plan.
     pub is_on_free_plan: bool,
+    /// The setting "Automatically delete head branches".
+    pub deletes_merged_branches: bool,
     /// A rule that Muster does not know prevents each merge.
     pub is_blocked: bool,
     /// Pull requests read `BLOCKED`, although no rule prevents their merge.
@@ -142,7 +144,7 @@ impl World {
             name: PROJECT,
             settings: json!({
                 "isArchived": false, "isPrivate": true, "viewerPermission": "WRITE", "mergeCommitAllowed": true, "squashMergeAllowed": true,
-                "rebaseMergeAllowed": false, "deleteBranchOnMerge": false, "ref": { "refUpdateRule": null },
+                "rebaseMergeAllowed": false, "ref": { "refUpdateRule": null },
             }),
             rules: vec![("main", json!({ "type": "required_status_checks", "parameters": checks, "ruleset_id": 1 }))],
             protected_checks: Vec::new(),
@@ -150,6 +152,7 @@ impl World {
             protection_is_strict: Some(false),
             protection_has_queue: false,
             is_on_free_plan: false,
+            deletes_merged_branches: false,
             is_blocked: false,
             seems_blocked: false,
             is_admin: false,

@@ -1,14 +1,13 @@
 //! A repository with "Automatically delete head branches".
 
 use adapters::forge::ForgeKind;
-use serde_json::json;
 
 use super::as_user;
 use crate::late_runner::{Meanwhile, wakes_up};
 
 async fn opens_second_pull_request(call: &'static str, meanwhile: Meanwhile) -> bool {
     let tested = as_user().await;
-    tested.github().await.settings["deleteBranchOnMerge"] = json!(true);
+    tested.github().await.deletes_merged_branches = true;
     assert_eq!(tested.forge.preflight(&tested.project).await.expect("an answer").problems, [""; 0]);
     Box::pin(wakes_up(&tested, ForgeKind::GitHub, call, meanwhile)).await
 }

@@ -232,7 +232,7 @@ async fn a_trial_names_each_assumption_that_does_not_hold() {
         assert_eq!(tested.git(&["for-each-ref", "--format=%(objectname)"]).await, head, "only the unchanged target branch is left");
         wrong.map(|check| format!("{} {}", check["name"], check["problem"])).collect::<Vec<_>>().join("\n")
     };
-    tested.github().await.settings["deleteBranchOnMerge"] = json!(true);
+    tested.github().await.deletes_merged_branches = true;
     assert_eq!(wrong().await, "", "Muster does not need the branch after its merge");
     tested.github().await.ignores_sha = true;
     assert!(wrong().await.starts_with(r#""trial.merge" "the forge merges although the call names another head"#));
