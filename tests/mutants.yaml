@@ -2206,6 +2206,27 @@
   replacement: "has_other_file(&places, &at_head, &at_head)"
   killers: [places::swapped_files::an_open_batch_is_made_again_for_the_new_path_of_its_file]
 
+- id: R-earlier-moved
+  what: "a rollback takes no value from the file that had the path before a swap"
+  file: crates/pipeline/src/branch/values/earlier.rs
+  text: "is_other && may_have_moved(tip, newer_commit, path).await?"
+  replacement: "is_other && may_have_moved(tip, newer_commit, path).await? && false"
+  killers: [values::recording::replaced_files::git_gives_each_swapped_file_its_own_earlier_values]
+
+- id: R-earlier-deleted
+  what: "a rollback takes no value from a deleted file of another service"
+  file: crates/pipeline/src/branch/values/earlier.rs
+  text: "has_gap && (is_other || is_reused)"
+  replacement: "has_gap && is_reused"
+  killers: [values::recording::replaced_files::git_gives_a_new_file_no_values_of_the_former_one]
+
+- id: R-earlier-reused
+  what: "a rollback takes no value from a file that has moved away"
+  file: crates/pipeline/src/branch/values/earlier.rs
+  text: "has_gap && (is_other || is_reused)"
+  replacement: "has_gap && is_other"
+  killers: [values::recording::replaced_files::git_gives_a_new_file_no_values_of_the_former_one]
+
 - id: R-swap-unlisted
   what: "a request waits for commits without a list that may have swapped its file"
   file: crates/pipeline/src/branch/unlisted.rs

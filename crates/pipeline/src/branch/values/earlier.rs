@@ -6,6 +6,7 @@ use edits::Edit;
 use model::decide::order::ChangedPlace;
 use model::decide::values::changed::Landed;
 use model::decide::values::{Kept, deployed, found};
+use shared::read::moves;
 use shared::read::partitions::Partition;
 use shared::read::values::rollbacks;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
@@ -14,7 +15,8 @@ use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 use super::contents::Contents;
 use super::first::{has_short_name, is_same_value, rows_of_commits, transaction};
 use super::{Stored, outrun};
-use crate::forge::{At, Commit, ForgeResult, ProjectRef};
+use crate::branch::moves::{is_other_file, with_moved_contents};
+use crate::forge::{At, Commit, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 
 /// So many of the newest commits of a file are read.
@@ -67,13 +69,14 @@ pub async fn record(relay: &Relay, partition: &Partition, head: &str, path: &str
     if keys.is_empty() {
         return Ok(());
     }
-    let mut commits = changes(project.at(&*relay.forge, head), partition, path, &mut keys).await?;
-    // Git's list ends where the file has moved. A first value from before the move leads further back.
+    let is_reused = moves::away_from(store, &project.path, &project.target_branch, path).await?.is_some();
+    let mut commits = changes(project.at(&*relay.forge, head), partition, path, is_reused, &mut keys).await?;
+    // The list ends where the file has moved. A first value from before the move leads further back.
     if let Some((old_path, commit)) =
         present.iter().filter(is_unchanged).find_map(|key| key.first_path.as_ref().zip(key.merge_sha.as_ref()))
         && commits.is_empty()
     {
-        commits = changes(project.at(&*relay.forge, commit), partition, old_path, &mut keys).await?;
+        commits = changes(project.at(&*relay.forge, commit), partition, old_path, false, &mut keys).await?;
         commits.iter_mut().for_each(|commit| commit.first_path = Some(std::mem::replace(&mut commit.path, path.to_owned())));
     }
     if commits.is_empty() {
@@ -116,16 +119,34 @@ fn with_values(partition: &Partition, path: &str, text: &str, places: Vec<Edit>)
 }
 
 /// The commits that have changed these keys, the oldest first. A version that is missing or cannot be read is passed over.
-async fn changes(tip: At<'_>, partition: &Partition, path: &str, keys: &mut [Key]) -> ForgeResult<Vec<FoundCommit>> {
+///
+/// The list ends where the path had another file. `is_reused`: an earlier file has moved away from the path.
+async fn changes(tip: At<'_>, partition: &Partition, path: &str, is_reused: bool, keys: &mut [Key]) -> ForgeResult<Vec<FoundCommit>> {
+    let places = [partition.settings.layout().places().into_owned()];
     let mut changes = Vec::new();
-    let mut newer: Option<Commit> = None;
+    let mut newer: Option<(Commit, String)> = None;
+    let mut has_gap = false;
     for commit in commits_on_branch(tip, path).await? {
         let mut contents = Contents::new(tip.forge, tip.project);
         contents.read_texts(&commit.id, &[path.to_owned()]).await?;
         let format = keys.first().and_then(|key| key.place.format);
         let Some(text) = contents.text(&commit.id, path).filter(|text| edits::documents_as_written(path, text, format).is_ok()) else {
+            has_gap = true;
             continue;
         };
+
+        if let Some((newer_commit, newer_text)) = &newer {
+            let is_other = is_other_file(&places, path, text, newer_text);
+            if has_gap && (is_other || is_reused) {
+                break;
+            }
+            // Without a move, one commit has given the same service another image. A rollback undoes that commit.
+            if is_other && may_have_moved(tip, newer_commit, path).await? {
+                break;
+            }
+        }
+        has_gap = false;
+
         let values = values_in(partition, path, text, &keys.iter().map(|key| &key.place).collect::<Vec<_>>());
         let mut changed = Vec::new();
         for (key, old) in keys.iter_mut().zip(values).filter(|(key, old)| key.value.is_known() && key.value != *old) {
@@ -137,7 +158,7 @@ async fn changes(tip: At<'_>, partition: &Partition, path: &str, keys: &mut [Key
             }
         }
         let old_sha = commit.id.clone();
-        if let Some(Commit { id, author, committed_at, .. }) = newer.replace(commit)
+        if let Some((Commit { id, author, committed_at, .. }, _)) = newer.replace((commit, text.to_owned()))
             && !changed.is_empty()
         {
             let path = path.to_owned();
@@ -149,6 +170,17 @@ async fn changes(tip: At<'_>, partition: &Partition, path: &str, keys: &mut [Key
     }
     changes.reverse();
     Ok(changes)
+}
+
+/// Whether the commit has moved the content of the path away, or another file to it. Git also shows moves that Muster has never read.
+async fn may_have_moved(tip: At<'_>, commit: &Commit, path: &str) -> ForgeResult<bool> {
+    let Some(parent) = commit.parents.first() else { return Ok(true) };
+    match tip.forge.changed_files(tip.project, parent, &commit.id).await {
+        Ok(files) => Ok(with_moved_contents(&files).iter().any(|file| file.path == path)),
+        // A forge can refuse a large comparison for good.
+        Err(ForgeError::NotFound { .. } | ForgeError::Refused { .. } | ForgeError::Unexpected { .. }) => Ok(true),
+        Err(error) => Err(error),
+    }
 }
 
 /// The commits that have brought the changes of a file to the branch, the newest first. A merged branch can have values that were never

@@ -47,6 +47,8 @@ pub async fn judge_records(muster: &Installation, like: File, stem: &str, before
 
 /// It has no history, no number and no hold of the service that it replaces.
 pub async fn judge_new_service(muster: &Installation, path: &str) -> Verdict {
+    // The plan of a rollback reads earlier values from Git into the history.
+    muster.command(Caller::Operator, &format!("rollback {path} image.tag --dry-run")).await;
     let history = muster.history(path, "image.tag").await;
     if let Some(change) = history.changes.iter().find(|change| change.value.new.as_deref() != Some(FIRST_TAG)) {
         return fault("a new service has the history of another", format!("{path}: {:?}", change.value.new));

@@ -103,3 +103,59 @@ async fn a_promotion_by_copying_moves_no_file() {
     assert_eq!(tags(&journey, SHOP).await, ["v100 v101", "v40 v100"]);
     assert_eq!(journey.world.count("audit_record WHERE action = 'file_moved'").await, 0);
 }
+
+/// The tags of a file, after a rollback has read its earlier values from Git.
+async fn tags_in_git(journey: &Journey, path: &str) -> Vec<String> {
+    let answer = order(journey, "try_rollback", json!({ "target_key": "default", "path": path })).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
+
+    let page = get(&journey.world, "/values/history", &format!("path={path}")).await;
+    let changes = page["changes"].as_array().into_iter().flatten().filter(|one| one["old"] != one["new"]);
+    changes.map(|one| format!("{} {}", one["old"], one["new"]).replace('"', "")).collect()
+}
+
+fn chart_values(image: &str, tag: &str) -> String {
+    format!("image:\n  repository: registry/{image}\n  tag: {tag}\n")
+}
+
+async fn adopt_values(journey: &Journey) {
+    order(journey, "adopt", json!({ "partition": "default", "only_values": true })).await;
+}
+
+#[tokio::test]
+async fn git_gives_each_swapped_file_its_own_earlier_values() {
+    let [fax, chat] = [chart_values("fax", "v2"), chart_values("chat", "v8")];
+    for is_swapped_back in [false, true] {
+        let journey = Journey::new().await;
+        push(&journey, &[(SHOP, &chart_values("fax", "v1")), (STORE, &chart_values("chat", "v7"))]).await;
+        push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+        adopt_values(&journey).await;
+
+        push(&journey, &[(SHOP, &chat), (STORE, &fax)]).await;
+        follow_all(&journey.relay).await;
+        if is_swapped_back {
+            push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+        }
+
+        let [of_fax, of_chat] = if is_swapped_back { [SHOP, STORE] } else { [STORE, SHOP] };
+        assert_eq!([tags_in_git(&journey, of_fax).await, tags_in_git(&journey, of_chat).await], [["v1 v2"], ["v7 v8"]]);
+    }
+}
+
+#[tokio::test]
+async fn git_gives_a_new_file_no_values_of_the_former_one() {
+    let journey = Journey::new().await;
+    let fax = chart_values("fax", "v1");
+    push(&journey, &[(SHOP, &fax), (STORE, &chart_values("chat", "v7"))]).await;
+    commit(&journey, &[(STORE, None)]).await;
+    push(&journey, &[(STORE, &chart_values("till", "v3"))]).await;
+    adopt_values(&journey).await;
+
+    commit(&journey, &[(SHOP, None), (THIRD, Some(&fax))]).await;
+    follow_all(&journey.relay).await;
+    push(&journey, &[(SHOP, &chart_values("fax", "v5"))]).await;
+
+    for path in [STORE, SHOP] {
+        assert_eq!(tags_in_git(&journey, path).await, Vec::<String>::new(), "{path}");
+    }
+}
