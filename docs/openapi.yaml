@@ -2647,7 +2647,7 @@ components:
                       by: { type: string }
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { const: revokes, description: Rounds still claim revokes. }
-                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges` or `fault`. Omitted if the reason is hidden, or if 0.3.0 has paused." }
+                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
                   - type: "null"
               frozen:
                 description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.
