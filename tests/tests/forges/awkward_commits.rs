@@ -43,7 +43,10 @@ async fn a_batch_whose_branch_gitea_does_not_list_is_made_again() {
     let repository = site.repository.path();
     let is_first = AtomicBool::new(true);
     gateway::install(&mut site, move |_, body| {
-        let Some(branch) = body["new_branch"].as_str().filter(|_| is_first.swap(false, Ordering::SeqCst)) else { return Call::Answered };
+        let Some(branch) = body["new_branch"].as_str() else { return Call::Answered };
+        if !is_first.swap(false, Ordering::SeqCst) {
+            return Call::Answered;
+        }
         write_ref(&repository, branch, &left_commit);
         Call::Lost
     })

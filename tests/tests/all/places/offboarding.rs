@@ -96,7 +96,7 @@ async fn offboard_continues_its_search_after_a_rate_limit() {
 }
 
 #[tokio::test]
-async fn offboard_revokes_the_recorded_accesses_during_a_long_rate_limit_and_names_the_wait() {
+async fn offboard_revokes_recorded_accesses_during_a_rate_limit_and_names_the_wait() {
     let team = with_places(teams(), &[(CORE, "reader: [kim]\n")]).await;
     order(&team, "adopt", json!({ "partition": "default" })).await;
     team.forge.inject(Fault::rate_limited("GET", "/repository/branches/", Some(1_800)));

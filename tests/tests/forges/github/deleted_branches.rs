@@ -25,7 +25,7 @@ async fn a_late_runner_finds_the_merged_pull_request_of_a_restored_branch() {
 }
 
 #[tokio::test]
-async fn a_late_runner_opens_a_second_pull_request_only_for_a_restored_branch_and_closes_it() {
+async fn a_late_runner_opens_a_second_pull_request_only_for_a_restored_branch() {
     assert!(!opens_second_pull_request("mutation Open", Meanwhile::Merged).await);
     assert!(opens_second_pull_request("mutation Open", Meanwhile::EndedWithBranch).await);
 }
