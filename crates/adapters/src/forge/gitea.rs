@@ -33,12 +33,12 @@ use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
 use super::kept::Kept;
-use super::remembered::Remembered;
+use super::remembered::{Remembered, may_be_of_other_repository};
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, MrState, OpenMergeRequest, PathQuery, Preflight,
-    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, Preflight, ProjectRef,
+    Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 
 const API: Api = Api {
@@ -92,7 +92,7 @@ impl Gitea {
         })
     }
 
-    /// Sets how long a closed pull request that could be merged counts as [`Locked`](MrState::Locked).
+    /// Sets how long a closed pull request that could be merged counts as [`Locked`](super::MrState::Locked).
     #[must_use]
     pub fn with_close_delay(self, close_delay: Duration) -> Self {
         Self { close_delay, ..self }
@@ -199,8 +199,7 @@ impl Forge for Gitea {
             Some(number) => repository.find_facts(number).await?,
             None => None,
         };
-        // A missing, ended or foreign pull request may be that of another repository, which has got the name.
-        if facts.as_ref().is_none_or(|facts| facts.state != MrState::Opened || facts.source_branch != branch) {
+        if may_be_of_other_repository(facts.as_ref(), branch) {
             self.recent_repository(project).await?;
         }
         Ok(facts)

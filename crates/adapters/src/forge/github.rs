@@ -32,12 +32,12 @@ use super::git::{self, Git};
 use super::http::Api;
 use super::http::client::Client;
 use super::kept::Kept;
-use super::remembered::Remembered;
+use super::remembered::{Remembered, may_be_of_other_repository};
 use super::{
     ArmAnswer, BadForgeOptions, BranchCheck, Carried, CiSigns, Comment, CommitAnswer, CommitPlan, Containment, Depth, ExistingFile,
     Features, FileContent, FileDifference, FolderEntry, Forge, ForgeCondition, ForgeError, ForgeOptions, ForgeResult, ForgeWords,
-    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, MrState, OpenMergeRequest, PathQuery, PipelineState,
-    Preflight, ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
+    JobFailure, JobOutput, MergeAnswer, MergeRequestPlan, MergeRequestRef, MrFacts, OpenMergeRequest, PathQuery, PipelineState, Preflight,
+    ProjectRef, Rerun, SpareCalls, TargetHealth, TokenTerm, Update, differences,
 };
 use async_trait::async_trait;
 use sign_in::{App, SignIn};
@@ -194,8 +194,7 @@ impl Forge for GitHub {
             Some(number) => repository.find_facts(number).await?,
             None => None,
         };
-        // A missing, ended or foreign pull request may be that of another repository, which has got the name.
-        if facts.as_ref().is_none_or(|facts| facts.state != MrState::Opened || facts.source_branch != branch) {
+        if may_be_of_other_repository(facts.as_ref(), branch) {
             self.recent_repository(project).await?;
         }
         Ok(facts)

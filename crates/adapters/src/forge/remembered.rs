@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use super::{ForgeResult, ProjectRef};
+use super::{ForgeResult, MrFacts, MrState, ProjectRef};
 
 /// How long the name and settings of a repository are used without a new read.
 const REMEMBERED_FOR: Duration = Duration::from_secs(600);
@@ -15,6 +15,11 @@ const NAME_KEPT_FOR: Duration = Duration::from_secs(3_600);
 
 /// Muster does not follow the number alone, because another server may have the same one.
 pub(super) const NAME_IS_TAKEN: &str = "another repository has this name now; give the new name with `muster partition set --project`";
+
+/// A pull request that is missing, has ended or has another branch may be that of another repository, which has got the name.
+pub(super) fn may_be_of_other_repository(facts: Option<&MrFacts>, branch: &str) -> bool {
+    facts.is_none_or(|facts| facts.state != MrState::Opened || facts.source_branch != branch)
+}
 
 type Key = (String, Option<u64>, String);
 type ByProject<T> = BTreeMap<Key, (Instant, Arc<T>)>;
