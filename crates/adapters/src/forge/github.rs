@@ -26,7 +26,7 @@ mod update;
 pub(super) mod webhook;
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use super::git::{self, Git};
 use super::http::Api;
@@ -76,6 +76,12 @@ impl GitHub {
     /// The address is not an `http` or `https` URL, or the key cannot be read.
     pub fn of_app(app_id: &str, options: ForgeOptions) -> Result<Self, BadForgeOptions> {
         Self::with(SignIn::App(Box::new(App::new(app_id, &options.token)?)), options)
+    }
+
+    /// Sets how long after a read of a repository's number a write needs no new one.
+    #[must_use]
+    pub fn with_settings_recent_for(self, recent_for: Duration) -> Self {
+        Self { repositories: Remembered::new(recent_for), ..self }
     }
 
     fn with(sign_in: SignIn, options: ForgeOptions) -> Result<Self, BadForgeOptions> {

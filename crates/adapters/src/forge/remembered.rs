@@ -28,17 +28,24 @@ fn key_of(project: &ProjectRef) -> Key {
     (project.path.clone(), project.id, project.target_branch.clone())
 }
 
-pub(super) struct Remembered<T>(Mutex<ByProject<T>>);
+pub(super) struct Remembered<T> {
+    settings: Mutex<ByProject<T>>,
+    recent_for: Duration,
+}
 
 impl<T> Default for Remembered<T> {
     fn default() -> Self {
-        Self(Mutex::default())
+        Self::new(RECENT_FOR)
     }
 }
 
 impl<T> Remembered<T> {
+    pub fn new(recent_for: Duration) -> Self {
+        Self { settings: Mutex::default(), recent_for }
+    }
+
     fn all(&self) -> MutexGuard<'_, ByProject<T>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.settings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub fn forget(&self) {
@@ -48,7 +55,7 @@ impl<T> Remembered<T> {
     /// Lets the next call read the settings again, unless they are recent.
     pub fn forget_unless_recent(&self, project: &ProjectRef) {
         let own = key_of(project);
-        self.all().retain(|key, (read_at, _)| *key != own || read_at.elapsed() < RECENT_FOR);
+        self.all().retain(|key, (read_at, _)| *key != own || read_at.elapsed() < self.recent_for);
     }
 
     /// Settings that `get_or_read` would read again. A branch at rest needs only the name; if it has moved, the list of commits checks that.

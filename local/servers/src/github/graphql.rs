@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::rest::index;
 use super::server::{Call, text};
-use super::world::{BOT, PROJECT, PROJECT_ID, Pull, World};
+use super::world::{BOT, PROJECT, Pull, World};
 
 /// Fewer than a call asks for, so that tests meet several pages.
 const PAGE_SIZE: usize = 2;
@@ -47,7 +47,6 @@ impl World {
             "query Settings" => {
                 let mut settings = self.settings.clone();
                 settings["id"] = json!("repository");
-                settings["databaseId"] = json!(PROJECT_ID);
                 settings["nameWithOwner"] = json!(self.name);
                 settings["mergeQueue"] = json!(self.has_queue(text(&variables["branch"])).then(|| json!({ "id": "queue" })));
                 settings

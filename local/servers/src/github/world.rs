@@ -144,7 +144,7 @@ impl World {
             name: PROJECT,
             settings: json!({
                 "isArchived": false, "isPrivate": true, "viewerPermission": "WRITE", "mergeCommitAllowed": true, "squashMergeAllowed": true,
-                "rebaseMergeAllowed": false, "ref": { "refUpdateRule": null },
+                "rebaseMergeAllowed": false, "databaseId": PROJECT_ID, "ref": { "refUpdateRule": null },
             }),
             rules: vec![("main", json!({ "type": "required_status_checks", "parameters": checks, "ruleset_id": 1 }))],
             protected_checks: Vec::new(),

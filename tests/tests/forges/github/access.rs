@@ -1,8 +1,11 @@
 //! Tokens, lost access, and rate limits.
 
+use std::time::Duration;
+
 use adapters::forge::github::GitHub;
 use adapters::forge::{BadForgeOptions, Forge, ForgeError, ForgeKind, TokenTerm};
-use local::github::TOKEN;
+use local::github::{PROJECT_ID, TOKEN};
+use serde_json::json;
 
 use super::{as_app, as_user, count, refuse, sign_in};
 use muster_tests::forge::options;
@@ -93,6 +96,37 @@ async fn a_renamed_repository_is_found_by_its_old_name() {
     let tested = as_app().await;
     tested.github().await.name = "acme/renamed";
     tested.land(&tested.propose(1).await).await;
+}
+
+#[tokio::test]
+async fn a_copy_with_the_old_name_is_neither_changed_nor_believed() {
+    let tested = as_user().await;
+    let project = &tested.project;
+    let open = tested.propose(1).await;
+    let closed = tested.propose(2).await;
+    tested.close_by_hand(&closed).await;
+
+    // The client has read the settings of the original. Then the name leads to a repository with another number.
+    let outdated_client = async || {
+        let client = GitHub::new(options(tested.forge.place(), TOKEN)).expect("a client").with_settings_recent_for(Duration::ZERO);
+        tested.github().await.settings["databaseId"] = json!(PROJECT_ID);
+        client.target_head(project).await.expect("the head of the original");
+        tested.github().await.settings["databaseId"] = json!(PROJECT_ID + 1);
+        client
+    };
+    let errors = [
+        ("a closed pull request", outdated_client().await.observe(project, &closed.plan.branch, Some(closed.iid)).await.err()),
+        ("one of another branch", outdated_client().await.observe(project, &closed.plan.branch, Some(open.iid)).await.err()),
+        ("a missing one", outdated_client().await.observe(project, "muster/default/unknown", None).await.err()),
+        ("a withdrawal", outdated_client().await.withdraw(project, open.iid).await.err()),
+        ("new commits", outdated_client().await.commits_between(project, &open.plan.start_sha, &open.head).await.err()),
+    ];
+
+    for (case, error) in errors {
+        let is_refused = matches!(&error, Some(ForgeError::NotFound { what }) if what.contains("another repository has this name"));
+        assert!(is_refused, "{case}: {error:?}");
+    }
+    assert!(tested.github().await.pulls[0].closed_by.is_none(), "the pull request of the copy stays open");
 }
 
 #[tokio::test]
