@@ -5052,6 +5052,13 @@
   replacement: "true"
   killers: [operate::ops::scenarios::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
 
+- id: R-convictions-window
+  what: "a larger setting of convictions reads more batches"
+  file: shared/src/read/settle/convictions.rs
+  text: "(batch.convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN)"
+  replacement: "(batch.convictions * BATCHES_FOR_CONVICTION).min(BATCHES_MIN)"
+  killers: [values::returning::a_large_setting_of_convictions_counts_a_failure_before_200_other_batches]
+
 - id: R-convictions
   what: "convictions in a row are a verdict on the pipeline"
   file: crates/model/src/decide/settlement.rs

@@ -191,6 +191,33 @@ async fn a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed() {
 }
 
 #[tokio::test]
+async fn a_large_setting_of_convictions_counts_a_failure_before_200_other_batches() {
+    const CONVICTIONS: u64 = 8;
+    let journey = shop().await;
+    let world = &journey.world;
+    world.sql("UPDATE merge_partition SET convictions = ?, job_retries = 0", (CONVICTIONS,)).await;
+    journey.forge.set_pipeline(local::gitlab::PipelinePlan::fail(std::time::Duration::ZERO));
+    let fail_job = async |number: u64| {
+        sent(&journey, job(1, &[(&format!("key-{number}"), "x")])).await;
+        journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Failed).await;
+    };
+    fail_job(1).await;
+
+    // These stand for the batches of searches, which fail and convict no request.
+    let row =
+        |number: u32| format!("('default', 3, 'pipeline_failed', 'token-{number:010}', 1, 'scheduled', CURRENT_TIMESTAMP(6), 'muster')");
+    let rows: Vec<String> = (0..200).map(row).collect();
+    let columns = "partition_key, status, code, claim_token, trigger_kind, requested_by, settled_at, settled_by";
+    world.sql(&format!("INSERT INTO merge_batch ({columns}) VALUES {}", rows.join(", ")), ()).await;
+
+    for number in 2..=CONVICTIONS {
+        assert_eq!(world.count("merge_partition WHERE pause_reason IS NOT NULL").await, 0, "before job {number}");
+        fail_job(number).await;
+    }
+    assert_eq!(world.count("merge_partition WHERE pause_reason LIKE '%failed for 8 single requests in a row%'").await, 1);
+}
+
+#[tokio::test]
 async fn a_split_does_not_divide_a_value_that_may_return() {
     let journey = shop().await;
     let both = |tag: &str| {
