@@ -1,6 +1,8 @@
 //! `make test-release`: the binary of release 0.4.0 runs on today's schema, beside today's binary. Each version must continue with
 //! what the other one has stored.
 
+mod unread;
+
 use std::sync::Arc;
 
 use local::gitlab::{MrState, MrView};
