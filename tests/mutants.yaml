@@ -2241,6 +2241,20 @@
   replacement: "moved.found_at < sent_at"
   killers: [places::swapped_files::a_grant_that_is_sent_between_the_swap_and_its_read_is_rejected]
 
+- id: R-swap-later-grant-wildcard
+  what: "a grant that is younger than a swap is also checked if its place has a wildcard"
+  file: crates/pipeline/src/relay/renamed.rs
+  text: "matched_files_of_targets(head, places, &wishes)"
+  replacement: "matched_files_of_targets(head, places, &[])"
+  killers: [places::swapped_files::a_later_grant_for_a_place_with_a_wildcard_is_rejected_too]
+
+- id: R-swap-unlisted-wildcard
+  what: "a request for a place with a wildcard also waits for commits without a list"
+  file: crates/pipeline/src/branch/members.rs
+  text: "matched_files_of_targets(head, files.places, &files.wishes)"
+  replacement: "matched_files_of_targets(head, files.places, &[])"
+  killers: [places::swapped_files::a_grant_for_a_place_with_a_wildcard_waits_for_the_files_of_the_swap]
+
 - id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
   statement: admit.read_last_numbers

@@ -35,6 +35,16 @@ pub(crate) async fn of_wishes(at: At<'_>, places: &Places, wishes: &[Wish]) -> F
     Ok(Sources { paths, listed })
 }
 
+/// The files that a wildcard matches, and whose path shows the target of one of the wishes.
+pub(crate) async fn matched_files_of_targets(at: At<'_>, places: &Places, wishes: &[Wish]) -> ForgeResult<BTreeSet<String>> {
+    let targets: BTreeSet<String> = wishes.iter().map(|wish| edits::folded(&wish.access.target)).collect();
+    let listed = of_wishes(at, places, wishes).await?.listed;
+
+    let mut paths: BTreeSet<String> = listed.into_iter().map(|file| file.path).collect();
+    paths.retain(|path| places.target_of_path(path).is_some_and(|target| targets.contains(&edits::folded(&target))));
+    Ok(paths)
+}
+
 /// Whether Git can have a file at this path. The forge refuses questions for other paths.
 pub(crate) fn is_possible(path: &str) -> bool {
     check_names(path).is_ok() && path.split('/').all(|part| !matches!(part, "" | "." | ".."))

@@ -15,7 +15,7 @@ use super::read::Occasion;
 use super::reader::Reader;
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
-use crate::sources::is_possible;
+use crate::sources::{is_possible, matched_files_of_targets};
 
 pub(crate) enum Followed {
     /// No unread commit up to this one has moved a file of a member.
@@ -60,12 +60,18 @@ pub(crate) fn follow_members<'a>(
 ) -> BoxFuture<'a, Result<Followed, EffectError>> {
     Box::pin(async move {
         let changes: Vec<&Change> = members.iter().map(|(_, change)| change).collect();
-        let files = Files::of(places, &changes);
-        let matches = |path: &str| files.matches(path);
-        let goal = Goal::Files(OwnFiles { paths: &files.paths, matches: &matches });
+        let mut files = Files::of(places, &changes);
 
         let mut reader = Reader::at_head(relay, project, Occasion::Other).await?;
-        let reached = Box::pin(reader.reach_with_new_paths(goal)).await;
+        let mut reached = Box::pin(reader.reach_files(&files)).await;
+        if reached.is_ok() {
+            let matched = Box::pin(reader.matches_in_doubt(&files)).await?;
+            if !matched.is_empty() {
+                files.paths.extend(matched);
+                reached = Box::pin(reader.reach_files(&files)).await;
+            }
+        }
+
         match reached {
             Ok(()) => Ok(Followed::Head(reader.head)),
             Err(error @ EffectError::Forge(ForgeError::Unread { .. })) => {
@@ -78,6 +84,25 @@ pub(crate) fn follow_members<'a>(
 }
 
 impl Reader<'_> {
+    async fn reach_files(&mut self, files: &Files<'_>) -> Result<(), EffectError> {
+        let matches = |path: &str| files.matches(path);
+        self.reach_with_new_paths(Goal::Files(OwnFiles { paths: &files.paths, matches: &matches })).await
+    }
+
+    /// Commits without a list of files can only be asked for whole paths. If there are such commits, this finds the paths of a wildcard.
+    async fn matches_in_doubt(&self, files: &Files<'_>) -> Result<BTreeSet<String>, EffectError> {
+        if files.wishes.iter().all(|wish| files.places.sources(Some(wish)).folders.is_empty()) {
+            return Ok(BTreeSet::new());
+        }
+        let rows = unread::of_branch(&self.relay.store, &self.project.path, &self.project.target_branch).await?;
+        if !rows.iter().any(is_unlisted) {
+            return Ok(BTreeSet::new());
+        }
+
+        let head = self.project.at(&*self.relay.forge, &self.head);
+        Ok(matched_files_of_targets(head, files.places, &files.wishes).await?)
+    }
+
     /// Empty if the batch should wait as a whole: a rate limit stops all members, and a first attempt of another process ends soon.
     async fn awaited_work(&self, all: &Files<'_>, members: &Members) -> Result<Vec<(OperationId, u64)>, EffectError> {
         let ProjectRef { path, target_branch, .. } = self.project;
@@ -105,9 +130,10 @@ impl Reader<'_> {
             let mut paths = files.paths.clone();
             paths.extend(files.paths.iter().filter_map(|path| chains.get(path)).flatten().map(|moved| moved.to.clone()));
 
+            let is_own = |path: &String| paths.contains(path) || files.matches(path);
             let concerns_member = |row: &&Unread| match doubtful.get(&row.id) {
-                Some(moved) => !moved.is_disjoint(&paths),
-                None => row.work.paths().any(|path| paths.contains(path) || files.matches(path)),
+                Some(moved) => moved.iter().any(is_own),
+                None => row.work.paths().any(is_own),
             };
             if let Some(row) = rows.iter().find(concerns_member) {
                 awaited.push((operation.clone(), row.id));

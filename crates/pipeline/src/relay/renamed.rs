@@ -18,6 +18,7 @@ use shared::store::Store;
 use super::{DraftScope, EffectError, Relay};
 use crate::contents::{file_ids, texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::sources::matched_files_of_targets;
 
 const NOT_ALLOWED: &str = "renamed_target_refused";
 
@@ -52,7 +53,9 @@ pub(super) async fn refused(relay: &Relay, at: At<'_>, scope: &DraftScope<'_>, m
 async fn may_mean_next_file(relay: &Relay, head: At<'_>, places: &Places, change: &Change, sent_at: Moment) -> Result<bool, EffectError> {
     // The return of an earlier role belongs to its access, and not to a name.
     let Some(grant) = change.as_grant().filter(|grant| !grant.is_restore) else { return Ok(false) };
-    let sources: Vec<String> = change.wishes(places).iter().flat_map(|wish| places.sources(Some(wish)).paths).collect();
+    let wishes = change.wishes(places);
+    let mut sources = matched_files_of_targets(head, places, &wishes).await?;
+    sources.extend(wishes.iter().flat_map(|wish| places.sources(Some(wish)).paths));
     let mut paths = grant.paths();
     paths.extend(sources.iter().map(String::as_str));
 

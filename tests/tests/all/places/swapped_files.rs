@@ -6,7 +6,7 @@ use local::gitlab::{Fault, PipelinePlan};
 use muster_tests::with_role;
 use pipeline::branch::follow_all;
 
-use super::by_hand::{BILLING, adopt_all, adopted, commit, listed};
+use super::by_hand::{BILLING, adopt_all, commit, listed};
 use super::*;
 
 /// Both teams end with the same lines, so Git merges a new last member into either file.
@@ -19,8 +19,14 @@ const OF_CORE: [&str; 3] = ["abe", "ada", "ann"];
 const OF_BILLING: [&str; 3] = ["bea", "ben", "bob"];
 const ZOE: &str = "  zoe: admin\n";
 
-async fn two_teams() -> Journey {
-    let journey = adopted("ann: reader").await;
+/// Both match the same files.
+const PLAIN: &str = "teams/{target_key}.yaml";
+const WILDCARD: &str = "*/{target_key}.yaml";
+
+async fn two_teams(path: &str) -> Journey {
+    let places = json!([{ "path": path, "at": ["members", "{subject_id}"], "value": "{role}" }]);
+    let journey = with_places(places, &[(CORE, "members: {ann: reader}\n")]).await;
+    adopt(&journey).await;
     commit(&journey, &[(CORE, Some(&team(OF_CORE, ""))), (BILLING, Some(&team(OF_BILLING, "")))]).await;
     adopt_all(&journey).await;
     journey
@@ -40,7 +46,7 @@ async fn assert_zoe_is_with_ann(journey: &Journey, grant: &OperationId) {
 
 #[tokio::test]
 async fn an_open_batch_is_made_again_for_the_new_path_of_its_file() {
-    let journey = two_teams().await;
+    let journey = two_teams(PLAIN).await;
     let grant = journey.world.admitted(with_role("zoe", "core", "admin")).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
     journey.armed(journey.claimed().await).await;
@@ -52,7 +58,7 @@ async fn an_open_batch_is_made_again_for_the_new_path_of_its_file() {
 
 #[tokio::test]
 async fn a_grant_waits_while_the_forge_does_not_list_the_files_of_the_swap() {
-    let journey = two_teams().await;
+    let journey = two_teams(PLAIN).await;
     let grant = journey.world.admitted(with_role("zoe", "core", "admin")).await;
     let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
     for route in [format!("from={before}"), "/repository/tree".to_owned()] {
@@ -70,8 +76,36 @@ async fn a_grant_waits_while_the_forge_does_not_list_the_files_of_the_swap() {
 }
 
 #[tokio::test]
+async fn a_grant_for_a_place_with_a_wildcard_waits_for_the_files_of_the_swap() {
+    let journey = two_teams(WILDCARD).await;
+    let grant = journey.world.admitted(with_role("zoe", "core", "admin")).await;
+    let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    for query in [format!("from={before}"), format!("ref={before}")] {
+        journey.forge.inject(Fault::bad_gateway("GET", &query).times(u32::MAX));
+    }
+    swap(&journey).await;
+
+    let batch = journey.claimed().await;
+    journey.settle_until(batch, Progress::Failed).await;
+    assert_eq!(journey.round().await["outcome"], "held_back");
+
+    journey.forge.clear_faults();
+    follow_all(&journey.runner_in(300).await).await;
+    assert_zoe_is_with_ann(&journey, &grant).await;
+}
+
+#[tokio::test]
 async fn a_grant_that_is_sent_between_the_swap_and_its_read_is_rejected() {
-    let journey = two_teams().await;
+    assert_later_grant_is_rejected(PLAIN).await;
+}
+
+#[tokio::test]
+async fn a_later_grant_for_a_place_with_a_wildcard_is_rejected_too() {
+    assert_later_grant_is_rejected(WILDCARD).await;
+}
+
+async fn assert_later_grant_is_rejected(path: &str) {
+    let journey = two_teams(path).await;
     swap(&journey).await;
     let date = journey.forge.git(&["log", "-1", "--format=%ct", "main"]).expect("a date");
     let date: u64 = date.trim().parse().expect("seconds");
