@@ -2255,6 +2255,13 @@
   replacement: "matched_files_of_targets(head, files.places, &[])"
   killers: [places::swapped_files::a_grant_for_a_place_with_a_wildcard_waits_for_the_files_of_the_swap]
 
+- id: R-swap-merged
+  what: "a batch that Git has merged into another file at its path is not MERGED"
+  file: crates/pipeline/src/settlement/replaced_files.rs
+  text: "commit.id == chain[0].commit_sha"
+  replacement: "commit.id == chain[0].before_sha"
+  killers: [places::swapped_files::a_grant_that_git_has_merged_into_the_other_team_is_not_merged]
+
 - id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
   statement: admit.read_last_numbers

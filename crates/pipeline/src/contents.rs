@@ -230,17 +230,15 @@ async fn names(at: At<'_>, folders: Vec<String>) -> ForgeResult<Names> {
 }
 
 /// The members with a change that is missing at `landed_by`, the commit that brought the batch to the target branch.
-/// `moved`: files that count as if they were still at these earlier paths.
+/// `now`: the [`base`] of the members there. A moved file stands at its earlier path.
 pub(crate) async fn missing(
     landed_by: At<'_>,
     start: &str,
     places: &Places,
     members: &Members,
     judged: Judged,
-    moved: BaseFiles,
+    mut now: BaseFiles,
 ) -> ForgeResult<Vec<Expelled>> {
-    let mut now = base(landed_by, places, members).await?;
-    now.extend(moved);
     let mut unheld = landed::unheld_wishes(places, members, &now);
     let listed = Listed::read(places, &texts_of(places, &now));
     let members: Members = members.iter().map(|(operation, change)| (operation.clone(), explicit_part(change, &listed, &now))).collect();

@@ -13,6 +13,7 @@ mod look;
 pub mod moved_files;
 pub mod newer_values;
 mod red_target;
+mod replaced_files;
 pub mod resting;
 pub mod start;
 mod waiting;

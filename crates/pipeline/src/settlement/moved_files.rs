@@ -10,8 +10,9 @@ use shared::read::settle::batch::Batch;
 use shared::{BoxFuture, StoreError};
 
 use super::look::report;
+use super::replaced_files;
 use crate::branch;
-use crate::contents::{exist, missing, read_texts};
+use crate::contents::{base, exist, missing, read_texts};
 use crate::forge::{At, ForgeResult, PathQuery};
 use crate::relay::{EffectError, Relay, project_of};
 use crate::sources::is_possible;
@@ -32,7 +33,7 @@ pub struct Moves {
     last_before_merge: u64,
 }
 
-/// Looks for each change at its path, or where its file has moved. It reads the branch only if a change and a file are missing.
+/// Looks for each change at its path, or where its file has moved. It reads the branch only if a file is missing, or is another one.
 ///
 /// # Errors
 /// If the database or the forge does not answer.
@@ -49,36 +50,53 @@ pub fn check<'a>(
         let start = batch.start_sha.as_deref().unwrap_or(commit);
         let places = batch.layout.places();
 
-        let at_old_paths =
-            Checked { missing: missing(at, start, &places, members, judged, BaseFiles::new()).await?, moves: Moves::default() };
-        if at_old_paths.missing.is_empty() {
-            return Ok(at_old_paths);
+        let mut now = base(at, &places, members).await?;
+        let replaced = Box::pin(replaced_files::find(relay, batch, at, &places, &now)).await?;
+        for one in &replaced {
+            now.remove(&one.path);
+            now.extend(one.file.clone().map(|file| (one.path.clone(), file)));
+        }
+
+        let mut checked = Checked { missing: missing(at, start, &places, members, judged, now.clone()).await?, moves: Moves::default() };
+        if checked.missing.is_empty() {
+            return Ok(checked);
         }
 
         let paths = paths_of(&places, members);
         let before = files_at(At { commit: start, ..at }, &paths).await?;
         let after = files_at(at, &paths).await?;
         let gone: BTreeSet<&str> = before.keys().filter(|path| !after.contains_key(*path)).map(String::as_str).collect();
-        if gone.is_empty() {
-            return Ok(at_old_paths);
+        if !gone.is_empty() {
+            checked.moves = Box::pin(add_moved_files(relay, at, &gone, &mut now)).await?;
+            checked.missing = missing(at, start, &places, members, judged, now).await?;
         }
 
-        let chains = branch::moves::follow_onwards(relay, &project, &gone).await?;
-        let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
-        let mut new_files = files_at(at, &new_paths).await?;
-        read_texts(at, &mut new_files, &new_paths).await?;
-
-        let mut moved_files = BaseFiles::new();
-        let mut moves = Moves::default();
-        for (old_path, chain) in chains {
-            let Some(moved) = chain.iter().find(|moved| new_files.contains_key(&moved.to)) else { continue };
-            moved_files.insert(old_path, new_files[&moved.to].clone());
-            moves.last_before_merge = moves.last_before_merge.max(moved.id);
-            moves.all.extend(chain);
+        if let Some(replaced_files::Replaced { in_words, .. }) = replaced.first() {
+            for member in &mut checked.missing {
+                member.reason =
+                    format!("{in_words}, and Git has merged the batch into the file that has the old path now; {}", member.reason);
+            }
         }
-        moves.all.sort_by_key(|moved| moved.id);
-        Ok(Checked { missing: missing(at, start, &places, members, judged, moved_files).await?, moves })
+        Ok(checked)
     })
+}
+
+/// Puts each file that has moved at its earlier path.
+async fn add_moved_files(relay: &Relay, at: At<'_>, gone: &BTreeSet<&str>, files: &mut BaseFiles) -> Result<Moves, EffectError> {
+    let chains = branch::moves::follow_onwards(relay, at.project, gone).await?;
+    let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
+    let mut new_files = files_at(at, &new_paths).await?;
+    read_texts(at, &mut new_files, &new_paths).await?;
+
+    let mut moves = Moves::default();
+    for (old_path, chain) in chains {
+        let Some(moved) = chain.iter().find(|moved| new_files.contains_key(&moved.to)) else { continue };
+        files.insert(old_path, new_files[&moved.to].clone());
+        moves.last_before_merge = moves.last_before_merge.max(moved.id);
+        moves.all.extend(chain);
+    }
+    moves.all.sort_by_key(|moved| moved.id);
+    Ok(moves)
 }
 
 fn paths_of(places: &Places, members: &Members) -> BTreeSet<String> {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use local::gitlab::{Fault, PipelinePlan};
+use model::ids::BatchId;
 use muster_tests::with_role;
 use pipeline::branch::follow_all;
 
@@ -54,6 +55,42 @@ async fn an_open_batch_is_made_again_for_the_new_path_of_its_file() {
     swap(&journey).await;
     journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
     assert_zoe_is_with_ann(&journey, &grant).await;
+}
+
+/// The forge merges the batch of Zoe's grant after this push, and before Muster has compared them.
+async fn merged_after(journey: &Journey, files: &[(&str, &str)]) -> (OperationId, BatchId) {
+    let grant = journey.world.admitted(with_role("zoe", "core", "admin")).await;
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    let batch = journey.claimed().await;
+    journey.armed(batch).await;
+
+    push(journey, files).await;
+    assert!(journey.forge.merge_as(1, "dave").await.expect("an answer"), "Git finds no conflict");
+    (grant, batch)
+}
+
+#[tokio::test]
+async fn a_grant_that_git_has_merged_into_the_other_team_is_not_merged() {
+    let journey = two_teams(PLAIN).await;
+    let (grant, batch) = merged_after(&journey, &[(CORE, &team(OF_BILLING, "")), (BILLING, &team(OF_CORE, ""))]).await;
+    assert_eq!(file(&journey, CORE), team(OF_BILLING, ZOE));
+
+    journey.settle_until(batch, Progress::Blocked).await;
+    assert_ne!(journey.status_of(&grant).await, "MERGED");
+
+    push(&journey, &[(CORE, &team(OF_BILLING, "")), (BILLING, &team(OF_CORE, ZOE))]).await;
+    let accepted = order(&journey, "accept", json!({ "batch_id": batch })).await;
+    assert_eq!(journey.status_of(&grant).await, "MERGED", "{accepted}");
+    assert_eq!(journey.binding_of("zoe", "billing").await, "ACTIVE");
+}
+
+#[tokio::test]
+async fn a_grant_is_merged_if_a_commit_has_only_replaced_the_other_persons() {
+    let journey = two_teams(PLAIN).await;
+    let (grant, batch) = merged_after(&journey, &[(CORE, &team(["cal", "cam", "cy"], ""))]).await;
+
+    journey.settle_until(batch, Progress::Succeeded).await;
+    assert_eq!(end_of(&journey, &grant).await, "MERGED");
 }
 
 #[tokio::test]
