@@ -1,5 +1,5 @@
 //! Finds the files of a merged batch whose path had got another file before the merge. Git merges the lines of a batch into any file
-//! that has the path, and auto-merge can be quicker than Muster's comparison.
+//! that has the path, and auto-merge or a person can be quicker than Muster's comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,6 +12,9 @@ use crate::branch;
 use crate::contents::{exist, read_texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
 use crate::relay::{EffectError, Relay};
+
+/// After an older attempt, the batch may have waited in a merge queue, or a person may have merged it.
+const OWN_MERGE_S: i64 = 60;
 
 /// The file of a batch that has left its path to another one.
 pub(super) struct Replaced {
@@ -30,8 +33,9 @@ pub(super) async fn find(
     merged: &BaseFiles,
 ) -> Result<Vec<Replaced>, EffectError> {
     let (Some(start), Some(own_commit)) = (&batch.start_sha, &batch.head_sha) else { return Ok(Vec::new()) };
-    // Without auto-merge, Muster compares the batch with the branch directly before it merges.
-    if !relay.forge.has_auto_merge() || own_commit == at.commit {
+    // Muster compares the batch with the branch directly before its own merge.
+    let is_own_merge = batch.merge_attempt_age_s.is_some_and(|age| age <= OWN_MERGE_S);
+    if is_own_merge || own_commit == at.commit {
         return Ok(Vec::new());
     }
 
