@@ -922,6 +922,13 @@
   replacement: ""
   killers: [places::by_hand::a_file_that_is_broken_or_deleted_loses_no_end]
 
+- id: S-purge-unmerged-grant
+  what: "a later grant without a merge does not let the purge take the content of a grant with an end"
+  statement: purge.find_ended_contents
+  text: "b.granted_by_operation_id IS NULL"
+  replacement: "FALSE"
+  killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
+
 - id: S-adopt-counted-partition
   what: "the counted target belongs to the partition"
   statement: adopt.take_seats
@@ -2205,6 +2212,13 @@
   text: "has_other_file(&places, &at_start, &at_head)"
   replacement: "has_other_file(&places, &at_head, &at_head)"
   killers: [places::swapped_files::an_open_batch_is_made_again_for_the_new_path_of_its_file]
+
+- id: R-unmerged-grant
+  what: "a grant that ends without a merge does not hide how the access had ended"
+  file: shared/src/read/access/recorded.rs
+  text: "row.last_action == Action::Grant"
+  replacement: "false"
+  killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
 
 - id: R-earlier-moved
   what: "a rollback takes no value from the file that had the path before a swap"

@@ -1,5 +1,9 @@
 //! Accesses with all that a comparison with the branch needs: their grants, their last requests, and what persons did to their entries.
 
+mod unmerged_grants;
+
+use std::collections::BTreeSet;
+
 use api::accesses::ByHand;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
@@ -18,9 +22,9 @@ use crate::read::view::from_optional_json;
 use crate::sql::sql;
 use crate::store::Store;
 
-/// `$bindings` and `$where` choose the rows of `binding`.
+/// `$bindings` and `$where` choose the rows of `binding`. The table `$ids` names the last request and the grant of each.
 macro_rules! recorded {
-    ($name:literal, $bindings:literal, $where:literal) => {
+    ($name:literal, $ids:literal, $bindings:literal, $where:literal) => {
         sql!(
             "/* ",
             $name,
@@ -43,11 +47,15 @@ macro_rules! recorded {
                 IF(removed.kind IS NULL, written.author, removed.author) AS author, \
                 (SELECT own.kind FROM hand_edit own WHERE own.operation_id = granted.operation_id) AS granted_for, \
                 0 < (SELECT COUNT(*) FROM hand_edit heir FORCE INDEX (idx_carried_from) \
-                    WHERE heir.carried_from = binding.granted_by_operation_id) AS is_carried FROM ",
+                    WHERE heir.carried_from = granted.operation_id) AS is_carried FROM ",
             $bindings,
-            " STRAIGHT_JOIN operation newest FORCE INDEX (PRIMARY) ON newest.operation_id = binding.operation_id \
+            " STRAIGHT_JOIN operation newest FORCE INDEX (PRIMARY) ON newest.operation_id = ",
+            $ids,
+            ".operation_id \
             STRAIGHT_JOIN target FORCE INDEX (PRIMARY) ON target.target_key = binding.target_key \
-            LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = binding.granted_by_operation_id \
+            LEFT JOIN operation granted FORCE INDEX (PRIMARY) ON granted.operation_id = ",
+            $ids,
+            ".granted_by_operation_id \
             LEFT JOIN operation_content content FORCE INDEX (PRIMARY) ON content.operation_id = granted.operation_id \
             LEFT JOIN hand_edit written FORCE INDEX (PRIMARY) ON written.operation_id = granted.operation_id AND written.is_confirmed = 0 \
             LEFT JOIN due_comparison pending FORCE INDEX (PRIMARY) ON pending.operation_id = newest.operation_id \
@@ -62,6 +70,7 @@ macro_rules! recorded {
 
 const OF_NAMES: &str = recorded!(
     "recorded.of_names",
+    "binding",
     "JSON_TABLE(?, '$[*]' COLUMNS (name {FOLDED_NAME} PATH '$.name', target {FOLDED_NAME} PATH '$.target')) AS asked \
     STRAIGHT_JOIN spelling person FORCE INDEX (PRIMARY) ON person.kind = {Spelling::Subject} AND person.folded = asked.name \
     STRAIGHT_JOIN spelling named FORCE INDEX (PRIMARY) ON named.kind = {Spelling::Target} AND named.folded = asked.target \
@@ -71,6 +80,7 @@ const OF_NAMES: &str = recorded!(
 
 const UNENDED_OF_TARGETS: &str = recorded!(
     "recorded.unended_of_targets",
+    "binding",
     "JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', status TINYINT PATH '$.code')) AS asked \
     STRAIGHT_JOIN binding FORCE INDEX (idx_target_status) ON binding.target_key = asked.target_key AND binding.status = asked.status",
     ""
@@ -78,24 +88,29 @@ const UNENDED_OF_TARGETS: &str = recorded!(
 
 const REMOVED_OF_TARGETS: &str = recorded!(
     "recorded.removed_of_targets",
+    "binding",
     "JSON_TABLE(?, '$[*]' COLUMNS (target_key {NAME} PATH '$.target', kind TINYINT PATH '$.code')) AS asked \
     STRAIGHT_JOIN hand_edit edit FORCE INDEX (idx_unconfirmed) \
         ON edit.is_confirmed = 0 AND edit.kind = asked.kind AND edit.target_key = asked.target_key \
     STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
-    "WHERE binding.operation_id = edit.operation_id"
+    "WHERE binding.operation_id = edit.operation_id \
+        OR (binding.granted_by_operation_id IS NULL AND binding.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed}))"
 );
 
 const UNCONFIRMED_OF_KIND: &str = recorded!(
     "recorded.unconfirmed_of_kind",
+    "binding",
     "hand_edit edit FORCE INDEX (idx_unconfirmed) \
     STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
-    "WHERE edit.is_confirmed = 0 AND edit.kind = ? AND edit.operation_id IN (binding.operation_id, binding.granted_by_operation_id)"
+    "WHERE edit.is_confirmed = 0 AND edit.kind = ? AND (edit.operation_id IN (binding.operation_id, binding.granted_by_operation_id) \
+        OR (binding.granted_by_operation_id IS NULL AND binding.status IN ({AccessStatus::Rejected}, {AccessStatus::Closed})))"
 );
 
 const WITH_PENDING_EDIT: &str = recorded!(
     "recorded.with_pending_edit",
+    "binding",
     "due_comparison due FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = due.operation_id \
     STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key",
@@ -104,12 +119,14 @@ const WITH_PENDING_EDIT: &str = recorded!(
 
 const ACTIVE_OF_PERSON: &str = recorded!(
     "recorded.active_of_person",
+    "binding",
     "binding FORCE INDEX (PRIMARY)",
     "WHERE binding.subject_id = ? AND binding.status = {AccessStatus::Active}"
 );
 
 const OVERDUE: &str = recorded!(
     "recorded.overdue",
+    "binding",
     "binding FORCE INDEX (idx_status_expires)",
     "WHERE binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \
         AND binding.expires_at <= CURRENT_TIMESTAMP(6) AND granted.status = {OperationStatus::Merged} \
@@ -118,8 +135,18 @@ const OVERDUE: &str = recorded!(
 
 const ENDING_NEXT: &str = recorded!(
     "recorded.ending_next",
+    "binding",
     "binding FORCE INDEX (idx_status_expires)",
     "WHERE binding.status = {AccessStatus::Active} AND binding.expires_at IS NOT NULL ORDER BY binding.expires_at LIMIT ?"
+);
+
+const WITH_REQUESTS: &str = recorded!(
+    "recorded.with_requests",
+    "asked",
+    "JSON_TABLE(?, '$[*]' COLUMNS (subject_id {NAME} PATH '$.subject', target_key {NAME} PATH '$.target', \
+        operation_id {UUID} PATH '$.last', granted_by_operation_id {UUID} PATH '$.grant')) AS asked \
+    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = asked.subject_id AND binding.target_key = asked.target_key",
+    ""
 );
 
 const LIST_TARGETS_WITH_PATH: &str = sql!(
@@ -301,9 +328,26 @@ async fn read(store: &Store, sql: &'static str, params: Params) -> Result<Vec<Re
         let granted = from_optional_json("recorded", row.content.take())?.unwrap_or_default();
         Ok(Recorded { row, granted })
     };
-    let mut all = store.rows::<AccessRow>(sql, params).await?.into_iter().map(parsed).collect::<Result<Vec<_>, StoreError>>()?;
+    let mut rows = store.rows::<AccessRow>(sql, params).await?;
+    for row in &mut rows {
+        if row.status.is_reappliable()
+            && row.last_action == Action::Grant
+            && let Some(earlier) = Box::pin(unmerged_grants::before(store, row)).await?
+        {
+            *row = earlier;
+        }
+    }
+
+    let mut all = rows.into_iter().map(parsed).collect::<Result<Vec<_>, StoreError>>()?;
     Box::pin(kept_edits::add_to(store, &mut all)).await?;
     Ok(all)
+}
+
+/// An access can have several unconfirmed edits, and each gives a row.
+fn each_once(mut all: Vec<Recorded>) -> Vec<Recorded> {
+    let mut seen = BTreeSet::new();
+    all.retain(|access| seen.insert(access.key()));
+    all
 }
 
 /// Those of these accesses that are stored, in any spelling.
@@ -323,7 +367,8 @@ pub async fn of_targets(store: &Store, targets: &[TargetKey]) -> Result<Vec<Reco
     let mut all = Vec::new();
     for some in targets.chunks(CHUNK) {
         all.extend(read(store, UNENDED_OF_TARGETS, with_each_code(some, &unended)).await?);
-        all.extend(read(store, REMOVED_OF_TARGETS, with_each_code(some, &removals)).await?);
+        let ended = read(store, REMOVED_OF_TARGETS, with_each_code(some, &removals)).await?;
+        all.extend(each_once(ended).into_iter().filter(|access| access.row.removed.is_some()));
     }
     Ok(all)
 }
@@ -336,7 +381,7 @@ fn with_each_code(targets: &[TargetKey], codes: &[i64]) -> Params {
 
 /// The accesses with an unconfirmed edit of this kind.
 pub async fn unconfirmed(store: &Store, kind: HandChange) -> Result<Vec<Recorded>, StoreError> {
-    let mut all = read(store, UNCONFIRMED_OF_KIND, (kind,).into()).await?;
+    let mut all = each_once(read(store, UNCONFIRMED_OF_KIND, (kind,).into()).await?);
     all.retain(|access| access.unconfirmed() == Some(kind));
     Ok(all)
 }

@@ -10,6 +10,7 @@ mod renamed_files;
 mod renaming;
 mod searching;
 mod swapped_files;
+mod unmerged_grants;
 
 mod e2e {
     mod chains;
