@@ -929,6 +929,13 @@
   replacement: "FALSE"
   killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
 
+- id: S-purge-unmerged-grant-past-end
+  what: "it also keeps that content after the end, until the removal is confirmed"
+  statement: purge.find_ended_contents
+  text: "edit.is_confirmed = 0"
+  replacement: "FALSE"
+  killers: [places::unmerged_grants::a_past_expiry_leaves_another_role_in_a_file_that_comes_back]
+
 - id: S-adopt-counted-partition
   what: "the counted target belongs to the partition"
   statement: adopt.take_seats

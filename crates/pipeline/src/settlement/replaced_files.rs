@@ -1,5 +1,5 @@
 //! Finds the files of a merged batch whose path had got another file before the merge. Git merges the lines of a batch into any file
-//! that has the path, and auto-merge or a person can be quicker than Muster's comparison.
+//! that has the path, and a commit can land between Muster's last comparison and the merge.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,9 +12,6 @@ use crate::branch;
 use crate::contents::{exist, read_texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
 use crate::relay::{EffectError, Relay};
-
-/// After an older attempt, the batch may have waited in a merge queue, or a person may have merged it.
-const OWN_MERGE_S: i64 = 60;
 
 /// The file of a batch that has left its path to another one.
 pub(super) struct Replaced {
@@ -33,9 +30,7 @@ pub(super) async fn find(
     merged: &BaseFiles,
 ) -> Result<Vec<Replaced>, EffectError> {
     let (Some(start), Some(own_commit)) = (&batch.start_sha, &batch.head_sha) else { return Ok(Vec::new()) };
-    // Muster compares the batch with the branch directly before its own merge.
-    let is_own_merge = batch.merge_attempt_age_s.is_some_and(|age| age <= OWN_MERGE_S);
-    if is_own_merge || own_commit == at.commit {
+    if own_commit == at.commit {
         return Ok(Vec::new());
     }
 
@@ -68,6 +63,10 @@ async fn search(
     }
     let commits = at.forge.commits_between(at.project, start, &head).await?;
     chains.retain(|_, chain| commits.iter().any(|commit| commit.id == chain[0].commit_sha));
+
+    // A file that has moved only after the merge was still at its path.
+    let later = if head == at.commit { Vec::new() } else { at.forge.commits_between(at.project, at.commit, &head).await? };
+    chains.retain(|_, chain| chain[0].before_sha != at.commit && later.iter().all(|commit| commit.id != chain[0].before_sha));
 
     Ok(with_files(at, chains).await?)
 }

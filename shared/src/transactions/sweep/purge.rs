@@ -122,7 +122,7 @@ const DELETE_OLD_DELIVERIES: &str = sql!(
 /// another final state, count after 30 days. A content stays while an effect of its batch is not performed, because the forge may be asked about its
 /// files. These batches are few, so they are read once. A read of the outbox for each content would read all events of its batch.
 /// The grant of an entry that a person has removed stays until `adopt` confirms that, and until its end, because the entry may come back.
-/// So does a grant whose end is still to come, while a later grant has not merged.
+/// That also holds while a later grant has not merged. The access then names neither the earlier grant nor its removal.
 const FIND_ENDED_CONTENTS: &str = sql!(
     "/* purge.find_ended_contents */ \
     SELECT c.operation_id, r.id, (SELECT COUNT(*) FROM request_path p WHERE p.operation_id = c.operation_id) \
@@ -137,7 +137,10 @@ const FIND_ENDED_CONTENTS: &str = sql!(
                 OR (b.operation_id <> o.operation_id AND NOT b.granted_by_operation_id <=> o.operation_id))) \
            OR ((o.status IN ({OperationStatus::Rejected}, {OperationStatus::Withdrawn}, {OperationStatus::Closed}) \
            OR o.action = {Action::Change}) AND o.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 30 DAY)) \
-      AND (o.status = {OperationStatus::Merged} AND o.expires_at > CURRENT_TIMESTAMP(6) AND b.granted_by_operation_id IS NULL) IS NOT TRUE \
+      AND (o.status = {OperationStatus::Merged} AND o.action = {Action::Grant} AND b.granted_by_operation_id IS NULL \
+           AND (o.expires_at > CURRENT_TIMESTAMP(6) OR 0 < (SELECT COUNT(*) FROM operation later FORCE INDEX (idx_subject_target) \
+               STRAIGHT_JOIN hand_edit edit FORCE INDEX (PRIMARY) ON edit.operation_id = later.operation_id AND edit.is_confirmed = 0 \
+               WHERE later.subject_id = o.subject_id AND later.target_key = o.target_key AND later.operation_id > o.operation_id))) IS NOT TRUE \
       AND COALESCE(o.batch_id, 0) NOT IN (SELECT x.batch_id FROM outbox x FORCE INDEX (idx_due) \
            WHERE x.delivered_at IS NULL AND x.given_up_at IS NULL AND x.kind <> 'publish' AND x.batch_id IS NOT NULL) \
     ORDER BY c.operation_id LIMIT ?"

@@ -3,13 +3,30 @@
 use muster_tests::{revoke, with_role, withdraw};
 use shared::transactions::sweep::purge::Purge;
 
-use super::by_hand::{adopted, commit, edit, listed, problem, promoted, revert, team};
+use super::by_hand::{adopt_all, adopted, commit, edit, listed, problem, promoted, revert, team};
 use super::*;
 
 async fn grant_and_withdraw(journey: &Journey, person: &str) {
     let grant = journey.world.admitted(with_role(person, "core", "writer")).await;
     let _ = journey.world.run(&withdraw(&grant)).await;
     assert_eq!(journey.status_of(&grant).await, "WITHDRAWN");
+}
+
+async fn purge(journey: &Journey) {
+    journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
+    let _ = journey.world.run(&Purge).await;
+}
+
+#[tokio::test]
+async fn a_past_expiry_leaves_another_role_in_a_file_that_comes_back() {
+    let journey = promoted().await;
+    commit(&journey, &[(CORE, None)]).await;
+    grant_and_withdraw(&journey, "ann").await;
+    journey.world.sql("UPDATE operation SET expires_at = created_at WHERE expires_at IS NOT NULL", ()).await;
+    purge(&journey).await;
+
+    edit(&journey, "ann: writer").await;
+    assert_eq!(listed(&journey).await, ["ann core writer by dora?"]);
 }
 
 #[tokio::test]
@@ -21,8 +38,7 @@ async fn a_file_that_comes_back_has_its_expiry_again() {
     grant_and_withdraw(&journey, "ann").await;
     assert!(problem(&journey, "ends_without_file").await.contains("ann on core until 2098-01-01"));
 
-    journey.world.sql("UPDATE outbox SET delivered_at = CURRENT_TIMESTAMP(6) WHERE delivered_at IS NULL", ()).await;
-    let _ = journey.world.run(&Purge).await;
+    purge(&journey).await;
     edit(&journey, "ann: admin").await;
     assert_eq!(listed(&journey).await, ["ann core admin 2098 T-1 by dora?"]);
     expire(&journey, "ann").await;
@@ -36,7 +52,7 @@ async fn adopt_confirms_the_removal_of_a_file() {
     commit(&journey, &[(CORE, None)]).await;
     grant_and_withdraw(&journey, "ann").await;
 
-    assert_eq!(adopt(&journey).await["lost_ends"][0]["subject_id"], "ann");
+    assert_eq!(adopt_all(&journey).await["lost_ends"][0]["subject_id"], "ann");
     assert_eq!(problem(&journey, "ends_without_file").await, "");
 }
 

@@ -76,7 +76,10 @@ pub async fn record(relay: &Relay, partition: &Partition, head: &str, path: &str
         present.iter().filter(is_unchanged).find_map(|key| key.first_path.as_ref().zip(key.merge_sha.as_ref()))
         && commits.is_empty()
     {
-        commits = changes(project.at(&*relay.forge, commit), partition, old_path, false, &mut keys).await?;
+        // One of these moves is that of this file.
+        let departures = moves::from_paths(store, &project.path, &project.target_branch, &[old_path.as_str()].into()).await?;
+        let is_reused = departures.iter().filter(|moved| moved.is_sure()).count() > 1;
+        commits = changes(project.at(&*relay.forge, commit), partition, old_path, is_reused, &mut keys).await?;
         commits.iter_mut().for_each(|commit| commit.first_path = Some(std::mem::replace(&mut commit.path, path.to_owned())));
     }
     if commits.is_empty() {

@@ -158,4 +158,8 @@ async fn git_gives_a_new_file_no_values_of_the_former_one() {
     for path in [STORE, SHOP] {
         assert_eq!(tags_in_git(&journey, path).await, Vec::<String>::new(), "{path}");
     }
+
+    let moved = "access/fourth.yaml";
+    commit(&journey, &[(SHOP, None), (moved, Some(&chart_values("fax", "v5")))]).await;
+    assert_eq!(tags_in_git(&journey, moved).await, Vec::<String>::new());
 }
