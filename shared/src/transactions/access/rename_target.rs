@@ -2,7 +2,7 @@
 //!
 //! Guards: the rename is not recorded, the new name is free, no person is being forgotten, and the accesses, proposals and targets are as read.
 //! Refusals: `NothingToRename`, `NameTaken`, `Preempted`.
-//! Locks, in house order: gates, proposals, reviews, waiting rows, operations, accesses, histories and members, targets.
+//! Locks, in house order: gates, proposals, reviews, waiting rows, operations, accesses, histories and members, comparisons, targets.
 
 mod plan;
 mod read;
@@ -88,7 +88,6 @@ impl Guarded for RenameTarget {
         let dependents = read::dependents(tx, &self.rename.to.target, &plan).await?;
         let mut writes = rows::writes(self, &plan, &dependents)?;
         if plan.renames {
-            writes.push(self.record(&plan));
             writes.extend(targets::writes(self, &stored, &plan));
         }
         tx.end(writes).await?.commit_or_rerun(RenameOutcome::Renamed, RenameOutcome::Preempted)

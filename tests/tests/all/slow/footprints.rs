@@ -145,6 +145,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             | "reconcile_late_merge"
             | "rearm"
             | "pause"
+            | "rename_target"
             | "store_rules"
             | "remove_partition"
             | "split_partition"

@@ -117,6 +117,10 @@ pub(super) fn writes(order: &RenameTarget, plan: &Plan<'_>, found: &Dependents) 
     rows.extend(listed(MOVE_HISTORY, found.history.iter().map(|(id, step)| json!({ "id": id, "target": target_of(*step) }))));
     rows.extend(members(&requests)?);
     rows.extend(listed(MOVE_EDITS, request_rows.clone()));
+    if plan.renames {
+        rows.push(order.record(plan));
+    }
+
     rows.extend(listed(MOVE_COMPARISONS, request_rows));
 
     // The commit that deletes a copied file does not change the copy, but the copy may differ from the accesses that it gets.
