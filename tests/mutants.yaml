@@ -4499,8 +4499,8 @@
 - id: R-search-ends-alone
   what: "only a request that has failed alone ends its search"
   file: shared/src/transactions/settle/fail.rs
-  text: "FailCause::Content && ends.len() == 1"
-  replacement: "FailCause::Content"
+  text: "reason.cause == FailCause::Content && ends.len() == 1"
+  replacement: "reason.cause == FailCause::Content"
   killers: [settle::bisect::a_failed_half_does_not_end_the_search]
 
 - id: S-search-ends-whole
@@ -5991,8 +5991,9 @@
 - id: R-late-branch-deleted
   what: "a late runner deletes the branch that it has made again"
   file: crates/pipeline/src/relay/open.rs
-  text: "Some(now) if !now.status.is_active()"
-  replacement: "Some(now) if false"
+  within: "Some(now) if !now.status.is_active()"
+  text: "!now.status.is_active()"
+  replacement: "false"
   killers: [github::deleted_branches::a_branch_that_a_late_runner_makes_again_gets_no_pull_request_and_is_deleted]
 
 - id: R-late-squash-named
