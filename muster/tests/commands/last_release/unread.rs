@@ -83,7 +83,9 @@ async fn finish_with_the_new_version(mut both: Both) {
 async fn unread_commits_wait_while_only_the_release_runs() {
     let mut both = with_hold_and_access().await;
     edit_and_move_files(&both).await;
-    both.journey.forge.inject(ForgeFault::broken("GET", "/repository/compare").times(u32::MAX));
+    for route in ["/repository/compare", "/repository/tree"] {
+        both.journey.forge.inject(ForgeFault::broken("GET", route).times(u32::MAX));
+    }
     follow_all(&both.journey.relay).await;
     both.journey.forge.clear_faults();
     assert_eq!(both.journey.world.count("unread_work WHERE kind = 'commits' AND last_error IS NOT NULL").await, 1);
