@@ -169,13 +169,16 @@ close-races: ## Close a merge request while the forge merges it, 500 times, in e
 # The profile of `make package`. With the package muster, the libraries also have the same features, and are compiled once.
 BUILD_DIST := cargo build --quiet --profile dist --package muster
 DIST := $(or $(CARGO_TARGET_DIR),target)/dist
+# BENCH_MUSTER=FILE names the command of `make package`, and saves its build.
+BUILD_MEASURED := $(if $(BENCH_MUSTER),true,$(BUILD_DIST) --bin muster)
+MEASURED := $(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))
 
 # The build comes first, so that no compiler runs during the measurement. ARGS='--quick' takes a minute and writes nothing.
 bench-hot-row: ## Measure operations on a popular row, merged and plain, with a replica; writes docs/benchmarks (15 minutes)
 	@$(BUILD_DIST) --package muster-bench --bin hot-row
 	@$(MUSTER) with-replicated-mysql -- $(DIST)/hot-row $(ARGS)
 
-bench-admission: bench-landing ## Measure grants of a popular target: in groups, alone, plain, as released before; writes docs/benchmarks (15 minutes)
+bench-admission: bench-landing ## Measure grants of a popular target: in groups, alone and plain; writes docs/benchmarks (15 minutes)
 	@$(BUILD_DIST) --package muster-bench --bin admission
 	@$(MUSTER) with-replicated-mysql -- $(DIST)/admission --landing .muster/landing.json $(ARGS)
 
@@ -187,22 +190,23 @@ bench-lambda: ## Measure `admit` with 64 invocations in one process, and in 64 s
 
 bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks, and beside a direct merge on Gitea; two minutes
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'
-	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture landing::seconds_of_a_set_without_ci_and_webhook
+	@$(BUILD_MEASURED)
+	@PROGRAM='$(MEASURED)' $(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'
+	@BENCH_MUSTER='$(MEASURED)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture landing::seconds_of_a_set_without_ci_and_webhook
 
 bench-kernel: ## Compare admissions with the least work of the database, and only print the result; bench-growth measures claims
 	@$(BUILD_DIST) --package muster-bench --bin admission
 	@$(MUSTER) with-replicated-mysql -- $(DIST)/admission --quick $(filter-out --quick,$(ARGS))
 
-# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md. BENCH_MUSTER=FILE names the command of `make package`.
+# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md.
 bench-day: ## Replay a rough and a clean day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (hours, or by parts)
-	@$(if $(BENCH_MUSTER),true,[ '$(ARGS)' = --report ] || $(BUILD_DIST) --bin muster)
-	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
+	@[ '$(ARGS)' = --report ] || $(BUILD_MEASURED)
+	@export BENCH_MUSTER='$(MEASURED)'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
 
-# FILES='250 2500' chooses other sizes. BENCH_MUSTER=FILE measures that binary instead of a new build.
+# FILES='250 2500' chooses other sizes.
 bench-adopt: ## Time adopt, drift, offboard and a grant on a real Gitea with 2,500 and 25,000 files, and measure the server's memory
-	@$(if $(BENCH_MUSTER),true,$(BUILD_DIST) --bin muster)
-	@export BENCH_MUSTER='$(abspath $(or $(BENCH_MUSTER),$(DIST)/muster))'; $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture large::adopt_by_size
+	@$(BUILD_MEASURED)
+	@export BENCH_MUSTER='$(MEASURED)'; $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture large::adopt_by_size
 
 bench-edits: ## Time 1,000 edits of a 2 MB file, by format
 	@cargo test --quiet --profile dist --package edits --test editor -- --ignored --nocapture

@@ -7,7 +7,7 @@ use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use serde_json::json;
 
-use crate::running::Server;
+use crate::running::{Server, command_of, program, run};
 
 const PIPELINE: Duration = Duration::from_secs(1);
 const REQUESTS: usize = 5;
@@ -16,14 +16,16 @@ const REQUESTS: usize = 5;
 async fn median_s(has_webhooks: bool) -> f64 {
     let journey = Journey::new().await;
     journey.forge.set_pipeline(PipelinePlan::pass(PIPELINE));
-    let server = Server::start(&journey, &[("ROUND_EVERY_S", "3600"), ("SWEEP_EVERY_S", "3600")]).await;
+    let server = Server::start_binary(&program(), &journey, &[("ROUND_EVERY_S", "3600"), ("SWEEP_EVERY_S", "3600")]).await;
     if !has_webhooks {
         journey.forge.set_webhook(None);
     }
     let mut times = Vec::new();
     for number in 0..REQUESTS {
         let start = Instant::now();
-        let sent = server.run(&["grant", &format!("person-{number}"), "billing-db"]).await;
+        let mut grant = command_of(&program(), &["--url", &server.url, "grant", &format!("person-{number}"), "billing-db"]);
+        grant.current_dir("/");
+        let sent = run(grant).await;
         assert_eq!(sent.code, Some(0), "{sent:?}");
         until("the merge", async || (journey.world.count("binding WHERE status = 2").await > number as u64).then_some(())).await;
         times.push(start.elapsed());

@@ -12,7 +12,7 @@ const INTRODUCTION: &str = "\
 
 Written by `make bench-admission`. Callers ask for access to the same target, which has a capacity, through the real handler of the
 API. Each grant is for a new subject, and the partition is busy and has no rules. All callers have one principal.
-A caller asks again as soon as it is answered.
+A caller asks again as soon as it is answered. Muster's code is built with the profile of `make package`.
 A proxy adds a delay to each round trip to the database. The *source* is the primary MySQL server, and a *cell* is one mode with one number of callers.
 
 - *one request a process*: each caller has a process, as with sandboxes that serve one request at a time
@@ -23,7 +23,7 @@ A proxy adds a delay to each round trip to the database. The *source* is the pri
 
 Each value is the median of the rounds, with their range in brackets. A factor compares two cells of the same
 round. If a figure covers several cells, the worst one counts. For P95, the factor says how many times shorter it is.
-*POST to MERGED* is the median of five requests to a debug build of `muster serve` with the GitLab stand-in; its
+*POST to MERGED* is the median of five requests to `muster serve` with the GitLab stand-in; its
 baseline is the pipeline's own time.
 ";
 

@@ -28,6 +28,7 @@ const INTRODUCTION: &str = "\
 
 Written by `make bench-hot-row`. Each client decreases the same counter by one, again and again, in a transaction of four statements: `BEGIN`; an
 `UPDATE` of the row by its primary key, with the lower bound in its `WHERE`; an `INSERT` of the operation's log row; `COMMIT`.
+The clients are built with the profile of `make package`.
 
 - *naive, 4 trips*: each client has a connection, and sends one statement a trip.
 - *naive, 1 packet*: the same, with all four statements in one packet.

@@ -16,7 +16,7 @@ use sandboxes::{AT_ONCE, Callers, Cell, Sandboxes};
 const INTRODUCTION: &str = "\
 # Grants of one popular target on Lambda
 
-Written by `make bench-lambda`. **This was not run on AWS.** The real `admit` program takes its invocations from a local copy of Lambda's Runtime API.
+Written by `make bench-lambda`. **This was not run on AWS.** The `admit` program of `make package` takes its invocations from a local copy of Lambda's Runtime API.
 64 invocations run at all times. Each grants a new subject access to the same target, which has a capacity. The partition has no rules.
 The database is that of [admission.md](admission.md), with TLS and without an added delay.
 
