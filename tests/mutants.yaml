@@ -1567,6 +1567,27 @@
   replacement: ""
   killers: [access::reviews::pages::the_pages_of_a_large_target_skip_what_the_last_release_has_kept]
 
+- id: S-review-time-starts
+  what: "the merge of a new access starts the time until its review"
+  statement: members.move_applied_bindings
+  text: "asked.changes = 0 AND asked.is_granted = 1"
+  replacement: "FALSE"
+  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+
+- id: S-review-time-unmerged
+  what: "a grant without a merge does not delay a review"
+  statement: members.move_applied_bindings
+  text: "asked.changes = 0 AND asked.is_granted = 1"
+  replacement: "asked.changes = 0"
+  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+
+- id: S-review-time-role
+  what: "a new role does not delay a review"
+  statement: members.move_applied_bindings
+  text: "asked.changes = 0 AND asked.is_granted = 1"
+  replacement: "asked.is_granted = 1"
+  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+
 - id: R-review-decisions-continue
   what: "a scan that ends at its limit has a cursor"
   file: shared/src/read/access/reviews/decisions.rs

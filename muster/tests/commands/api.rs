@@ -206,7 +206,7 @@ async fn call_reviews(contract: &mut Contract, server: &Server, journey: &Journe
     let has_merged = "operation WHERE subject_id = 'fay@example.com' AND status = 3";
     muster_tests::deadline::until("the merge", async || (journey.world.count(has_merged).await == 1).then_some(())).await;
     journey.world.sql("UPDATE operation SET settled_at = '2020-01-01' WHERE subject_id = 'fay@example.com'", ()).await;
-    journey.world.sql("UPDATE binding SET created_at = '2020-01-01' WHERE subject_id = 'fay@example.com'", ()).await;
+    journey.world.sql("UPDATE binding SET confirmed_at = '2020-01-01' WHERE subject_id = 'fay@example.com'", ()).await;
     let due = contract.call(server, Method::GET, "/reviews", "/reviews?view=all", None, 200).await;
     let seen = json!({ "subject_id": "fay@example.com", "target_key": "billing-db", "version": due["reviews"][0]["version"] });
     let route = "/reviews/decisions";

@@ -319,7 +319,7 @@ async fn an_owner_reviews_a_target_with_the_command() {
         world.admitted(muster_tests::with_role(&format!("{name}@x.org"), "wiki", "editor")).await;
     }
     until("the merge", async || (world.count("binding WHERE status = 2").await == 4).then_some(())).await;
-    world.sql("UPDATE binding SET created_at = created_at - INTERVAL 100 DAY", ()).await;
+    world.sql("UPDATE binding SET confirmed_at = created_at - INTERVAL 100 DAY", ()).await;
     world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL 100 DAY", ()).await;
     company.journey.sweep().await;
     assert!(company.run("bob", "inbox", 0).await.err.contains("muster review"));

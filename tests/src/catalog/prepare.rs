@@ -188,7 +188,7 @@ impl Command {
                 world.sql("INSERT INTO tally_position VALUES (1, CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY)", ()).await;
             }
             Self::AnnounceOverdue | Self::ReviewKeeping | Self::ReviewRemoving => {
-                world.sql("UPDATE binding SET created_at = created_at - INTERVAL ? DAY", (LONG_AGO_DAYS,)).await;
+                world.sql("UPDATE binding SET confirmed_at = created_at - INTERVAL ? DAY", (LONG_AGO_DAYS,)).await;
                 world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL ? DAY", (LONG_AGO_DAYS,)).await;
                 world.set_rules(&rules("olga")).await;
             }

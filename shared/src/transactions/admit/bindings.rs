@@ -29,7 +29,7 @@ pub(super) use asked_bindings;
 const RESET_READ_BINDINGS: &str = sql!(
     "/* admit.reset_read_bindings */ UPDATE ",
     asked_bindings!(),
-    " SET binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, binding.confirmed_at = CURRENT_TIMESTAMP(6), \
+    " SET binding.status = {AccessStatus::Applying}, binding.granted_by_operation_id = NULL, \
         binding.expires_at = CAST(asked.expires_at AS DATETIME(6)), binding.expiry_rejections = 0, \
         binding.operation_id = asked.operation_id, binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \
     WHERE binding.status = asked.read_status AND binding.operation_id = asked.read_operation AND binding.version = asked.read_version"

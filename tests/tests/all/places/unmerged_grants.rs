@@ -1,10 +1,13 @@
 //! An access has ended, and a new grant for it ends without a merge. Muster still knows how the access has ended.
 
+use model::rules::Identity;
+use muster_tests::rules::person;
 use muster_tests::{revoke, with_role, withdraw};
 use shared::transactions::sweep::purge::Purge;
 
 use super::by_hand::{adopt_all, adopted, commit, edit, listed, problem, promoted, revert, team};
 use super::*;
+use crate::http::Api;
 
 async fn grant_and_withdraw(journey: &Journey, person: &str) {
     let grant = journey.world.admitted(with_role(person, "core", "writer")).await;
@@ -64,4 +67,26 @@ async fn the_revert_of_a_revoke_raises_the_alarm() {
 
     revert(&journey, &[(CORE, Some(&team("ann: reader, ben: reader")))]).await;
     assert!(problem(&journey, "returned_entries").await.contains("ben on core"));
+}
+
+#[tokio::test]
+async fn only_the_merge_of_a_new_access_delays_its_review() {
+    let journey = adopted("ann: reader, ben: reader, cy: reader, dan: reader").await;
+    assert_eq!(ended(&journey, revoke("cy", "core")).await, "MERGED");
+    journey.world.age(100).await;
+    assert_eq!(ended(&journey, with_role("cy", "core", "reader")).await, "MERGED");
+    assert_eq!(ended(&journey, with_role("dan", "core", "writer")).await, "MERGED");
+
+    commit(&journey, &[(CORE, None)]).await;
+    grant_and_withdraw(&journey, "ann").await;
+    let end = ended(&journey, with_role("ben", "core", "admin")).await;
+    assert!(end.starts_with("REJECTED"), "{end}");
+    edit(&journey, "ann: reader, ben: reader, cy: reader, dan: writer").await;
+
+    journey.world.set_rules("rules: [{name: core, actions: revoke, targets: core, callers: everyone, review_every: 90d}]").await;
+    let operator = Identity { is_operator: true, ..person("olga") };
+    let answer = Api::of(&journey.world).call(&operator, "GET", "/reviews", None).await;
+    let reviews = answer.body["reviews"].as_array().expect("a list");
+    let due: Vec<_> = reviews.iter().filter_map(|review| review["access"]["subject_id"].as_str()).collect();
+    assert_eq!(due, ["ann", "ben", "dan"]);
 }

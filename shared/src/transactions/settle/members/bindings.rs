@@ -13,6 +13,7 @@ use crate::sql::sql;
 /// Each `IF` chooses between a new value and the stored one, which the transaction has not read.
 ///
 /// A changed access gets the `expires_at` of its change. If the change was not merged, the access belongs to its earlier grant again.
+/// The time until a review starts when a new access merges. A grant without a merge must not delay the review of an entry that comes back.
 const MOVE_APPLIED_BINDINGS: &str = sql!(
     "/* members.move_applied_bindings */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS ( \
@@ -30,6 +31,7 @@ const MOVE_APPLIED_BINDINGS: &str = sql!(
     SET binding.status = asked.to_status, binding.expiry_rejections = asked.rejections, \
         binding.granted_by_operation_id = IF(asked.is_granted = 1, asked.operation_id, binding.granted_by_operation_id), \
         binding.operation_id = IF(asked.changes = 1 AND asked.is_granted = 0, binding.granted_by_operation_id, binding.operation_id), \
+        binding.confirmed_at = IF(asked.changes = 0 AND asked.is_granted = 1, CURRENT_TIMESTAMP(6), binding.confirmed_at), \
         binding.expires_at = IF(asked.ends_now = 1, CURRENT_TIMESTAMP(6), \
             IF(asked.changes = 1 AND asked.is_granted = 1, CAST(asked.expires_at AS DATETIME(6)), binding.expires_at)), \
         binding.updated_at = CURRENT_TIMESTAMP(6), binding.version = binding.version + 1 \

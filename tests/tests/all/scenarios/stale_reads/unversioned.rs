@@ -64,7 +64,7 @@ async fn two_sweeps_announce_an_end_or_a_review_once() {
         let journey = Journey::new().await;
         let world = &journey.world;
         land(&journey, grant("ann", "db")).await;
-        world.sql("UPDATE binding SET created_at = created_at - INTERVAL 1 YEAR, expires_at = NOW(6) + INTERVAL 2 DAY", ()).await;
+        world.sql("UPDATE binding SET confirmed_at = created_at - INTERVAL 1 YEAR, expires_at = NOW(6) + INTERVAL 2 DAY", ()).await;
         world.sql("UPDATE operation SET settled_at = settled_at - INTERVAL 1 YEAR", ()).await;
         turn_rules_on(&journey).await;
         let gap = Gap { at: At::Statement(last), ..before(transaction) };
