@@ -1588,6 +1588,20 @@
   replacement: "asked.is_granted = 1"
   killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
 
+- id: S-review-time-late
+  what: "a late merge starts the time until a review"
+  statement: reconcile_late_merge.move_read_bindings
+  text: "j.changes = 0"
+  replacement: "FALSE"
+  killers: [settle::late_merge::a_late_merge_starts_the_time_until_a_review]
+
+- id: S-review-time-recovered
+  what: "a recovered merge starts the time until a review"
+  statement: recover.move_failed_binding
+  text: "CURRENT_TIMESTAMP(6), confirmed_at)"
+  replacement: "confirmed_at, confirmed_at)"
+  killers: [operate::ops::recovering::a_recovered_merge_starts_the_time_until_a_review]
+
 - id: R-review-decisions-continue
   what: "a scan that ends at its limit has a cursor"
   file: shared/src/read/access/reviews/decisions.rs

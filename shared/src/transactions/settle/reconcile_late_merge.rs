@@ -87,6 +87,7 @@ const MOVE_READ_BINDINGS: &str = sql!(
     STRAIGHT_JOIN binding b FORCE INDEX (PRIMARY) ON b.subject_id = j.subject_id AND b.target_key = j.target_key \
     SET b.status = j.to_status, b.expiry_rejections = 0, \
         b.granted_by_operation_id = IF(j.to_status = {AccessStatus::Active}, j.operation_id, b.granted_by_operation_id), \
+        b.confirmed_at = IF(j.changes = 0 AND j.to_status = {AccessStatus::Active}, CURRENT_TIMESTAMP(6), b.confirmed_at), \
         b.expires_at = IF(j.changes = 1, CAST(j.expires_at AS DATETIME(6)), b.expires_at), \
         b.updated_at = CURRENT_TIMESTAMP(6), b.version = b.version + 1 \
     WHERE b.status = j.from_status AND b.version = j.version AND b.operation_id = j.operation_id"

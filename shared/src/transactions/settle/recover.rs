@@ -115,7 +115,7 @@ const MOVE_FAILED_OPERATION: &str = sql!(
 const MOVE_FAILED_BINDING: &str = sql!(
     "/* recover.move_failed_binding */ \
     UPDATE binding SET status = ?, granted_by_operation_id = IF(?, operation_id, granted_by_operation_id), expiry_rejections = 0, \
-        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        confirmed_at = IF(?, CURRENT_TIMESTAMP(6), confirmed_at), updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE subject_id = ? AND target_key = ? AND status = {AccessStatus::Failed} AND operation_id = ?"
 );
 
@@ -188,7 +188,7 @@ impl Recover {
         if let Some(access) = access {
             // The access belongs to the FAILED operation until that ends, so a lost guard here is corruption, not a race.
             let is_granted = failed.action == Action::Grant && access == AccessStatus::Active;
-            let columns = (access, is_granted, &failed.subject_id, &failed.target_key, &self.operation);
+            let columns = (access, is_granted, is_granted, &failed.subject_id, &failed.target_key, &self.operation);
             tx.write_exactly(1, MOVE_FAILED_BINDING, columns).await?;
             self.record_history(tx, failed, AccessStatus::Failed, access).await?;
         }

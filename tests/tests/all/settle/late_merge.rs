@@ -175,3 +175,13 @@ async fn a_batch_is_reconciled_once_after_a_lost_commit() {
     assert_eq!(world.count("outbox WHERE dedup_key LIKE 'request.merged:%'").await, 2);
     world.assert_invariants().await;
 }
+
+#[tokio::test]
+async fn a_late_merge_starts_the_time_until_a_review() {
+    let (world, _, batch) = world_with_one_seat().await;
+    failed(&world, batch, FailCause::Rejected).await;
+    world.age(2).await;
+
+    assert_eq!(world.run(&late_merge(batch)).await, ReconcileLateMergeOutcome::Reconciled { members: 1 });
+    assert_eq!(world.count("binding WHERE unreviewed_since > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY").await, 1);
+}

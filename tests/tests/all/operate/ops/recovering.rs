@@ -211,3 +211,15 @@ async fn a_request_is_recovered_once_after_a_lost_commit() {
         journey.world.assert_invariants().await;
     }
 }
+
+#[tokio::test]
+async fn a_recovered_merge_starts_the_time_until_a_review() {
+    let world = World::new().await;
+    let operation = failed_grant(&world).await;
+    world.age(2).await;
+
+    let version = world.scalar("SELECT version FROM operation", ()).await;
+    let merged = Recover { to: RecoverTo::Merged { commit: "b".repeat(40) }, ..recover(&operation, version) };
+    assert_eq!(world.run(&merged).await, RecoverOutcome::Recovered);
+    assert_eq!(world.count("binding WHERE unreviewed_since > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY").await, 1);
+}
