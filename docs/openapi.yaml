@@ -1634,7 +1634,8 @@ components:
       description: >-
         Name of a person or target, as your directory contains it: 1 to 128 printable characters. Muster removes spaces around it
         and stores it in Unicode's form NFC. Names that differ only in letter case or Unicode form are the same; Muster stores the
-        first spelling.
+        first spelling. `ß` equals `ss`, but `müller` is not `muller`. Where each access has its own file, the percent-encoded name
+        has at most 255 bytes.
       type: string
       minLength: 1
       maxLength: 128
@@ -1802,15 +1803,17 @@ components:
           type: string
         at:
           description: >-
-            The place in the file. A string is a key. An object selects the list item that has its pairs. Without `at`, the place
-            is the root, or the lines of a plain list. The step `|yaml` enters the YAML document inside a text value. In a change,
-            a last step `|tag` or `|ref` is that part of a text, and `{"^": "…"}` selects the text in a list that begins so.
+            The place in the file. Without `at`, the place is the root, or the lines of a plain list. A string is a key. An object
+            selects the list item that has its pairs; `{"vm.name": "a"}` means a nested key, unless an item has this key with its dot.
+            The step `|yaml` enters the YAML document inside a text value, which Muster can change only in a block text (`|`).
+            In a change, a last step `|tag`, `|name` or `|ref` is that part of an image or an address, and `{"^": "git/base"}`
+            selects the list item with this prefix.
           type: array
           items: { type: [string, object] }
         add:
-          description: Item to add to the list at `at`.
+          description: Item to add to the list at `at`, unless the list already contains it.
         remove:
-          description: Item to remove from the list at `at`.
+          description: Item to remove from the list at `at`, in every occurrence. An object matches each item that contains its pairs.
         set:
           description: New value of the key that `at` ends with.
         unset:
@@ -1822,12 +1825,14 @@ components:
         was:
           description: >-
             With `set` and `unset`, the value before the edit; `null` for none. If the file has another value, Muster rejects the
-            request.
+            request. A text also matches a number or a boolean with the same characters.
         format:
           description: Format of the file, if its name does not show it. The last three are only for changes, and must be given.
           enum: [yaml, json, toml, hcl, lines, env, dockerfile, text]
         document:
-          description: The document in a YAML file with several, by its number from 0. A change can also give `Kind/name`.
+          description: >-
+            The document in a YAML file with several, by its number from 0. A change can also give `Kind/name`. It is needed unless
+            exactly one document has the place.
           type: [integer, string]
           minimum: 0
         in_text:
@@ -1846,10 +1851,12 @@ components:
         order:
           description: >-
             Where a new item or key goes. `kept` keeps three or more sorted entries sorted, and otherwise appends. The default is
-            `kept` for an item and `append` for a key.
+            `kept` for an item and `append` for a key. `caseless` sorts without letter case. The format `env` always appends.
           enum: [caseless, bytes, append, kept]
         anchors:
-          description: Allows changing a list or map with a YAML anchor, although aliases repeat it. In a change, `all` also allows a single value.
+          description: >-
+            Allows changing a list or map with a YAML anchor, although aliases repeat it. In a change, `all` also allows a single value.
+            An edit never goes through an alias.
           enum: [edit, all]
       oneOf:
         - required: [add]
