@@ -96,6 +96,8 @@ fn notes(results: &Results, load: Kind) -> String {
     let mut text = String::new();
     if load == Kind::RoughDay {
         let _ = writeln!(text, "\nAll rows were measured on Gitea with one seed, {SEED}. So they have the same bad changes.");
+        text += "On both sides, a good change fails if its own pipeline fails twice by chance. Its job gets the error. \
+                 The file keeps its old value until the next build.\n";
     }
     if let Some(run) = results.run(load, Way::Muster)
         && let Some(Reviews { approvals, without_merge, operator_actions }) = run.reviews
@@ -132,6 +134,7 @@ fn machine(results: &Results) -> String {
     let took_s: u64 = results.runs.iter().filter_map(|run| run.took_s).sum();
     let mut text =
         format!("**Machine.** It has {} cores. The runs that recorded their duration took {}.", results.cores, time(took_s as f64));
+    text += " Runs can share the machine, so `day.json` has the load average during each.";
     let overloaded: Vec<&Run> = results.runs.iter().filter(|run| results.is_too_busy(run)).collect();
     if !overloaded.is_empty() {
         let _ = write!(
