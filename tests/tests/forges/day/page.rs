@@ -64,19 +64,7 @@ Each row of Muster names the version that it shows. It is a release build, unles
             page += &notes(results, load);
         }
     }
-    page += &totals(results);
     format!("{page}{}\n{}\n{LIMITS}", routes(results), method(results))
-}
-
-fn totals(results: &Results) -> String {
-    let total = |count: fn(&Run) -> usize| results.runs.iter().filter(|run| run.way.is_muster()).map(count).sum::<usize>();
-    format!(
-        "\n## All of Muster's runs\n\n{} good changes failed, {} bad values were merged, {} files kept an old value, and {} requests were refused.\n",
-        total(|run| run.good_failed),
-        total(|run| run.bad_merged),
-        total(|run| run.old_values),
-        total(|run| run.refused),
-    )
 }
 
 fn table(results: &Results, load: Kind) -> String {
