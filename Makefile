@@ -188,7 +188,7 @@ bench-lambda: ## Measure `admit` with 64 invocations in one process, and in 64 s
 	@cargo build --quiet --workspace --bin admission
 	@built="$${CARGO_TARGET_DIR:-target}"; $(MUSTER) with-replicated-mysql -- "$$built/debug/admission" --lambda $(DIST)/admit $(ARGS)
 
-bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks, and beside a direct merge on Gitea; two minutes
+bench-landing: ## Measure the time from a POST to MERGED in an idle partition, with and without webhooks, and beside a direct merge on Gitea; two minutes after the build
 	@$(MUSTER) tools nextest
 	@$(BUILD_MEASURED)
 	@PROGRAM='$(MEASURED)' $(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=landing::seconds_from_post_to_merged)'

@@ -7,7 +7,7 @@ use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
 use serde_json::json;
 
-use crate::running::{Server, command_of, program, run};
+use crate::running::{Server, program};
 
 const PIPELINE: Duration = Duration::from_secs(1);
 const REQUESTS: usize = 5;
@@ -23,9 +23,7 @@ async fn median_s(has_webhooks: bool) -> f64 {
     let mut times = Vec::new();
     for number in 0..REQUESTS {
         let start = Instant::now();
-        let mut grant = command_of(&program(), &["--url", &server.url, "grant", &format!("person-{number}"), "billing-db"]);
-        grant.current_dir("/");
-        let sent = run(grant).await;
+        let sent = server.run(&["grant", &format!("person-{number}"), "billing-db"]).await;
         assert_eq!(sent.code, Some(0), "{sent:?}");
         until("the merge", async || (journey.world.count("binding WHERE status = 2").await > number as u64).then_some(())).await;
         times.push(start.elapsed());

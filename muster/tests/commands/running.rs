@@ -86,7 +86,7 @@ impl Server {
 
     /// Runs a command against this server.
     pub async fn run(&self, words: &[&str]) -> Done {
-        let mut command = muster(&[&["--url", &self.url], words].concat());
+        let mut command = command_of(&program(), &[&["--url", &self.url], words].concat());
         // The remotes of Muster's own checkout must not change a result.
         command.current_dir("/");
         run(command).await

@@ -43,6 +43,7 @@ pub async fn run(gitea: &Gitea, load: &Load, way: Way) -> [Run; 2] {
     let muster = Run {
         refused,
         good_failed: load.good().filter(|change| failed.contains(&change.build)).count(),
+        lost_values: load.missing_in(&left).iter().filter(|build| !failed.contains(build)).count(),
         bad_merged,
         committed_files: calls.files,
         routes: calls.routes.clone(),

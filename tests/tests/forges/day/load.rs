@@ -139,6 +139,11 @@ impl Load {
         self.good().map(|change| (change.path(), change.build)).collect()
     }
 
+    /// The newest good builds that this state of the branch does not have.
+    pub fn missing_in(&self, branch: &Builds) -> Vec<usize> {
+        self.newest().into_iter().filter(|(path, build)| branch.get(path) != Some(build)).map(|(_, build)| build).collect()
+    }
+
     /// Calls `create` with the files before the first change.
     pub async fn with_first_files<T>(&self, create: impl AsyncFnOnce(&[(&str, &str)]) -> T) -> T {
         let paths: BTreeSet<String> = self.changes.iter().map(Change::path).collect();

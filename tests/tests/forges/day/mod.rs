@@ -58,9 +58,8 @@ fn report(folder: &Path, parts: &[Part], file_of: impl Fn(&Part) -> PathBuf) {
     println!("{page}");
     goals::report(&results);
     // A slow run is a result. A refused request, a bad value on the branch, or a lost value, is a defect.
-    // A value is not lost if its pipeline fails twice by chance, because its job gets the error.
     for run in results.runs.iter().filter(|run| run.way.is_muster()) {
-        assert!(run.refused + run.bad_merged == 0 && run.old_values <= run.good_failed, "Muster has a defect: {run:?}");
+        assert_eq!(run.refused + run.bad_merged + run.lost_values, 0, "Muster has a defect: {run:?}");
     }
 }
 

@@ -83,6 +83,9 @@ pub struct Run {
     pub longest_s: f64,
     /// Files that do not have their newest good build at the end.
     pub old_values: usize,
+    /// Old values whose job got no error. A job gets one if its pipeline fails twice by chance.
+    #[serde(default)]
+    pub lost_values: usize,
     pub refused: usize,
     #[serde(default)]
     pub good_failed: usize,
@@ -126,7 +129,7 @@ impl Run {
         assert!(!waits.is_empty(), "{} has merged nothing", way.name());
         waits.sort_by(f64::total_cmp);
         let percentile = |percent: usize| tenths(waits[(waits.len() * percent).div_ceil(100) - 1]);
-        let newest = load.newest();
+        let old_values = load.missing_in(left).len();
         Self {
             load: load.kind,
             way,
@@ -140,7 +143,8 @@ impl Run {
             median_s: percentile(50),
             p95_s: percentile(95),
             longest_s: percentile(100),
-            old_values: newest.iter().filter(|(path, build)| left.get(*path) != Some(build)).count(),
+            old_values,
+            lost_values: old_values,
             refused: 0,
             good_failed: 0,
             bad_merged: 0,
