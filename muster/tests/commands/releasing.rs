@@ -14,11 +14,15 @@ const RESOURCES: &str = "resources:\n  - ../base\n  - https://g.test/a//x?ref=aa
 
 /// Tries a command on one file, whose name is its first word. Returns the file afterwards, or the refusal.
 async fn tried(before: &str, line: &str) -> Result<String, String> {
-    let folder = tempfile::tempdir().expect("a folder");
     let words: Vec<&str> = line.split(' ').map(|word| word.trim_matches('\'')).collect();
+    tried_with(before, &words).await
+}
+
+async fn tried_with(before: &str, words: &[&str]) -> Result<String, String> {
+    let folder = tempfile::tempdir().expect("a folder");
     let name = words[0].split('#').next().expect("a name");
     std::fs::write(folder.path().join(name), before).expect("a file");
-    let mut command = muster(&[&["set", "--dry-run", "--json"], &words[..]].concat());
+    let mut command = muster(&[&["set", "--dry-run", "--json"], words].concat());
     command.current_dir(&folder);
     let done = run(command).await;
     if done.code != Some(0) {
@@ -32,7 +36,7 @@ async fn tried(before: &str, line: &str) -> Result<String, String> {
     }
     let after = edits::apply(name, Some(before), std::slice::from_ref(&edits)).text.expect("the file");
     // After the merge, Muster checks the branch in this way.
-    assert_eq!(edits::holds(name, Some(&after), &edits::lasting(&edits)), Ok(true), "{line}");
+    assert_eq!(edits::holds(name, Some(&after), &edits::lasting(&edits)), Ok(true), "{words:?}");
     Ok(after)
 }
 
@@ -195,6 +199,20 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         wrong.extend((!found.as_ref().is_err_and(|why| why.contains(cause))).then(|| format!("{line}: {found:?}")));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[tokio::test]
+async fn two_keys_in_one_argument_do_not_become_a_version() {
+    let before = "image: {tag: v1}\ninitImage: k:v1\nversion: v1\noptions: a\n";
+    for word in ["image.tag=v2 replicas=3", "image.tag=v2 image.digest-", "initImage=k:v2 a=b", "version=v2\treplicas:=3"] {
+        let found = tried_with(before, &["a.yaml", word]).await;
+        assert!(found.as_ref().is_err_and(|why| why.contains("its own line in a job")), "{word}: {found:?}");
+    }
+
+    for (word, kept) in [("version=>= 1.2 <=2", ">= 1.2 <=2"), ("options=a=1 b=2", "a=1 b=2"), ("version:=\"v2 a=b\"", "v2 a=b")] {
+        let found = tried_with(before, &["a.yaml", word]).await;
+        assert!(found.as_ref().is_ok_and(|after| after.contains(kept)), "{word}: {found:?}");
+    }
 }
 
 async fn journey_with(files: &[(&str, &str)]) -> Journey {

@@ -13,6 +13,8 @@ const NAMES: &str = "GITHUB_SHA GITHUB_HEAD_REF GITHUB_BASE_REF GITHUB_REPOSITOR
 /// The expressions of GitHub, GitLab, CircleCI, TeamCity, Harness and Octopus.
 const EXPRESSIONS: [&str; 10] =
     ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters.", "%build.", "%teamcity.", "<+pipeline.", "#{Octopus."];
+/// The key of a release ends with one of these.
+const RELEASES: [&str; 5] = ["tag", "version", "revision", "digest", "image"];
 
 /// The message quotes only a known name, because the text may be a secret.
 pub fn check(at: &[Step], text: &str) -> Result<(), String> {
@@ -21,11 +23,32 @@ pub fn check(at: &[Step], text: &str) -> Result<(), String> {
                     put a space between two keys, or write KEY:=JSON to keep this text"
             .to_owned());
     }
+    if has_more_words(at, text) {
+        return Err(format!(
+            "the value of {} goes on after a space; give each KEY=VALUE its own argument, or its own line in a job, \
+             or write KEY:=JSON to keep this text",
+            edits::place(at)
+        ));
+    }
     let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
     let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
     let Some(found) = found.or_else(|| in_release(at, text).map(str::to_owned)) else { return Ok(()) };
     let key = if at.is_empty() { ".".to_owned() } else { edits::place(at) };
     Err(format!("the value of {key} has {found}, which was not replaced; check its quotes, or write KEY:='\"TEXT\"' to keep it as it is"))
+}
+
+/// Finds `tag=v2 replicas=3` in one argument. A version may be a range, such as `>= 1.2`, and an expression may have spaces.
+fn has_more_words(at: &[Step], text: &str) -> bool {
+    let mut more = text.split_whitespace().skip(1);
+    if is_image_tag(at) && !text.contains(['{', '$']) {
+        return more.next().is_some();
+    }
+    key_ends_with(at, &RELEASES) && more.any(|word| word.starts_with(char::is_alphabetic) && word.contains('='))
+}
+
+fn key_ends_with(at: &[Step], ends: &[&str]) -> bool {
+    let Some(Step::Key(key)) = at.last() else { return false };
+    ends.iter().any(|end| key.to_lowercase().ends_with(end))
 }
 
 /// Reads `$NAME`, `${NAME}`, `$(NAME)`, `$env:NAME`, `${env.NAME}` and `%NAME%`.
@@ -40,15 +63,12 @@ fn of_ci(text: &str) -> Option<&str> {
 
 /// No tag has `$TAG`, `$(git describe)` or `{{.Tag}}`. But Argo CD replaces its own variables without braces, and the templates in a revision.
 fn in_release(at: &[Step], text: &str) -> Option<&'static str> {
-    let Some(Step::Key(key)) = at.last() else { return None };
-    let ends_with = |ends: &[&str]| ends.iter().any(|end| key.to_lowercase().ends_with(end));
-
     let is_of_shell = |rest: &str| rest.starts_with(|c: char| c.is_ascii_alphabetic() || c == '(') && !rest.starts_with("ARGOCD_");
-    if ends_with(&["tag", "version", "revision", "digest", "image"]) && text.split('$').skip(1).any(is_of_shell) {
+    if key_ends_with(at, &RELEASES) && text.split('$').skip(1).any(is_of_shell) {
         return Some("a variable");
     }
 
-    if ends_with(&["tag", "digest"]) && text.contains("{{") || ends_with(&["image"]) && text.contains(":{{") {
+    if key_ends_with(at, &["tag", "digest"]) && text.contains("{{") || key_ends_with(at, &["image"]) && text.contains(":{{") {
         return Some("a template");
     }
     None
