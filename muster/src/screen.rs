@@ -188,12 +188,17 @@ fn padded(text: &str, shown: &str, wide: usize) -> String {
     format!("{shown}{}", " ".repeat(wide.saturating_sub(width(text)) + GAP))
 }
 
-/// If the reader has closed the output, as `head` does, the rest is not needed.
+/// If the reader has closed the output, as `head` does, the rest is not needed. Any other error, such as a full disk, fails the command.
 pub fn put(text: &str) {
     let mut out = std::io::stdout().lock();
-    if out.write_all(text.as_bytes()).and_then(|()| out.flush()).is_err() {
+    let Err(error) = out.write_all(text.as_bytes()).and_then(|()| out.flush()) else { return };
+    if error.kind() == std::io::ErrorKind::BrokenPipe {
         std::process::exit(0);
     }
+
+    // The errors may go to the same disk.
+    let _ = writeln!(std::io::stderr(), "muster: cannot write the output: {error}");
+    std::process::exit(1);
 }
 
 /// Direction marks become escapes, so a program reads the same text.

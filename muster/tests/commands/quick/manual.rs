@@ -89,3 +89,36 @@ async fn every_command_keeps_the_promises_of_the_manual() {
         assert!(done.code == Some(code) && is_as_promised && (code == 0 || !done.err.is_empty()), "{words:?}: {done:?}");
     }
 }
+
+#[tokio::test]
+async fn a_man_page_keeps_the_lines_of_the_help() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let done = run(muster(&["man", folder.path().to_str().expect("a text")])).await;
+    assert_eq!(done.code, Some(0), "{done:?}");
+
+    for (page, line) in [
+        ("muster.1", "\n130  Ctrl-C"),
+        ("muster-promote.1", "\nmuster promote [OPTIONS] --from <ENV> --to <ENV>"),
+        ("muster-set.1", "\n  muster set apps/shop.yaml image.tag=v42 --sequence 42 --wait\n"),
+        ("muster-partition-list.1", "\nmuster partition list"),
+    ] {
+        let text = std::fs::read_to_string(folder.path().join(page)).expect("a page").replace("\\-", "-");
+        let mut kept = text.split("\n.nf").skip(1).filter_map(|rest| rest.split_once("\n.fi"));
+        assert!(kept.any(|(lines, _)| lines.contains(line)), "{text}");
+    }
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn a_full_disk_fails_a_command_but_a_closed_pipe_does_not() {
+    use std::process::Stdio;
+
+    let full = std::fs::File::create("/dev/full").expect("the device");
+    let (_, closed) = std::io::pipe().expect("a pipe");
+    for (output, code) in [(Stdio::from(full), 1), (Stdio::from(closed), 0)] {
+        let process = muster(&["completions", "bash"]).stdout(output).stderr(Stdio::piped()).spawn().expect("it starts");
+        let done = process.wait_with_output().await.expect("it ends");
+        assert_eq!(done.status.code(), Some(code), "{done:?}");
+        assert_eq!(String::from_utf8_lossy(&done.stderr).contains("No space left"), code == 1, "{done:?}");
+    }
+}
