@@ -57,19 +57,23 @@ runs:
         cd "$folder"
         fail() { printf '%s\n' "$@" >&2; exit 1; }
         fetch() { curl --fail --silent --show-error --location --retry 5 --retry-connrefused --url "$1" --output "$2"; }
+        # Finds the checksum in a line such as "sha256:HEX" or "HEX  muster".
+        digits() { head -c 200 checksum | LC_ALL=C tr -c '0-9A-Za-z' '\n' | tr A-F a-f | grep -Ex -m 1 '[0-9a-f]{64}'; }
         system="$(uname -s)-$(uname -m)"
         address=${INPUT_PROGRAM:-${MUSTER_URL%/}/download/muster-$system}
-        checksum=$INPUT_SHA256
+        printf '%s' "$INPUT_SHA256" >checksum
+        checksum=$(digits) || [ -z "$INPUT_SHA256" ] || fail "The input sha256 must have 64 hexadecimal digits."
         if fetch "$address" muster; then
           program=$folder/muster
-          if [[ -z $checksum ]] && fetch "$address.sha256" checksum; then checksum=$(cut -d ' ' -f 1 checksum); fi
-          [[ -n $checksum ]] || fail "The download has no .sha256 file beside it. Set the input sha256."
+          if [[ -z $checksum ]] && fetch "$address.sha256" checksum; then checksum=$(digits || true); fi
+          [[ -n $checksum ]] || fail "The download has no .sha256 file with a checksum beside it. Set the input sha256."
         elif [[ -n $INPUT_PROGRAM ]]; then
           fail "The download of the command has failed. Check the input program."
         elif program=$(command -v muster); then
           echo "$MUSTER_URL did not send the command, so this job uses $program."
         else
-          fail "$MUSTER_URL did not send the command for $system. A stack on AWS needs that file at its parameter CommandUrl." \
+          fail "$MUSTER_URL did not send the command for $system. Check the input url, and that Muster runs." \
+            "A stack on AWS needs that file at its parameter CommandUrl." \
             "You can also set the input program to the address of the command, or install muster before this step."
         fi
         if [[ -n $checksum ]]; then

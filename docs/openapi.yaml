@@ -1234,7 +1234,7 @@ paths:
           schema: { type: string, examples: [muster-linux-x86_64.sha256] }
       responses:
         "200":
-          description: "`muster serve` sends its own program, or one line for `sha256sum --check`."
+          description: "`muster serve` sends its own program, or one line for `sha256sum --check`, which expects the program in a file named `muster`."
           content:
             application/octet-stream: {}
             text/plain:

@@ -55,6 +55,8 @@ class Stack(http.server.ThreadingHTTPServer):
         self.behind = server_url.removeprefix("http://")
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.files: dict[str, bytes] = {}
+        # The first call of each of these paths gets the status 503.
+        self.busy: set[str] = set()
         self.authorizations: set[str | None] = set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -63,7 +65,10 @@ class StackCall(http.server.BaseHTTPRequestHandler):
     server: Stack
 
     def do_GET(self) -> None:
-        if self.path in self.server.files:
+        if self.path in self.server.busy:
+            self.server.busy.remove(self.path)
+            self.answer(503, b"")
+        elif self.path in self.server.files:
             self.answer(200, self.server.files[self.path])
         elif self.path.startswith("/latest/"):
             self.answer(302, b"", Location=self.path.replace("/latest/", "/files/"))
@@ -207,6 +212,8 @@ def check_with_server(site: Site, name: str, job: Job, first: int, indent: str) 
     expect(code != 0 and site.tag() == commit, f"{name} refuses a program with another checksum", printed)
     code, printed, _ = job(first + 1, more=f"{indent}repo: acme/unknown\n")
     expect(code != 0 and "--repo takes" in printed and site.tag() == commit, f"{name} refuses an unknown repository", printed)
+    code, printed, _ = job(first + 1, "image.tag=v2 note=b")
+    expect(code != 0 and "its own line" in printed and site.tag() == commit, f"{name} refuses two keys on one line", printed)
     trace = site.home / "trace"
     odd = ODD_VALUE.format(trace) + name
     code, printed, _ = job(first + 2, f"note={odd}")
@@ -218,8 +225,11 @@ def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, 
     program = pathlib.Path(site.muster).read_bytes()
     right = hashlib.sha256(program).hexdigest()
     other = hashlib.sha256(UNSTARTABLE).hexdigest()
-    stack.files = {f"/files/{file}": program for file in ("muster", "alone", "changed")} | {"/files/foreign": UNSTARTABLE}
+    stack.files = {f"/files/{file}": program for file in ("muster", "alone", "changed", "windows", "page", "busy")}
+    stack.files |= {"/files/foreign": UNSTARTABLE, "/files/page.sha256": b"<!DOCTYPE html>"}
+    stack.files |= {"/files/windows.sha256": f"{right.upper()}\r\n".encode()}
     stack.files |= {"/files/muster.sha256": f"{right}  muster\n".encode(), "/files/changed.sha256": other.encode()}
+    stack.busy = {"/files/busy"}
     files = f"{stack.url}/latest"
     # What the job does, whether the command is installed, the job's inputs, and its error.
     cases: list[tuple[str, bool, dict[str, str], str | None]] = [
@@ -230,6 +240,11 @@ def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, 
         ("downloads a program with its checksum", False, {"program": f"{files}/muster"}, None),
         ("downloads a program with a given checksum", False, {"program": f"{files}/alone", "sha256": right}, None),
         ("refuses a download without a checksum", True, {"program": f"{files}/alone"}, "Set the input sha256"),
+        ("reads a checksum from Windows", False, {"program": f"{files}/windows"}, None),
+        ("reads a pasted checksum", True, {"sha256": f"sha256:{right.upper()}"}, None),
+        ("refuses half a checksum", True, {"sha256": right[:32] + "..."}, "64 hexadecimal digits"),
+        ("takes no web page for a checksum", False, {"program": f"{files}/page"}, "Set the input sha256"),
+        ("tries a download again", False, {"program": f"{files}/busy", "sha256": right}, None),
         ("refuses a changed download", True, {"program": f"{files}/changed"}, f"has the checksum {right}"),
         ("takes no other program than the named one", True, {"program": f"{files}/absent"}, "Check the input program"),
         ("explains a program that does not start", False, {"program": f"{files}/foreign", "sha256": other}, "does not start"),
