@@ -46,7 +46,7 @@ class TeamOnServe(Team):
             "db.example.com:3306/muster": f"{HOST}:{self.database.port}/{DATABASE}",
             "DATABASE muster ": f"DATABASE {DATABASE} ",
             "muster setup": "muster setup --yes",
-            "/usr/local/bin/muster": shlex.quote(str(self.installer.program)),
+            "/home/olga/.cargo/bin/muster": shlex.quote(str(self.installer.program)),
             "/home/olga": shlex.quote(str(self.folder)),
         }
         for written, right in here.items():
