@@ -204,12 +204,17 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
 #[tokio::test]
 async fn two_keys_in_one_argument_do_not_become_a_version() {
     let before = "image: {tag: v1}\ninitImage: k:v1\nversion: v1\noptions: a\n";
-    for word in ["image.tag=v2 replicas=3", "image.tag=v2 image.digest-", "initImage=k:v2 a=b", "version=v2\treplicas:=3"] {
+    for word in ["image.tag=v2 replicas=3", "image.tag=v2 image.digest-", "initImage=k:v2 a=b", "version=v2 replicas:=3"] {
         let found = tried_with(before, &["a.yaml", word]).await;
         assert!(found.as_ref().is_err_and(|why| why.contains("its own line in a job")), "{word}: {found:?}");
     }
 
-    for (word, kept) in [("version=>= 1.2 <=2", ">= 1.2 <=2"), ("options=a=1 b=2", "a=1 b=2"), ("version:=\"v2 a=b\"", "v2 a=b")] {
+    for (word, kept) in [
+        ("version=>= 1.2 <=2", ">= 1.2 <=2"),
+        ("version={{ env default=1 }}", "{{ env default=1 }}"),
+        ("options=a=1 b=2", "a=1 b=2"),
+        ("version:=\"v2 a=b\"", "v2 a=b"),
+    ] {
         let found = tried_with(before, &["a.yaml", word]).await;
         assert!(found.as_ref().is_ok_and(|after| after.contains(kept)), "{word}: {found:?}");
     }

@@ -39,11 +39,13 @@ pub fn check(at: &[Step], text: &str) -> Result<(), String> {
 
 /// Finds `tag=v2 replicas=3` in one argument. A version may be a range, such as `>= 1.2`, and an expression may have spaces.
 fn has_more_words(at: &[Step], text: &str) -> bool {
-    let mut more = text.split_whitespace().skip(1);
-    if is_image_tag(at) && !text.contains(['{', '$']) {
-        return more.next().is_some();
+    let Some((first, more)) = text.trim().split_once(char::is_whitespace) else { return false };
+    if !first.chars().all(|c| c.is_ascii_alphanumeric() || "._-+:/@~^".contains(c)) {
+        return false;
     }
-    key_ends_with(at, &RELEASES) && more.any(|word| word.starts_with(char::is_alphabetic) && word.contains('='))
+
+    let is_assignment = |word: &str| word.starts_with(|c: char| c.is_alphabetic() || c == '_') && word.contains('=');
+    is_image_tag(at) || key_ends_with(at, &RELEASES) && more.split_whitespace().any(is_assignment)
 }
 
 fn key_ends_with(at: &[Step], ends: &[&str]) -> bool {
