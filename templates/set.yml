@@ -71,7 +71,7 @@ spec:
           cause=$(grep . wget.log | tail -n 1)
           printf '%s\n' "$cause" >&2
           case $cause in
-            *refused* | *' 429'* | *' 50'[0234]*) ;;
+            *refused* | *reset* | *prematurely* | *'getting response'* | *' 429'* | *' 50'[0234]*) ;;
             *) break ;;
           esac
         done
