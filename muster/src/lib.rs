@@ -19,6 +19,7 @@ pub mod serve;
 mod typed;
 
 use std::ffi::OsString;
+use std::io::Write;
 use std::process::ExitCode;
 
 use adapters::address;
@@ -27,12 +28,21 @@ use commands::{Command, help};
 use screen::{Output, Screen};
 
 /// Runs one command line, and returns the exit code.
+pub fn run(words: Vec<OsString>) -> ExitCode {
+    let code = run_command(words);
+    let Some(error) = screen::lost_output() else { return code };
+
+    // The errors may go to the same disk.
+    let _ = writeln!(std::io::stderr(), "muster: cannot write the output: {error}");
+    if code == ExitCode::SUCCESS { ExitCode::FAILURE } else { code }
+}
+
 #[tokio::main]
-pub async fn run(words: Vec<OsString>) -> ExitCode {
+async fn run_command(words: Vec<OsString>) -> ExitCode {
     let cli = match commands::parse(words) {
         Ok(cli) => cli,
         Err(error) => {
-            let _ = error.print();
+            screen::note_write(error.print());
             return ExitCode::from(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };

@@ -3,6 +3,7 @@
 mod table;
 
 use std::io::{IsTerminal, Write};
+use std::sync::OnceLock;
 
 use model::invisible::is_direction_mark;
 use serde::de::DeserializeOwned;
@@ -188,17 +189,29 @@ fn padded(text: &str, shown: &str, wide: usize) -> String {
     format!("{shown}{}", " ".repeat(wide.saturating_sub(width(text)) + GAP))
 }
 
-/// If the reader has closed the output, as `head` does, the rest is not needed. Any other error, such as a full disk, fails the command.
-pub fn put(text: &str) {
-    let mut out = std::io::stdout().lock();
-    let Err(error) = out.write_all(text.as_bytes()).and_then(|()| out.flush()) else { return };
-    if error.kind() == std::io::ErrorKind::BrokenPipe {
-        std::process::exit(0);
-    }
+/// The first error of the output. The command goes on without output, because its work and its exit code still count.
+static OUTPUT_ERROR: OnceLock<std::io::Error> = OnceLock::new();
 
-    // The errors may go to the same disk.
-    let _ = writeln!(std::io::stderr(), "muster: cannot write the output: {error}");
-    std::process::exit(1);
+pub fn put(text: &str) {
+    if !has_output_ended() {
+        let mut out = std::io::stdout().lock();
+        note_write(out.write_all(text.as_bytes()).and_then(|()| out.flush()));
+    }
+}
+
+pub fn note_write(result: std::io::Result<()>) {
+    if let Err(error) = result {
+        OUTPUT_ERROR.get_or_init(|| error);
+    }
+}
+
+pub fn has_output_ended() -> bool {
+    OUTPUT_ERROR.get().is_some()
+}
+
+/// Why output is lost, for example a full disk. A reader that closes the pipe, as `head` does, does not need the rest.
+pub fn lost_output() -> Option<&'static std::io::Error> {
+    OUTPUT_ERROR.get().filter(|error| error.kind() != std::io::ErrorKind::BrokenPipe)
 }
 
 /// Direction marks become escapes, so a program reads the same text.

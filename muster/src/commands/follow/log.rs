@@ -18,7 +18,7 @@ use crate::commands::base::send::ask;
 use crate::commands::base::wording::code_in_words;
 use crate::commands::base::words::counted;
 use crate::moment::{past_end, past_start};
-use crate::screen::{Screen, put};
+use crate::screen::{Screen, has_output_ended, put};
 
 const SHOWN: usize = 50;
 const COLUMNS: [csv::Column; 13] = [
@@ -132,6 +132,9 @@ pub async fn log(client: &Client, wanted: Log, screen: &Screen) -> Result<(), Fa
         if wanted.csv {
             // An export can be larger than the memory, so each page is printed at once.
             put(&sent.iter().fold(std::mem::take(&mut headings), |lines, record| lines + &csv::cells(&COLUMNS, record)));
+            if has_output_ended() {
+                return Ok(());
+            }
         } else {
             found.extend(page.records);
             documents.extend(sent);

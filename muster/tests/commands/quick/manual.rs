@@ -110,15 +110,18 @@ async fn a_man_page_keeps_the_lines_of_the_help() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
-async fn a_full_disk_fails_a_command_but_a_closed_pipe_does_not() {
+async fn a_full_disk_fails_a_command_and_a_closed_pipe_keeps_its_exit_code() {
     use std::process::Stdio;
 
-    let full = std::fs::File::create("/dev/full").expect("the device");
-    let (_, closed) = std::io::pipe().expect("a pipe");
-    for (output, code) in [(Stdio::from(full), 1), (Stdio::from(closed), 0)] {
-        let process = muster(&["completions", "bash"]).stdout(output).stderr(Stdio::piped()).spawn().expect("it starts");
-        let done = process.wait_with_output().await.expect("it ends");
-        assert_eq!(done.status.code(), Some(code), "{done:?}");
-        assert_eq!(String::from_utf8_lossy(&done.stderr).contains("No space left"), code == 1, "{done:?}");
+    let wrong = ["set", "--json", "--dry-run", "a.yaml", "version=2 replicas=3"];
+    for (words, own_code) in [(&["completions", "bash"][..], 0), (&["--help"], 0), (&wrong, 2)] {
+        let full = std::fs::File::create("/dev/full").expect("the device");
+        let (_, closed) = std::io::pipe().expect("a pipe");
+        for (output, code, is_lost) in [(Stdio::from(full), own_code.max(1), true), (Stdio::from(closed), own_code, false)] {
+            let process = muster(words).stdout(output).stderr(Stdio::piped()).spawn().expect("it starts");
+            let done = process.wait_with_output().await.expect("it ends");
+            assert_eq!(done.status.code(), Some(code), "{words:?}: {done:?}");
+            assert_eq!(String::from_utf8_lossy(&done.stderr).contains("No space left"), is_lost, "{words:?}: {done:?}");
+        }
     }
 }
