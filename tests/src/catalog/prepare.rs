@@ -75,8 +75,13 @@ impl Command {
     }
 
     pub async fn prepare(self) -> State {
+        self.prepare_in(World::new().await).await
+    }
+
+    /// The world must have only the partition `default`.
+    pub async fn prepare_in(self, world: World) -> State {
         let fresh = fresh();
-        let world = World::new().await.with_target("db", "default", Some(10)).await;
+        let world = world.with_target("db", "default", Some(10)).await;
         let world = world.with_target("uncounted", "default", None).await;
         let world = world.with_partition(IDLE).await.with_target("idle", IDLE, None).await;
         let admitted =

@@ -5,10 +5,11 @@ mod slow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use muster_tests::catalog::Command;
+use muster_tests::catalog::{Command, State};
 use muster_tests::explain::{SESSION, explain, rows_of_first_pages};
 use muster_tests::reviewed::{assert_reviewed, reviewed};
-use muster_tests::statements;
+use muster_tests::{World, statements};
+use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 
 const REVIEWED: &str = "tests/plans.txt";
@@ -31,13 +32,21 @@ const SMALL: [&str; 10] = [
     "branch_position",
 ];
 
-/// Each statement's plan, behind a history of this length.
-async fn plans(history: u32) -> BTreeMap<String, Vec<String>> {
-    let state = Command::Succeed.prepare().await;
+/// The database is new, so its ids are the same in each run. In a used one they continue after those of earlier tests.
+/// The ids fill the placeholders, so they decide which rows a statement finds.
+async fn behind(history: u32) -> (State, Conn) {
+    let world = World::spare("plans").await.with_partition("default").await;
+    let state = Command::Succeed.prepare_in(world).await;
     state.world.add_history(history).await;
     state.world.analyze().await;
     let mut session = state.world.session().await;
     session.query_drop(SESSION).await.expect("the session can be set");
+    (state, session)
+}
+
+/// Each statement's plan, behind a history of this length.
+async fn plans(history: u32) -> BTreeMap<String, Vec<String>> {
+    let (state, mut session) = behind(history).await;
     let mut plans = BTreeMap::new();
     // Queries of the server's own dictionary are not reviewed.
     for statement in statements::all().into_iter().filter(|one| !one.sql.contains("information_schema")) {
@@ -117,11 +126,7 @@ async fn only_the_listed_statements_read_more_rows_behind_more_history() {
     let texts: Vec<&str> = all.iter().map(|one| one.sql.as_str()).chain([WHOLE_RANGE, ALL_PATHS]).collect();
     let mut counts = Vec::new();
     for history in [HISTORY / 2, HISTORY] {
-        let state = Command::Succeed.prepare().await;
-        state.world.add_history(history).await;
-        state.world.analyze().await;
-        let mut session = state.world.session().await;
-        session.query_drop(SESSION).await.expect("the session can be set");
+        let (state, mut session) = behind(history).await;
         counts.push(rows_of_first_pages(&mut session, &texts, &state.cast).await);
     }
     let grows = |at: usize| counts[1][at] >= counts[0][at] + MORE_ROWS;
