@@ -56,7 +56,18 @@ runs:
         workspace=$PWD
         cd "$folder"
         fail() { printf '%s\n' "$@" >&2; exit 1; }
-        fetch() { curl --fail --silent --show-error --location --retry 5 --retry-connrefused --url "$1" --output "$2"; }
+        # Muster may be restarting. The option --retry leaves out a connection that breaks off; these exit codes stand for that.
+        fetch() {
+          for pause in 0 1 2 4 8 16; do
+            sleep "$pause"
+            curl --fail --silent --show-error --location --retry 5 --retry-connrefused --url "$1" --output "$2" && return 0
+            case $? in
+              16 | 18 | 52 | 55 | 56 | 92) ;;
+              *) break ;;
+            esac
+          done
+          return 1
+        }
         # Finds the checksum in a line such as "sha256:HEX" or "HEX  muster".
         digits() { head -c 200 checksum | LC_ALL=C tr -c '0-9A-Za-z' '\n' | tr A-F a-f | grep -Ex -m 1 '[0-9a-f]{64}'; }
         system="$(uname -s)-$(uname -m)"

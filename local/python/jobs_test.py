@@ -57,6 +57,8 @@ class Stack(http.server.ThreadingHTTPServer):
         self.files: dict[str, bytes] = {}
         # The first call of each of these paths gets the status 503.
         self.busy: set[str] = set()
+        # The first download of each of these paths ends in the middle.
+        self.broken: set[str] = set()
         self.authorizations: set[str | None] = set()
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -68,6 +70,10 @@ class StackCall(http.server.BaseHTTPRequestHandler):
         if self.path in self.server.busy:
             self.server.busy.remove(self.path)
             self.answer(503, b"")
+        elif self.path in self.server.broken:
+            self.server.broken.remove(self.path)
+            body = self.server.files[self.path]
+            self.answer(200, body[: len(body) // 2], **{"Content-Length": str(len(body))})
         elif self.path in self.server.files:
             self.answer(200, self.server.files[self.path])
         elif self.path.startswith("/latest/"):
@@ -87,7 +93,7 @@ class StackCall(http.server.BaseHTTPRequestHandler):
 
     def answer(self, status: int, body: bytes, **headers: str) -> None:
         self.send_response(status)
-        for name, value in (headers | {"Content-Length": str(len(body))}).items():
+        for name, value in ({"Content-Length": str(len(body))} | headers).items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(body)
@@ -225,11 +231,12 @@ def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, 
     program = pathlib.Path(site.muster).read_bytes()
     right = hashlib.sha256(program).hexdigest()
     other = hashlib.sha256(UNSTARTABLE).hexdigest()
-    stack.files = {f"/files/{file}": program for file in ("muster", "alone", "changed", "windows", "page", "busy")}
+    stack.files = {f"/files/{file}": program for file in ("muster", "alone", "changed", "windows", "page", "busy", "broken")}
     stack.files |= {"/files/foreign": UNSTARTABLE, "/files/page.sha256": b"<!DOCTYPE html>"}
     stack.files |= {"/files/windows.sha256": f"{right.upper()}\r\n".encode()}
     stack.files |= {"/files/muster.sha256": f"{right}  muster\n".encode(), "/files/changed.sha256": other.encode()}
     stack.busy = {"/files/busy"}
+    stack.broken = {"/files/broken"}
     files = f"{stack.url}/latest"
     # What the job does, whether the command is installed, the job's inputs, and its error.
     cases: list[tuple[str, bool, dict[str, str], str | None]] = [
@@ -245,6 +252,7 @@ def check_with_stack(site: Site, stack: Stack, name: str, job: Job, first: int, 
         ("refuses half a checksum", True, {"sha256": right[:32] + "..."}, "64 hexadecimal digits"),
         ("takes no web page for a checksum", False, {"program": f"{files}/page"}, "Set the input sha256"),
         ("tries a download again", False, {"program": f"{files}/busy", "sha256": right}, None),
+        ("repeats a download that breaks off", False, {"program": f"{files}/broken", "sha256": right}, None),
         ("refuses a changed download", True, {"program": f"{files}/changed"}, f"has the checksum {right}"),
         ("takes no other program than the named one", True, {"program": f"{files}/absent"}, "Check the input program"),
         ("explains a program that does not start", False, {"program": f"{files}/foreign", "sha256": other}, "does not start"),
