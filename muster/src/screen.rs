@@ -227,7 +227,7 @@ pub fn put_json(document: &str) {
     put(&(text + "\n"));
 }
 
-/// Prints a line of a program that continues after its output is closed.
+/// Prints a line of a server. The line is not a result, so its loss does not change the exit code, unlike with [`put`].
 pub fn tell(text: &str) {
     let mut out = std::io::stdout().lock();
     let _ = writeln!(out, "{text}").and_then(|()| out.flush());

@@ -84,6 +84,15 @@ async fn the_log_is_a_table_a_document_or_a_spreadsheet() {
     let sheet = server.run(&["log", "--csv"]).await.out;
     assert_eq!(sheet.lines().count(), 2 + 35 * 35);
     assert!(sheet.starts_with("\u{feff}\"at (UTC)\",\"actor\",") && sheet.contains(r#""'=freeze, ""now""""#), "{:?}", sheet.get(..600));
+
+    // Only an export that goes on to its limit says that there are more records.
+    let export = ["log", "--csv", "-n", "1200", "--url", &server.url];
+    assert!(run(muster(&export)).await.err.contains("--all"));
+    let (_, closed) = std::io::pipe().expect("a pipe");
+    let unread = muster(&export).stdout(closed).stderr(std::process::Stdio::piped()).spawn().expect("it starts");
+    let unread = unread.wait_with_output().await.expect("it ends");
+    assert!(unread.status.success() && unread.stderr.is_empty(), "{unread:?}");
+
     for (flag, value) in [("--since", "yesterday"), ("--request", "7"), ("--action", "Pause!"), ("-n", "0")] {
         let wrong = server.run(&["log", flag, value]).await;
         assert!(wrong.code == Some(2) && wrong.out.is_empty(), "{flag}: {wrong:?}");
