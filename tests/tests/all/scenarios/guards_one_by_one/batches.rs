@@ -18,9 +18,9 @@ async fn a_row_that_left_the_batch_is_not_changed() {
         (FailCause::Rejected, "members.delete_claimed_rows"),
         (FailCause::Content, "members.requeue_suspect_claimed_rows"),
     ] {
-        let by_hand = "UPDATE merge_batch_request SET batch_id = 999 ORDER BY id LIMIT 1";
+        let by_hand = "UPDATE merge_batch_request SET batch_id = 4000000000 ORDER BY id LIMIT 1";
         let at = ("fail", statement);
-        meddled(Before::Failing(cause), fails, at, by_hand, "settled", ("merge_batch_request WHERE batch_id = 999", 1)).await;
+        meddled(Before::Failing(cause), fails, at, by_hand, "settled", ("merge_batch_request WHERE batch_id = 4000000000", 1)).await;
         // Its request, which is in that other batch, is also left alone.
         meddled(Before::Failing(cause), fails, at, by_hand, "settled", ("operation WHERE status = 2", 1)).await;
     }
@@ -51,7 +51,7 @@ async fn a_failing_batch_does_not_overwrite_a_changed_request() {
     let ended = "UPDATE operation SET status = 5 ORDER BY operation_id LIMIT 1";
     meddled(failing, fails, at, ended, "settled", ("operation WHERE status = 5", 1)).await;
     meddled(failing, fails, at, ended, "settled", ("merge_batch_request WHERE batch_id IS NULL", 1)).await;
-    let elsewhere = "UPDATE operation SET batch_id = 999 ORDER BY operation_id LIMIT 1";
+    let elsewhere = "UPDATE operation SET batch_id = 4000000000 ORDER BY operation_id LIMIT 1";
     meddled(failing, fails, at, elsewhere, "preempted", ("operation WHERE status = 2", 2)).await;
     let again = "UPDATE operation SET version = version + 1 ORDER BY operation_id LIMIT 1";
     meddled(failing, fails, at, again, "preempted", ("operation WHERE status = 2", 2)).await;
@@ -93,8 +93,8 @@ async fn a_changed_request_or_access_stops_a_late_merge() {
     let one = "UPDATE operation SET version = version + 1 ORDER BY operation_id LIMIT 1";
     meddled(Before::Late, merges, at, one, "preempted", unmerged).await;
     let rows = ("reconcile_late_merge", "reconcile_late_merge.delete_waiting_rows");
-    let claimed = "UPDATE merge_batch_request SET batch_id = 999 ORDER BY id LIMIT 1";
-    meddled(Before::Late, merges, rows, claimed, "reconciled", ("merge_batch_request WHERE batch_id = 999", 1)).await;
+    let claimed = "UPDATE merge_batch_request SET batch_id = 4000000000 ORDER BY id LIMIT 1";
+    meddled(Before::Late, merges, rows, claimed, "reconciled", ("merge_batch_request WHERE batch_id = 4000000000", 1)).await;
     let bindings = ("reconcile_late_merge", "reconcile_late_merge.move_read_bindings");
     meddled(Before::Late, merges, bindings, "UPDATE binding SET version = version + 1", "preempted", unmerged).await;
 }
