@@ -278,7 +278,7 @@ impl<'s> Chooser<'s, '_> {
         if let Some(branch) = &self.options.branch {
             parts.retain(|part| part.branch == *branch);
             if parts.is_empty() {
-                return Err(self.either(&format!("Muster does not change the branch {branch:?} of {repository}"), &self.fitting()));
+                return Err(self.unknown_branch(repository, branch));
             }
         } else {
             let branch = self.branch_among(repository, &parts)?;
@@ -292,6 +292,24 @@ impl<'s> Chooser<'s, '_> {
             [first, ..] if parts.len() == 1 || self.partition_option().is_none() => Ok(first),
             _ => Err(self.either(&format!("{repository} has several partitions"), &parts)),
         }
+    }
+
+    /// Names the branches of this repository, and the other repositories that have the branch.
+    fn unknown_branch(&self, repository: &'s str, branch: &str) -> Failure {
+        let mut parts: Parts<'s> = self.served.parts_of(repository).collect();
+        prefer(&mut parts, |part| !part.is_removed);
+        if let Some(removed) = parts.iter().find(|part| part.is_removed) {
+            return self.removed(removed);
+        }
+
+        let mut branches: Vec<&str> = parts.iter().map(|part| part.branch.as_str()).collect();
+        branches.sort_unstable();
+        branches.dedup();
+
+        let mut others = self.fitting();
+        others.retain(|part| part.branch == branch);
+        let why = format!("Muster does not change the branch {branch:?} of {repository}; --branch takes {}", branches.join(", "));
+        self.either(&why, &others)
     }
 
     fn branch_among(&self, repository: &str, all: &[&'s RepositoryPart]) -> Result<&'s str, Failure> {

@@ -12,6 +12,8 @@ const CASES: &str = "
     set apps/a                  |                                  | default
     set apps/a --branch=staging |                                  | staging
     set apps/a --branch=typo    |                                  | !does not change the branch
+    set apps/a --branch=master  |                                  | !--branch takes main, staging
+    set apps/a --repo=a/pilot --branch=typo |                      | !has removed the partition pilot
     set apps/a --repo=a/gitops  |                                  | default
     set apps/a --repo=A/Old     |                                  | infra
     set apps/a --repo=a/pilot   |                                  | !has removed the partition pilot
