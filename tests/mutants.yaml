@@ -5381,8 +5381,15 @@
 - id: R-edit-deeper-key
   what: "a tag is not added beside image.tag"
   file: crates/edits/src/mistakes/keys.rs
-  text: "self.is_edited(&parent, key)"
+  text: "self.is_edited(&parent, meant)"
   replacement: "true"
+  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
+
+- id: R-edit-joined-keys
+  what: "imageTag is not added beside image.tag"
+  file: crates/edits/src/mistakes/keys.rs
+  text: "self.joined_keys(key)"
+  replacement: "None"
   killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
 
 - id: R-edit-count

@@ -58,7 +58,7 @@ impl EditSite<'_> {
             return None;
         }
         let Some(near) = self.keys(last).filter(is_near).find(|other| !self.is_edited(found, other)) else {
-            return self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase()));
+            return self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase())).or_else(|| self.joined_keys(key));
         };
         if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
@@ -105,11 +105,29 @@ impl EditSite<'_> {
         if !(matches!(self.edit.action, Action::Set(_)) || is_of_image) {
             return None;
         }
-        let parent = [&self.at[..self.at.len() - 1], &way_to(self.tree, self.parent?, key)?].concat();
-        if self.is_edited(&parent, key) {
+        self.meant_key(key, &way_to(self.tree, self.parent?, key)?, key)
+    }
+
+    /// Finds `/image/tag` or `imageTag` beside `image.tag`. Other joined words can be keys of their own, such as `serviceAccountName`.
+    fn joined_keys(&self, key: &str) -> Option<String> {
+        let is_pointer = key.contains('/') && !self.keys(self.parent?).any(|other| other.contains('/'));
+        let may_be_joined = is_pointer || letters(key).ends_with("imagetag");
+        if !may_be_joined || !matches!(self.edit.action, Action::Set(_)) {
             return None;
         }
-        let deeper = describe::place(&[parent, vec![Step::Key(key.to_owned())]].concat());
+
+        let way = way_with_letters(self.tree, self.parent?, &letters(key))?;
+        let [above @ .., Step::Key(meant)] = &way[..] else { return None };
+        self.meant_key(key, above, meant)
+    }
+
+    /// Names the key `meant`, unless the member changes that one too. `way` leads from the map of the missing `key` to the map of `meant`.
+    fn meant_key(&self, key: &str, way: &[Step], meant: &str) -> Option<String> {
+        let parent = [&self.at[..self.at.len() - 1], way].concat();
+        if self.is_edited(&parent, meant) {
+            return None;
+        }
+        let deeper = describe::place(&[parent, vec![Step::Key(meant.to_owned())]].concat());
         Some(format!("there is no key {key:?}, but there is {deeper}; name that key, or {} if yours is right", Advice::Create))
     }
 }
@@ -128,6 +146,24 @@ fn way_to(tree: &Tree, id: Id, key: &str) -> Option<Vec<Step>> {
     let pairs = tree.live_pairs(id).filter_map(|pair| Some((Step::Key(tree.text(pair.key)?.to_owned()), pair.value)));
     let children = pairs.chain(tree.live_items(id).map(|item| (selector(item), item)));
     children.filter_map(|(step, child)| Some([vec![step], way_to(tree, child, key)?].concat())).min_by_key(Vec::len)
+}
+
+/// The path of keys below a node that spells `wanted`. Case and separators do not count.
+fn way_with_letters(tree: &Tree, id: Id, wanted: &str) -> Option<Vec<Step>> {
+    if wanted.is_empty() {
+        return Some(Vec::new());
+    }
+
+    tree.live_pairs(id).find_map(|pair| {
+        let key = tree.text(pair.key)?;
+        let below = way_with_letters(tree, pair.value, wanted.strip_prefix(&letters(key))?)?;
+        Some([vec![Step::Key(key.to_owned())], below].concat())
+    })
+}
+
+/// A key in lower case, without the characters that separate its words.
+fn letters(key: &str) -> String {
+    key.to_lowercase().replace(['/', ':', '_', '-'], "")
 }
 
 /// Whether a text ends with the name of a file that can be edited, or with the name of the file at `path`. `#` may start a document.

@@ -57,6 +57,7 @@ fn an_edit_that_would_damage_another_value_is_refused() {
         ("version: v1\ndigest: sha256:aa\n", json!({ "at": ["version"], "set": "v2" }), "would still select the old image"),
         ("image: ${IMAGE:-k:v1}\n", json!({ "at": ["image", "|tag"], "set": "v2" }), "has no tag"),
         ("image: {tag: v1}\n", json!({ "at": ["tag"], "set": "v2" }), "there is image.tag"),
+        ("image: {tag: v1}\n", json!({ "at": ["imageTag"], "set": "v2" }), "there is image.tag"),
         ("replicaCount: 2\n", json!({ "at": ["replicaCount"], "set": "3" }), "is a number"),
         ("url: http://k:80\n", json!({ "at": ["url", "|tag"], "set": "v2" }), "has no tag"),
     ] {
