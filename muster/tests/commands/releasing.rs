@@ -204,12 +204,26 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
 #[tokio::test]
 async fn two_keys_in_one_argument_do_not_become_a_version() {
     let before = "image: {tag: v1}\ninitImage: k:v1\nversion: v1\noptions: a\n";
-    for word in ["image.tag=v2 replicas=3", "image.tag=v2 image.digest-", "initImage=k:v2 a=b", "version=v2 replicas:=3"] {
+    for word in [
+        "image.tag=v2 replicas=3",
+        "image.tag=v2 image.digest-",
+        "initImage=k:v2 a=b",
+        "version=v2 replicas:=3",
+        "image.tag=${TAG} replicas=3",
+        "image.tag=${TAG},replicas=3",
+        "version={{ env default=1 }} replicas=3",
+        "version=>=1.2 replicas=3",
+        "initImage=k:v2,replicas=3",
+    ] {
         let found = tried_with(before, &["a.yaml", word]).await;
         assert!(found.as_ref().is_err_and(|why| why.contains("its own line in a job")), "{word}: {found:?}");
     }
 
     for (word, kept) in [
+        ("image.tag=${TAG:-a b}", "${TAG:-a b}"),
+        ("image.tag=%{tag}", "%{tag}"),
+        ("version=1.2, python>=3 os==linux", "1.2, python>=3 os==linux"),
+        ("version=api=1,web=2", "api=1,web=2"),
         ("version=>= 1.2 <=2", ">= 1.2 <=2"),
         ("version={{ env default=1 }}", "{{ env default=1 }}"),
         ("options=a=1 b=2", "a=1 b=2"),
@@ -217,6 +231,30 @@ async fn two_keys_in_one_argument_do_not_become_a_version() {
     ] {
         let found = tried_with(before, &["a.yaml", word]).await;
         assert!(found.as_ref().is_ok_and(|after| after.contains(kept)), "{word}: {found:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_image_or_a_branch_does_not_become_a_tag() {
+    let before = "image: {tag: v1}\nnewTag: v1\nimage_tag: reg/k:v1\nimageStream: {tag: v1}\n";
+    for word in
+        ["image.tag=reg.test/k:v2", "newTag=k:v2", "image.tag=feature/login", "image.tag==v2", "image_tag=-abc", "image.tag=sha256:"]
+    {
+        let found = tried_with(before, &["a.yaml", word]).await;
+        assert!(found.as_ref().is_err_and(|why| why.contains("give only the tag")), "{word}: {found:?}");
+    }
+
+    for (key, kept) in [
+        ("image.tag", "v2@sha256:aa"),
+        ("image.tag", "sha256:aa"),
+        ("image.tag", ":v2"),
+        ("image.tag", "ref+vault://shop/tag"),
+        ("image_tag", "reg/k:v2"),
+        ("imageStream.tag", "node:18"),
+        ("image.tag", "<path:secret/${ENV}#tag>"),
+    ] {
+        let found = tried(before, &format!("a.yaml {key}={kept}")).await;
+        assert!(found.as_ref().is_ok_and(|after| after.contains(kept)), "{key}={kept}: {found:?}");
     }
 }
 

@@ -1,4 +1,5 @@
-//! Finds a variable that a CI or a shell should have replaced. Other variables are values: Flux and Compose replace `${DOMAIN}` later.
+//! Finds a value that a CI or a shell has put together wrongly, for example with a variable that it should have replaced.
+//! Other variables are values: Flux and Compose replace `${DOMAIN}` later.
 
 use edits::Step;
 use model::decide::values::deployed::is_image_tag;
@@ -23,29 +24,90 @@ pub fn check(at: &[Step], text: &str) -> Result<(), String> {
                     put a space between two keys, or write KEY:=JSON to keep this text"
             .to_owned());
     }
-    if has_more_words(at, text) {
-        return Err(format!(
-            "the value of {} goes on after a space; give each KEY=VALUE its own argument, or its own line in a job, \
-             or write KEY:=JSON to keep this text",
-            edits::place(at)
-        ));
-    }
+
+    let key = if at.is_empty() { ".".to_owned() } else { edits::place(at) };
     let found = EXPRESSIONS.iter().find(|start| text.contains(**start)).map(|start| format!("the expression {start}…"));
     let found = found.or_else(|| of_ci(text).map(|name| format!("the variable {name}")));
-    let Some(found) = found.or_else(|| in_release(at, text).map(str::to_owned)) else { return Ok(()) };
-    let key = if at.is_empty() { ".".to_owned() } else { edits::place(at) };
-    Err(format!("the value of {key} has {found}, which was not replaced; check its quotes, or write KEY:='\"TEXT\"' to keep it as it is"))
+    if let Some(found) = found.or_else(|| in_release(at, text).map(str::to_owned)) {
+        return Err(format!(
+            "the value of {key} has {found}, which was not replaced; check its quotes, or write KEY:='\"TEXT\"' to keep it as it is"
+        ));
+    }
+
+    let literal = without_placeholders(text);
+    if has_more_words(at, &literal) {
+        return Err(format!(
+            "the value of {key} goes on after a space or a comma; give each KEY=VALUE its own argument, or its own line in a job, \
+             or write KEY:=JSON to keep this text"
+        ));
+    }
+
+    if is_image_tag(at) && is_impossible_tag(at, &literal) {
+        return Err(format!(
+            "the value of {key} is not a valid tag: a tag cannot contain '/' or ':', or begin with '-', '.' or '='; \
+             give only the tag, or write KEY:=JSON to keep this text"
+        ));
+    }
+    Ok(())
 }
 
-/// Finds `tag=v2 replicas=3` in one argument. A version may be a range, such as `>= 1.2`, and an expression may have spaces.
-fn has_more_words(at: &[Step], text: &str) -> bool {
-    let Some((first, more)) = text.trim().split_once(char::is_whitespace) else { return false };
-    if !first.chars().all(|c| c.is_ascii_alphanumeric() || "._-+:/@~^".contains(c)) {
+/// Finds a whole image, a branch such as `feature/login`, and `-abc`, which remains if the variable in `$PREFIX-abc` is empty.
+fn is_impossible_tag(at: &[Step], literal: &str) -> bool {
+    if literal.starts_with(['-', '.', '=']) {
+        return true;
+    }
+
+    // A key such as `image_tag` may hold a whole image, as `docker build --tag` does. The crate edits checks `.|tag`.
+    let holds_only_tag = match at {
+        [.., Step::Key(parent), Step::Key(key)] if key == "tag" => parent == "image",
+        [.., Step::Key(key)] => key == "newTag",
+        _ => false,
+    };
+    // Another program replaces a reference such as `ref+vault://shop/tag` or `vault:secret/shop#tag`.
+    let is_reference = literal.contains(":/") || literal.contains('#');
+    if !holds_only_tag || is_reference {
         return false;
     }
 
-    let is_assignment = |word: &str| word.starts_with(|c: char| c.is_alphabetic() || c == '_') && word.contains('=');
-    is_image_tag(at) || key_ends_with(at, &RELEASES) && more.split_whitespace().any(is_assignment)
+    // Some charts take a digest as the tag, or expect the colon in the value.
+    let tag = literal.split('@').next().unwrap_or_default();
+    let rest = ["sha256:", "sha512:", ":"].iter().find_map(|start| tag.strip_prefix(start)).unwrap_or(tag);
+    tag.ends_with(':') || rest.contains(['/', ':'])
+}
+
+/// Leaves only `{` of each placeholder, such as `${TAG}` or `{{ env default=1 }}`. Another program reads its content.
+fn without_placeholders(text: &str) -> String {
+    let mut literal = String::new();
+    let mut depth = 0_usize;
+    for c in text.chars() {
+        if depth == 0 {
+            literal.push(c);
+        }
+        match c {
+            '{' => depth += 1,
+            '}' => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    literal
+}
+
+/// Finds `tag=v2 replicas=3` in one argument. A range such as `>= 1.2` is one value, and so are pairs such as `env=prod,team=shop`.
+fn has_more_words(at: &[Step], literal: &str) -> bool {
+    let mut words = literal.trim().split(|c: char| c.is_whitespace() || c == ',');
+    if is_image_tag(at) {
+        return words.count() > 1;
+    }
+
+    let begins_with_pair = words.next().is_some_and(is_assignment);
+    key_ends_with(at, &RELEASES) && !begins_with_pair && words.any(is_assignment)
+}
+
+/// A comparison, such as `python>=3` or `os==linux`, is no assignment.
+fn is_assignment(word: &str) -> bool {
+    let Some((key, value)) = word.split_once('=') else { return false };
+    let is_comparison = key.ends_with(['<', '>', '!', '~']) || value.starts_with('=');
+    key.starts_with(|c: char| c.is_alphabetic() || c == '_') && !is_comparison
 }
 
 fn key_ends_with(at: &[Step], ends: &[&str]) -> bool {
