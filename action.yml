@@ -56,7 +56,7 @@ runs:
         workspace=$PWD
         cd "$folder"
         fail() { printf '%s\n' "$@" >&2; exit 1; }
-        # Muster may be restarting. The option --retry leaves out a connection that breaks off; these exit codes stand for that.
+        # Muster may be restarting. --retry does not repeat an interrupted download, so the loop does that for these exit codes.
         fetch() {
           for pause in 0 1 2 4 8 16; do
             sleep "$pause"
