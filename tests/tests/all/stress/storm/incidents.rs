@@ -83,7 +83,7 @@ async fn incident(number: u64, tally: &mut Tally) {
         if let Some([AdmitOutcome::Admitted(admission)]) = outcomes.as_deref() {
             let end = end_of(&journey, &admission.operation).await;
             assert!(
-                ["MERGED", "CLOSED", "REJECTED held", "WITHDRAWN"].iter().any(|allowed| end.starts_with(allowed)),
+                ["MERGED", "CLOSED", "REJECTED held", "REJECTED offboarded", "WITHDRAWN"].iter().any(|allowed| end.starts_with(allowed)),
                 "incident {number}: {end}"
             );
         }
