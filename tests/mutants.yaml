@@ -3,6 +3,8 @@
 # `make mutants` tries them all. Of SQL (S-…) the text stands once in the named statement; of Rust (R-…) once in the file,
 # or in the longer text `within` it, and it is a whole expression. Where no test can tell a mutant from the original,
 # `equivalent` says why.
+#
+# The list has the mutants of SQL, those of `shared`, and those that tests/guarantees.yaml names.
 
 - id: S-claim-row-unclaimed
   what: "the row is still unclaimed"
@@ -669,13 +671,6 @@
   replacement: "accesses.len()"
   killers: [access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
 
-- id: R-search-address
-  what: "an address that begins with the name is a mention, also if a place reads it"
-  file: crates/pipeline/src/search/names.rs
-  text: "behind.starts_with(['@', '+'])"
-  replacement: "behind.starts_with('+')"
-  killers: [places::searching::a_name_in_data_may_give_access_and_a_name_in_prose_does_not]
-
 - id: S-adopt-ended
   what: "the access has ended"
   statement: adopt.take_ended_binding
@@ -718,13 +713,6 @@
   replacement: "compared_sha IS NULL AND ? IS NOT NULL"
   killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
 
-- id: R-hand-newest-head
-  what: "the compared commit is still the head"
-  file: crates/pipeline/src/branch/accesses/pass.rs
-  text: "newest != head"
-  replacement: "false"
-  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
-
 - id: R-hand-later-entry
   what: "the revoke of an unmerged grant needs its file after an entry by hand"
   file: shared/src/read/claim/changes.rs
@@ -746,13 +734,6 @@
   replacement: ""
   killers: [places::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
 
-- id: R-hand-dry-run
-  what: "a dry run knows the moved files"
-  file: functions/ops/src/branch.rs
-  text: "at.head_sha.is_none()"
-  replacement: "true"
-  killers: [places::by_hand::a_dry_run_just_after_a_rename_has_the_plan_of_adopt]
-
 - id: R-hand-renamed-person
   what: "the end of a renamed entry is named"
   file: shared/src/read/access/recorded.rs
@@ -773,35 +754,6 @@
   text: "!one.is_temporary"
   replacement: "true"
   killers: [places::by_hand::the_mark_stays_until_a_grant_replaces_what_a_person_wrote]
-
-- id: R-hand-pending-own
-  what: "what an open batch writes gets no mark"
-  file: crates/pipeline/src/branch/accesses/pending.rs
-  text: "is_own_work"
-  within: "if is_own_work {"
-  replacement: "(is_own_work && false)"
-  killers: [places::by_hand::what_a_merged_batch_has_written_is_no_edit_before_its_settlement]
-
-- id: R-hand-searched-places
-  what: "a revoke does not wait for a repository that cannot have its target"
-  file: functions/admit/src/unseen_entry.rs
-  text: "places.can_have(target.as_str())"
-  replacement: "true"
-  killers: [places::by_hand::a_revoke_waits_only_for_the_repositories_that_may_have_its_target]
-
-- id: R-hand-own-work
-  what: "what an open batch requires is no edit by hand"
-  file: crates/pipeline/src/branch/accesses/postponed.rs
-  text: "underway.or(active.get(&names))"
-  replacement: "underway"
-  killers: [places::by_hand::the_work_of_a_batch_that_is_not_settled_is_no_edit]
-
-- id: R-hand-revoked
-  what: "a revoked access that comes back is no ordinary edit"
-  file: crates/pipeline/src/accesses/carry.rs
-  text: "old.is_revoked()"
-  replacement: "false"
-  killers: [places::by_hand::a_person_joins_after_an_expiry_without_an_alarm_but_not_after_a_revoke]
 
 - id: S-rename-access-version
   what: "a renamed access has no newer request"
@@ -831,47 +783,12 @@
   replacement: "false"
   killers: [places::renamed_files::a_name_with_accesses_of_its_own_is_taken]
 
-- id: R-hand-leaver
-  what: "a new entry of a person who is locked out is no ordinary edit"
-  file: crates/pipeline/src/accesses/carry.rs
-  text: "self.past.persons.is_locked_out(&self.finding.key.0)"
-  replacement: "false"
-  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
-
-- id: R-hand-take-back
-  what: "adopt confirms a returned entry only by name"
-  file: functions/ops/src/adopt.rs
-  text: "!adoption.takes_back(finding)"
-  replacement: "false"
-  killers: [places::by_hand::a_returned_entry_is_adopted_only_if_the_order_names_its_person]
-
-- id: R-hand-waiting
-  what: "a change of an access does not undo an edit"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "places.attributes(&entries).iter().any(is_edited)"
-  replacement: "false"
-  killers: [places::by_hand::a_waiting_change_does_not_undo_an_edit_and_the_edit_is_recorded_after_it]
-
-- id: R-behind-paths
-  what: "only operators and readers see the paths of unread files"
-  file: functions/admit/src/redact.rs
-  text: "!sight.reads_all_of(&behind.partition)"
-  replacement: "sight.reads_all_of(&behind.partition) && false"
-  killers: [places::behind::all_callers_see_that_muster_is_behind_but_only_operators_see_the_paths]
-
 - id: R-return-closed-target
   what: "a closed target does not turn a return into a revoke"
   file: shared/src/transactions/admit/checks/grant.rs
   text: "!is_restore(member)"
   replacement: "true"
   killers: [places::expiring::the_earlier_role_returns_in_a_closed_target]
-
-- id: R-return-missing-file
-  what: "a return waits for a missing file"
-  file: crates/pipeline/src/accesses/rejected_end.rs
-  text: "finding.lacks_list && is_open"
-  replacement: "finding.lacks_list && !is_open"
-  killers: [places::expiring::the_earlier_role_waits_for_a_file_that_has_left_the_places]
 
 - id: S-expiry-lasting-name
   what: "an expiry leaves the own access of a linked name"
@@ -880,13 +797,6 @@
   replacement: "FALSE"
   killers: [places::expiring::an_expiry_leaves_the_permanent_entry_of_a_login_that_was_linked_meanwhile]
 
-- id: R-move-away-values
-  what: "the values of a file that was away are read at its other path"
-  file: crates/pipeline/src/history/moved.rs
-  text: "moved.from == path"
-  replacement: "moved.from == path && moved.to == path"
-  killers: [values::recording::old_paths::a_value_that_a_person_has_set_while_the_file_was_away_stays]
-
 - id: S-leaver-renewed
   what: "a second lock-out also stops the grants from after the first"
   statement: set_lockout.renew
@@ -894,26 +804,12 @@
   replacement: "locked_at = locked_at"
   killers: [places::leavers::a_second_offboard_also_stops_a_grant_from_after_the_first]
 
-- id: R-rename-unread-target
-  what: "a grant for a list without any access is not admitted while the branch is being read"
-  file: functions/admit/src/unseen_entry.rs
-  text: "is_awaited && is_being_read(store, partition).await?"
-  replacement: "is_awaited && !is_being_read(store, partition).await?"
-  killers: [places::renamed_files::a_grant_for_the_new_name_waits_for_the_read_of_the_rename]
-
 - id: S-leaver-older-grant
   what: "a round refuses a grant that is older than the lock-out of its person"
   statement: leavers.list_older_grants
   text: "request.created_at < lockout.locked_at"
   replacement: "FALSE"
   killers: [places::leavers::reopen_gives_no_access_to_a_person_who_has_left_since]
-
-- id: R-hand-broken-return
-  what: "a broken file does not turn a return into a revoke"
-  file: functions/sweep/src/expiry.rs
-  text: "access.expiry_rejections == 0"
-  replacement: "true"
-  killers: [places::by_hand::the_earlier_role_returns_when_its_file_is_repaired]
 
 - id: S-hand-purge
   what: "the grant of a removed entry stays until it cannot come back"
@@ -1090,13 +986,6 @@
   replacement: "false"
   killers: [operate::ops::rules::an_older_read_changes_nothing]
 
-- id: R-await-keeps-rules
-  what: "waiting for a file never replaces the rules in force"
-  file: functions/ops/src/rules.rs
-  text: "wish == Wish::OnOrAwaited && !has_rules"
-  replacement: "wish == Wish::OnOrAwaited"
-  killers: [operate::ops::rules::waiting_for_a_file_never_replaces_the_rules_in_force]
-
 - id: S-note-rules-commit
   what: "an older read confirms no rules that went off and on"
   statement: note_rules.confirm_read_rules
@@ -1131,20 +1020,6 @@
   text: " FOR UPDATE"
   replacement: ""
   killers: [operate::ops::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
-
-- id: R-folder-across
-  what: "a change has one partition"
-  file: crates/model/src/decide/route.rs
-  text: "owners.len() > 1"
-  replacement: "false"
-  killers: [operate::ops::folders::a_change_finds_its_partition_by_its_paths]
-
-- id: R-folder-named-target
-  what: "a named target reaches only its partition and those split from it"
-  file: crates/model/src/decide/route.rs
-  text: "is_no_target(target.as_str())"
-  replacement: "true"
-  killers: [operate::ops::folders::a_change_finds_its_partition_by_its_paths]
 
 - id: R-repository-target-moved
   what: "the target of a branch leads to no other partition"
@@ -1223,13 +1098,6 @@
   replacement: ""
   killers: [operate::ops::removing::an_open_partition_loses_nothing]
 
-- id: R-remove-opened
-  what: "a removal ends no request after the partition was opened again"
-  file: functions/ops/src/removal.rs
-  text: "!now.settings.closed"
-  replacement: "false"
-  killers: [scenarios::stale_reads::actions::a_removal_ends_no_request_of_a_partition_that_was_opened_meanwhile]
-
 - id: S-drop-closed
   what: "only a closed partition loses its accesses"
   statement: drop_accesses.read_active_accesses
@@ -1279,20 +1147,6 @@
   replacement: "false"
   killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
 
-- id: R-join-fence
-  what: "awaited rules need the fence"
-  file: functions/ops/src/partitions.rs
-  text: "wish.require_rules && !is_fenced(&relay.store).await?"
-  replacement: "false"
-  killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
-
-- id: R-join-empty-clash
-  what: "an empty list also clashes with the target of another branch"
-  file: functions/ops/src/clashes.rs
-  text: "elsewhere.iter().any(|one| one.key == partition)"
-  replacement: "false"
-  killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
-
 - id: R-move-since-read
   what: "the partition still has the project and the branch that were read"
   file: shared/src/transactions/operate/set_partition/mod.rs
@@ -1312,14 +1166,6 @@
   statement: batch.find_merge_of_sibling
   text: "other.updated_at >= ("
   replacement: "other.updated_at <> ("
-  killers: [operate::ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
-
-- id: R-folder-attempt
-  what: "the merge of a sibling blocks no batch"
-  file: crates/model/src/decide/settlement.rs
-  within: "code == \"needs_rebase\" && batch.sibling_merged"
-  text: "batch.sibling_merged"
-  replacement: "false"
   killers: [operate::ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
 
 - id: S-folder-suspects
@@ -1427,13 +1273,6 @@
   replacement: "true"
   killers: [deliveries::notices::a_batch_asks_for_its_review_once]
 
-- id: R-notice-batch-link
-  what: "a review is asked for only when its merge request is recorded"
-  file: crates/pipeline/src/settlement/waiting.rs
-  text: "batch.mr_iid.is_none()"
-  replacement: "false"
-  killers: [e2e::verdicts::the_event_of_a_waiting_review_has_its_link_also_after_a_server_error]
-
 - id: R-notice-pause-fault
   what: "an operator's pause has no event"
   file: shared/src/transactions/operate/pause.rs
@@ -1469,68 +1308,12 @@
   replacement: "1"
   killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
-- id: R-notice-mention-proposal
-  what: "a proposal mentions only the groups of its rule"
-  file: crates/pipeline/src/relay/mentions.rs
-  text: "approvals.rule_of(event) == Some(rule.name.as_str())"
-  replacement: "true"
-  killers: [deliveries::notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
-
-- id: R-notice-mention-batch
-  what: "a batch mentions only the groups of its members' rules"
-  file: crates/pipeline/src/relay/mentions.rs
-  text: "clearance.rule == rule.name"
-  replacement: "true"
-  killers: [deliveries::notices::a_batch_asks_for_its_review_once]
-
-- id: R-notice-mention-accesses
-  what: "a review mentions no group of a rule for files"
-  file: crates/pipeline/src/relay/mentions.rs
-  text: "rule.is_for_accesses()"
-  replacement: "true"
-  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
-
-- id: R-notice-mention-target
-  what: "a review mentions only the groups of its targets"
-  file: crates/pipeline/src/relay/mentions.rs
-  text: "rule.has_target(target)"
-  replacement: "true"
-  killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
-
-- id: R-notice-mention-markup
-  what: "a mention contains no markup"
-  file: crates/model/src/rules/parse/mention.rs
-  text: "marks.contains(c)"
-  replacement: "true"
-  killers: [deliveries::notices::a_mention_is_no_markup_and_no_group_of_the_sign_in]
-
 - id: R-notice-mention-release
   what: "the rules for the last release have no mention"
   file: shared/src/compat.rs
   text: "rule.mention.clear()"
   replacement: "()"
   killers: [deliveries::notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
-
-- id: R-notice-reviewer-again
-  what: "a reviewer is asked again after a server error"
-  file: crates/pipeline/src/relay/open.rs
-  text: "!delivery.attempts.is_multiple_of(ATTEMPTS_FOR_REVIEWERS)"
-  replacement: "false"
-  killers: [e2e::verdicts::a_reviewer_is_asked_again_after_a_server_error_but_not_for_ever]
-
-- id: R-notice-reviewer-left-out
-  what: "a lasting server error for a reviewer stops no batch"
-  file: crates/adapters/src/forge/optional.rs
-  text: "plan.repeats_faults"
-  replacement: "true"
-  killers: [e2e::verdicts::a_reviewer_is_asked_again_after_a_server_error_but_not_for_ever]
-
-- id: R-default-role-certain
-  what: "an approver reads no role that depends on the files"
-  file: crates/places/src/offer.rs
-  text: "other.has_each_target_of(place)"
-  replacement: "true"
-  killers: [roles::the_default_role_is_named_only_if_no_file_can_change_it]
 
 - id: S-review-names
   what: "the reviewer has got no other name since the read"
@@ -1637,27 +1420,6 @@
   replacement: "false"
   killers: [database::no_connection::a_full_disk_is_named_to_the_caller_and_by_doctor]
 
-- id: R-mistake-unclear
-  what: "an unclear name of an attribute gives no field"
-  file: crates/api/src/older/mistakes.rs
-  text: "ends.len() == 1"
-  replacement: "true"
-  killers: [http::requests::the_field_of_an_older_servers_error_is_read_from_its_sentence]
-
-- id: R-mistake-field
-  what: "a wrong field of an order is named"
-  file: functions/ops/src/fields.rs
-  text: "InputError::invalid(name, sentence)"
-  replacement: "InputError::invalid(&name[..0], sentence)"
-  killers: [operate::ops::each_mistake_of_an_order_has_its_code_and_field]
-
-- id: R-pace-people
-  what: "jobs behind a review read seldom"
-  file: crates/api/src/pace.rs
-  text: "Duration::from_secs(60)"
-  replacement: "Duration::from_secs(5)"
-  killers: [database::growth::waiting::an_hour_of_300_waiting_jobs_reaches_its_goal]
-
 - id: S-accesses-never-granted-then
   what: "the grant of an ended access does not count for a later moment"
   statement: access_list.at_of_all
@@ -1714,35 +1476,6 @@
   replacement: "false"
   killers: [access::who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
 
-- id: R-who-new-targets
-  what: "a target that the places may create is not refused"
-  file: crates/pipeline/src/known_targets.rs
-  text: "listing.places.accepts_new_targets()"
-  replacement: "false"
-  killers: [access::who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
-
-- id: R-who-unreadable-targets
-  what: "an unreadable file may have any target"
-  file: crates/pipeline/src/survey.rs
-  text: "self.shared.unreadable.is_empty()"
-  replacement: "true"
-  killers: [access::who::targets::a_proposal_is_refused_only_if_its_grant_could_not_be_written]
-
-- id: R-who-needs-reason
-  what: "a rule can require a reason"
-  file: crates/model/src/rules/judge.rs
-  text: "request.reason.is_none()"
-  replacement: "false"
-  killers: [access::who::grants::a_rule_that_needs_a_reason_passes_no_request_to_a_later_rule]
-
-- id: R-who-break-glass-sight
-  what: "an owner lists only the emergencies of their targets"
-  file: functions/admit/src/request_list.rs
-  within: "found.retain(|one| self.shows(sight, &one.about())"
-  text: "self.shows(sight, &one.about())"
-  replacement: "true"
-  killers: [access::who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
-
 - id: S-log-cursor
   what: "a page continues within the records of one moment"
   statement: audit_log.read_by_time
@@ -1778,26 +1511,12 @@
   replacement: "false"
   killers: [scenarios::neighbours::foreign::a_manually_removed_access_can_be_granted_again]
 
-- id: R-claim-turns
-  what: "callers take turns"
-  file: crates/model/src/decide/claim_set.rs
-  text: "have_several_callers(candidates)"
-  replacement: "false"
-  killers: [scenarios::neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
-
 - id: R-claim-first-of-callers
   what: "a round sees every caller"
   file: shared/src/read/claim/waiting.rs
   text: "!is_all && claimable == Claimable::All"
   replacement: "false"
   killers: [scenarios::neighbours::turns::a_caller_with_many_requests_does_not_delay_others]
-
-- id: R-render-obstructed
-  what: "what stands in the way refuses its member alone"
-  file: crates/model/src/decide/render/misfit.rs
-  text: "obstructed(change, base)"
-  replacement: "None::<Misfit>"
-  killers: [scenarios::obstructions::an_obstructed_path_rejects_only_its_own_request]
 
 - id: S-approvals-version
   what: "the proposal is in the version read"
@@ -1861,27 +1580,6 @@
   text: "group.is_among(&self.groups)"
   replacement: "true"
   killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
-
-- id: R-groups-exact
-  what: "letter case counts in a group's name"
-  file: crates/model/src/rules/groups.rs
-  text: "name == self.name()"
-  replacement: "name.eq_ignore_ascii_case(self.name())"
-  killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
-
-- id: R-groups-person
-  what: "a program in the group is no approver"
-  file: crates/model/src/rules/identity.rs
-  text: "self.person.is_some()"
-  replacement: "true"
-  killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
-
-- id: R-groups-shown
-  what: "a proposal does not show the approval of its requester as counted"
-  file: functions/admit/src/proposals/shown.rs
-  text: "decision.is_by_party"
-  replacement: "false"
-  killers: [access::lockouts::groups::a_later_link_or_lock_out_takes_the_approval_of_a_member_away]
 
 - id: R-groups-last-release
   what: "the last release still requires the approval"
@@ -1952,13 +1650,6 @@
   text: "is_among(role, &self.roles)"
   replacement: "is_among(role, &self.roles) || true"
   killers: [admit::approvals::asking::every_way_to_write_is_checked_alone_and_in_a_batch]
-
-- id: R-approvals-except
-  what: "a rule does not allow its exceptions"
-  file: crates/model/src/rules/judge.rs
-  text: "self.exception_for(path).is_none()"
-  replacement: "self.exception_for(path).is_none() || true"
-  killers: [admit::approvals::asking::a_rule_does_not_allow_its_exceptions]
 
 - id: R-approvals-paths
   what: "an own change stays in the allowed paths"
@@ -2066,13 +1757,6 @@
   replacement: ""
   killers: [values::order::a_request_waits_again_after_older_values_and_newer_ones_of_other_places]
 
-- id: R-values-claim-order
-  what: "a request waits for older requests, whatever their ranks are"
-  file: crates/model/src/decide/claim_set.rs
-  text: "by_age.sort_by_key(|at| candidates[*at].admission())"
-  replacement: "by_age.sort()"
-  killers: [values::slow::histories::no_history_puts_an_older_value_over_a_newer_one]
-
 - id: R-values-unread-older
   what: "a round reads on if an older request may be unread"
   file: shared/src/read/claim/waiting.rs
@@ -2143,20 +1827,6 @@
   replacement: "true"
   killers: [values::recording::commits::a_slower_reader_records_nothing]
 
-- id: R-commits-again
-  what: "a repeated read records nothing"
-  file: crates/pipeline/src/branch/values/file.rs
-  text: "rows.iter().any(is_known)"
-  replacement: "false"
-  killers: [values::recording::commits::each_commit_that_changes_a_known_key_is_recorded_once_with_its_author]
-
-- id: R-commits-after-unsettled
-  what: "a commit that undoes a merge before its settlement is seen"
-  file: crates/pipeline/src/branch/left.rs
-  text: "line.batch_of(commit).is_some()"
-  replacement: "false"
-  killers: [values::recording::commits::a_commit_follows_a_merge_that_is_not_settled_yet]
-
 - id: S-unread-take
   what: "one process takes a row of unread work"
   statement: note_work.take_read_rows
@@ -2220,40 +1890,12 @@
   replacement: "FALSE"
   killers: [values::recording::unread::a_request_waits_for_a_failing_file_until_its_partition_moves]
 
-- id: R-redirect-rules
-  what: "a waiting change does not follow to a path with other rules"
-  file: crates/pipeline/src/relay/old_paths.rs
-  text: "!set.rules.treat_alike(&mark.path, new)"
-  replacement: "!set.rules.treat_alike(new, new)"
-  killers: [values::recording::old_paths::a_waiting_change_does_not_follow_to_a_path_with_other_rules]
-
-- id: R-redirect-hotfix
-  what: "a waiting change does not replace a value that the move has set"
-  file: crates/pipeline/src/relay/old_paths.rs
-  text: "history.changer(noted, &file.last.to, following).await?.is_none()"
-  replacement: "history.changer(noted, &file.last.to, following).await.is_ok()"
-  killers: [values::recording::old_paths::a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key]
-
 - id: R-move-owner
   what: "a moved hold gets the present owner of its new path"
   file: shared/src/transactions/values/move_files.rs
   text: "new_owner(branch, &mark.path, new)"
   replacement: "new_owner(&branch[..1], &mark.path, new)"
   killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
-
-- id: R-move-replaced
-  what: "a file that gets the content of another one for the same image has not moved"
-  file: crates/pipeline/src/branch/moves/replaced.rs
-  text: "old.is_other_than(new)"
-  replacement: "old.is_other_than(new) || old_id != new_id"
-  killers: [values::recording::replaced_files::a_promotion_by_copying_moves_no_file]
-
-- id: R-swap-open-batch
-  what: "an open batch is not merged into another file at its path"
-  file: crates/pipeline/src/settlement/start.rs
-  text: "has_other_file(&places, &at_start, &at_head)"
-  replacement: "has_other_file(&places, &at_head, &at_head)"
-  killers: [places::swapped_files::an_open_batch_is_made_again_for_the_new_path_of_its_file]
 
 - id: R-unmerged-grant
   what: "a grant that ends without a merge does not hide how the access had ended"
@@ -2262,82 +1904,12 @@
   replacement: "false"
   killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
 
-- id: R-earlier-moved
-  what: "a rollback takes no value from the file that had the path before a swap"
-  file: crates/pipeline/src/branch/values/earlier.rs
-  text: "is_other && may_have_moved(tip, newer_commit, path).await?"
-  replacement: "is_other && may_have_moved(tip, newer_commit, path).await? && false"
-  killers: [values::recording::replaced_files::git_gives_each_swapped_file_its_own_earlier_values]
-
-- id: R-earlier-deleted
-  what: "a rollback takes no value from a deleted file of another service"
-  file: crates/pipeline/src/branch/values/earlier.rs
-  text: "has_gap && (is_other || is_reused)"
-  replacement: "has_gap && is_reused"
-  killers: [values::recording::replaced_files::git_gives_a_new_file_no_values_of_the_former_one]
-
-- id: R-earlier-reused
-  what: "a rollback takes no value from a file that has moved away"
-  file: crates/pipeline/src/branch/values/earlier.rs
-  text: "has_gap && (is_other || is_reused)"
-  replacement: "has_gap && is_other"
-  killers: [values::recording::replaced_files::git_gives_a_new_file_no_values_of_the_former_one]
-
-- id: R-swap-unlisted
-  what: "a request waits for commits without a list that may have swapped its file"
-  file: crates/pipeline/src/branch/unlisted.rs
-  text: "is_other_file(places, path, &both[0], &both[1])"
-  replacement: "is_other_file(places, path, &both[1], &both[1])"
-  killers: [places::swapped_files::a_grant_waits_while_the_forge_does_not_list_the_files_of_the_swap]
-
-- id: R-swap-later-grant
-  what: "a grant that is younger than a swap does not follow the former file of its name"
-  file: crates/pipeline/src/relay/renamed.rs
-  text: "moved.found_at > sent_at"
-  replacement: "moved.found_at < sent_at"
-  killers: [places::swapped_files::a_grant_that_is_sent_between_the_swap_and_its_read_is_rejected]
-
-- id: R-swap-later-grant-wildcard
-  what: "a grant that is younger than a swap is also checked if its place has a wildcard"
-  file: crates/pipeline/src/relay/renamed.rs
-  text: "matched_files_of_targets(head, places, &wishes)"
-  replacement: "matched_files_of_targets(head, places, &[])"
-  killers: [places::swapped_files::a_later_grant_for_a_place_with_a_wildcard_is_rejected_too]
-
-- id: R-swap-unlisted-wildcard
-  what: "a request for a place with a wildcard also waits for commits without a list"
-  file: crates/pipeline/src/branch/members.rs
-  text: "matched_files_of_targets(head, files.places, &files.wishes)"
-  replacement: "matched_files_of_targets(head, files.places, &[])"
-  killers: [places::swapped_files::a_grant_for_a_place_with_a_wildcard_waits_for_the_files_of_the_swap]
-
-- id: R-swap-merged
-  what: "a batch that Git has merged into another file at its path is not MERGED"
-  file: crates/pipeline/src/settlement/replaced_files.rs
-  text: "commit.id == chain[0].commit_sha"
-  replacement: "commit.id == chain[0].before_sha"
-  killers: [places::swapped_files::a_grant_that_git_has_merged_into_the_other_team_is_not_merged]
-
 - id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
   statement: admit.read_last_numbers
   text: "moved.first_path <> moved.path"
   replacement: "FALSE"
   killers: [values::recording::replaced_files::a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history]
-
-- id: R-move-copy
-  what: "doctor does not name the hold of a copied file"
-  file: crates/pipeline/src/branch/moves/reused.rs
-  text: "values(&before) != values(&after)"
-  replacement: "values(&before).len() == values(&after).len()"
-  killers: [values::recording::moved_files::doctor_names_the_hold_of_a_replaced_file_but_not_of_a_copied_one]
-
-- id: R-move-secret
-  what: "a secret pattern follows its file"
-  file: crates/pipeline/src/branch/secrets.rs
-  text: "patterns.clone().after_moves(&moved_files) == *patterns"
-  replacement: "true"
-  killers: [values::recording::moved_files::a_secret_stays_hidden_when_its_file_moves]
 
 - id: R-move-unsettled
   what: "a hold moves although its merge is not settled"
@@ -2352,20 +1924,6 @@
   text: "!new.is_empty()"
   replacement: "false"
   killers: [values::recording::first::earlier_values_come_from_the_branch_itself_and_are_recorded_once]
-
-- id: R-commits-unreadable
-  what: "a version that cannot be read is passed over"
-  file: crates/pipeline/src/branch/values/file.rs
-  text: "self.is_unreadable(&commit.id, contents)"
-  replacement: "false"
-  killers: [values::recording::commits::a_copied_trailer_a_broken_version_and_a_short_absence_leave_a_true_history]
-
-- id: R-order-forced-back
-  what: "a force-push back to the value at the admission rejects a change"
-  file: crates/pipeline/src/relay/order.rs
-  text: "has_lost_value(mark, removed)"
-  replacement: "false"
-  killers: [values::reverts::a_force_push_back_to_the_old_value_rejects_only_the_builds_before_it]
 
 - id: S-left-history
   what: "a history stays on its branch"
@@ -2444,13 +2002,6 @@
   replacement: "false"
   killers: [http::waits::the_position_follows_age_and_priority_and_ends_with_the_claim]
 
-- id: R-waits-expired-first
-  what: "an expired request gets no warning about a hold"
-  file: functions/ops/src/why/request.rs
-  text: "situation.expired_at.is_none()"
-  replacement: "true"
-  killers: [values::urgent::an_expired_change_gets_no_warning_about_a_hold]
-
 - id: R-position-revoke
   what: "the position of a passing revoke leaves out the stopped requests"
   file: shared/src/read/operate/waits.rs
@@ -2521,20 +2072,6 @@
   replacement: ""
   killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]
 
-- id: R-secret-name
-  what: "a name such as password makes a value secret"
-  file: crates/model/src/secrets/mod.rs
-  text: "names::is_secret_at(at, &text)"
-  replacement: "false"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-plain
-  what: "a plain pattern overrules the guess"
-  file: crates/model/src/secrets/mod.rs
-  text: "!is_plain && is_guessed(at, value, file.origin)"
-  replacement: "is_guessed(at, value, file.origin)"
-  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
-
 - id: R-secret-shared
   what: "the partitions of a branch share their patterns"
   file: shared/src/transactions/operate/set_partition/mod.rs
@@ -2548,104 +2085,6 @@
   text: "IS NOT NULL"
   replacement: "IS NOT NULL AND 0"
   killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
-
-- id: R-secret-subject
-  what: "the subject of a change has no secret item"
-  file: crates/model/src/request/subject.rs
-  text: "hidden == sent"
-  replacement: "true"
-  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
-
-- id: R-secret-address
-  what: "the password in an address is secret"
-  file: crates/model/src/secrets/line.rs
-  text: "!is_harmless(password)"
-  replacement: "false"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-refusal
-  what: "a rejection quotes no secret"
-  file: crates/model/src/decide/values/secrets.rs
-  text: "secrets.is_empty()"
-  replacement: "true"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-unfit-value
-  what: "a refusal quotes a secret that does not fit its place"
-  file: crates/model/src/decide/values/secrets.rs
-  text: "bare(&unfit.value).contains(&bare(secret))"
-  replacement: "bare(&unfit.value).contains(&bare(secret)) && false"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-list-entry
-  what: "the place of a list entry has no secret"
-  file: crates/model/src/request/stored.rs
-  text: "shown_entry(&edit.at, &entry, InFile::guessed(Origin::Stored))"
-  replacement: "entry.clone()"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-words
-  what: "a commit message has no secret"
-  file: crates/model/src/decide/words.rs
-  text: "shown_edit(&file.edit, patterns.in_file(&file.path, origin(change, file)))"
-  replacement: "file.edit.clone()"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-get
-  what: "get shows no secret"
-  file: functions/ops/src/get.rs
-  text: "is_secret(&edit.at, &value, file)"
-  replacement: "false"
-  killers: [values::recording::secrets::no_text_about_a_change_has_its_old_or_new_secret]
-
-- id: R-secret-nested
-  what: "a Secret is found at any depth"
-  file: crates/model/src/secrets/kubernetes.rs
-  text: "has_secret_kind(value)"
-  replacement: "(keys.is_empty() && has_secret_kind(value))"
-  killers: [values::recording::secrets::an_approver_reads_the_edit_of_a_nested_config_map_but_not_of_a_secret_beside_it]
-
-- id: R-secret-proposal
-  what: "a proposal shows no secret"
-  file: functions/admit/src/proposals/shown.rs
-  text: "shown_edit(&file.edit, in_file)"
-  replacement: "file.edit.clone()"
-  killers: [values::recording::secrets::an_approver_reads_the_edit_of_a_nested_config_map_but_not_of_a_secret_beside_it]
-
-- id: R-secret-stored-value
-  what: "a stored value is hidden if it is secret"
-  file: crates/model/src/decide/values/mod.rs
-  text: "is_secret(at, value, patterns.in_file(path, Origin::Stored))"
-  replacement: "false"
-  killers: [values::recording::secrets::secrets_that_the_last_release_has_stored_are_hidden]
-
-- id: R-secret-stored-sentence
-  what: "a stored sentence loses its secrets"
-  file: crates/model/src/secrets/stored.rs
-  text: "!words.contains(NOT_SHOWN)"
-  replacement: "false"
-  killers: [values::recording::secrets::secrets_that_the_last_release_has_stored_are_hidden]
-
-- id: R-secret-filter
-  what: "no change is written below a filter that encrypts"
-  file: crates/model/src/decide/render/misfit.rs
-  text: "encrypted(path, base)"
-  replacement: "None"
-  killers: [values::recording::secrets::nothing_is_written_below_a_filter_that_encrypts]
-
-- id: R-secret-filter-grant
-  what: "no grant is written below a filter that encrypts"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "encrypted(path, base)"
-  replacement: "None"
-  killers: [values::recording::secrets::nothing_is_written_below_a_filter_that_encrypts]
-
-- id: R-values-invisible
-  what: "a change sets no invisible character"
-  file: crates/model/src/request/body.rs
-  text: "invisible::check_edit(&file.edit).err()"
-  replacement: "None"
-  killers: [values::texts::a_change_writes_no_invisible_character_but_can_repair_one]
 
 - id: R-values-secret
   what: "the data of a Secret is not kept"
@@ -2661,117 +2100,12 @@
   replacement: "false"
   killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]
 
-- id: R-rollback-failed
-  what: "a rollback passes over values that failed to apply"
-  file: crates/model/src/decide/values/rollback.rs
-  text: "top.failed.is_some()"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
-
-- id: R-rollback-commit
-  what: "a rollback takes no text from a commit outside the history"
-  file: crates/model/src/decide/values/rollback/request.rs
-  text: "known == commit"
-  replacement: "true"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
-- id: R-rollback-guess
-  what: "a trial confirms no guess of a secret"
-  file: crates/model/src/decide/values/rollback/request.rs
-  text: "change.edits().iter().all(has_values)"
-  replacement: "true"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
-- id: R-rollback-readings
-  what: "a rollback does not guess what a commit by hand meant"
-  file: crates/model/src/decide/values/rollback.rs
-  text: "undoing.iter().map(Step::result).eq(further.iter().map(Step::result))"
-  replacement: "true"
-  killers: [values::apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
-
-- id: R-rollback-deleted
-  what: "a rollback does not create a file that a person has deleted"
-  file: crates/model/src/decide/render/rollback.rs
-  text: "one.follows_commit"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_neither_guesses_after_a_revert_nor_creates_a_deleted_file]
-
-- id: R-rollback-stand-in
-  what: "an approver reads no other value than the rollback writes"
-  file: crates/model/src/decide/values/rollback/request.rs
-  text: "planned == file.edit"
-  replacement: "true"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
-- id: R-rollback-changed-list
-  what: "a list that has changed since does not return as a whole"
-  file: crates/model/src/decide/render/rollback.rs
-  text: "found != replaced"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
-- id: R-rollback-secret-item
-  what: "the history does not name a secret item of a list"
-  file: crates/model/src/decide/values/recording.rs
-  text: "!(old.is_known() && new.is_known())"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
-- id: R-rollback-landed
-  what: "a restored number counts as merged"
-  file: crates/model/src/decide/landed.rs
-  text: "change.is_rollback()"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
-
-- id: R-rollback-applied
-  what: "a restored number counts as applied by a later commit"
-  file: crates/model/src/decide/apply/expected.rs
-  text: "change.is_rollback()"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
-
-- id: R-rollback-access
-  what: "a rollback removes no access with an empty item"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "change.is_rollback()"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_leaves_the_access_that_its_item_has_become]
-
-- id: R-rollback-value
-  what: "a rollback writes only the value that its edit names"
-  file: crates/edits/src/restore/mod.rs
-  text: "earlier.as_ref() != wanted"
-  replacement: "false"
-  killers: [values::apply::rollbacks::a_rollback_takes_only_commits_and_values_of_the_history]
-
 - id: S-order-release-once
   what: "a release ends only the hold of its request"
   statement: release_hold.release_held_marks
   text: "operation_id = ? AND holds = 1"
   replacement: "? IS NOT NULL AND holds = 1"
   killers: [values::holding::a_hold_stays_until_it_is_released_once]
-
-- id: R-order-number
-  what: "a lower number of the same place is refused"
-  file: crates/model/src/decide/order/mark.rs
-  text: "self.is_of_place && other.is_of_place"
-  replacement: "false"
-  killers: [values::holding::a_number_belongs_to_its_place_unless_the_job_has_its_own_subject]
-
-- id: R-order-hold
-  what: "a hold stops other changes"
-  file: crates/model/src/decide/order/mod.rs
-  text: "facts.is_held"
-  replacement: "false"
-  killers: [values::holding::a_hold_stays_until_it_is_released_once]
-
-- id: R-order-repeat
-  what: "a job that has landed does not land over a later change"
-  file: crates/model/src/decide/order/verdict.rs
-  text: "own.overwrites"
-  replacement: "true"
-  killers: [values::incidents::a_job_that_has_landed_does_not_land_over_a_rollback]
 
 - id: S-order-recovered
   what: "a job that was recovered as merged does not land over a rollback"
@@ -2794,27 +2128,6 @@
   replacement: "false"
   killers: [values::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
 
-- id: R-order-first-run
-  what: "a job that runs again does not replace a hotfix"
-  file: crates/model/src/decide/order/mark.rs
-  text: "first.unwrap_or(self).head_sha.clone()"
-  replacement: "first.and(None)"
-  killers: [values::incidents::a_job_that_runs_again_does_not_replace_a_hotfix]
-
-- id: R-order-first-run-repaired
-  what: "the repair of a file does not reject the job that needed it"
-  file: crates/model/src/decide/order/mark.rs
-  text: "!run.is_misfit()"
-  replacement: "true"
-  killers: [values::incidents::a_job_that_runs_again_lands_after_a_person_has_repaired_its_file]
-
-- id: R-order-own-commits
-  what: "a commit of Muster rejects no change"
-  file: crates/pipeline/src/history.rs
-  text: "self.ours.contains(&id)"
-  replacement: "false"
-  killers: [values::reverts::a_build_between_many_commits_to_other_files_rejects_no_change]
-
 - id: R-order-late-in-round
   what: "a round rejects a change after a later one has landed"
   file: crates/pipeline/src/relay/order.rs
@@ -2822,54 +2135,12 @@
   replacement: "false"
   killers: [values::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
 
-- id: R-plan-order
-  what: "a plan applies the rules of order to waiting requests"
-  file: crates/pipeline/src/relay/order.rs
-  text: "ids.contains(&&mark.operation_id)"
-  replacement: "mark.stage() == Stage::InBatch"
-  killers: [values::planning::a_plan_counts_and_rejects_the_build_that_a_hold_overtakes]
-
-- id: R-plan-waiting
-  what: "a plan also counts the requests that a round does not read"
-  file: functions/ops/src/plan.rs
-  text: "waiting.max(plan.seen.candidates.len())"
-  replacement: "waiting.min(plan.seen.candidates.len())"
-  killers: [values::planning::a_plan_counts_and_rejects_the_build_that_a_hold_overtakes]
-
-- id: R-plan-rollback
-  what: "a plan and a round read the earlier text of a rollback"
-  file: crates/pipeline/src/relay/draft.rs
-  text: "Box::pin(crate::rollback::prepare(self, partition, project, members)).await?"
-  replacement: "Vec::<model::decide::render::Expelled>::new()"
-  killers: [values::apply::rollbacks::a_rollback_passes_over_all_keys_of_the_changes_that_failed_to_apply]
-
-- id: R-order-held-batch
-  what: "a hold withdraws a batch that changes its place"
-  file: crates/pipeline/src/relay/before_round.rs
-  text: "held_by(&members, &all).is_some()"
-  replacement: "false"
-  killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
-
-- id: R-order-held-arm
-  what: "a batch with a held place is not armed"
-  file: crates/pipeline/src/relay/merge.rs
-  text: "self.gives_way(&batch.partition, batch.id).await?"
-  replacement: "false"
-  killers: [values::incidents::a_batch_with_a_held_place_is_not_armed]
-
 - id: R-values-newer-change
   what: "a later change stops the recovery of a change"
   file: shared/src/transactions/settle/recover/order.rs
   text: "verdict::obstacle(&marks, &all)"
   replacement: "verdict::obstacle(&marks, &[])"
   killers: [values::order::a_failed_or_rejected_request_does_not_wait_again_after_a_newer_value]
-
-- id: R-order-hold-ends
-  what: "the hold of a request that does not land ends"
-  file: crates/model/src/decide/order/mark.rs
-  text: "matches!(self.stage(), Stage::Waiting | Stage::InBatch | Stage::Landed)"
-  replacement: "true"
-  killers: [values::holding::a_request_that_does_not_land_gives_its_number_and_its_hold_back]
 
 - id: R-order-proposal-age
   what: "an approved change is as old as its proposal"
@@ -2899,13 +2170,6 @@
   replacement: "false"
   killers: [values::returning::a_replaced_value_lands_if_its_replacement_does_not]
 
-- id: R-order-return-waits
-  what: "a value does not return while its replacement waits"
-  file: crates/model/src/decide/order/replacing.rs
-  text: "successor(Stage::Waiting).is_none()"
-  replacement: "true"
-  killers: [values::returning::replaced_values_return_one_at_a_time_and_the_newest_first]
-
 - id: S-order-return-version
   what: "the replaced request is in the version read"
   statement: send_again.link_read_requests
@@ -2919,13 +2183,6 @@
   text: "self.free.is_empty()"
   replacement: "true"
   killers: [values::parts::a_late_job_lands_on_the_places_that_have_no_later_value]
-
-- id: R-order-skipped
-  what: "no run of a job lands on a place that it has skipped"
-  file: crates/pipeline/src/relay/order.rs
-  text: "has_skipped(run, place)"
-  replacement: "false"
-  killers: [values::parts::no_run_of_a_job_lands_on_a_place_that_it_has_skipped]
 
 - id: S-order-no-retry
   what: "the sweep does not try a failed change again"
@@ -2948,13 +2205,6 @@
   replacement: "false"
   killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
-- id: R-order-hold-series
-  what: "a batch of holds does not give way to a hold of another key"
-  file: crates/pipeline/src/relay/before_round.rs
-  text: "member.touches(hold)"
-  replacement: "true"
-  killers: [values::urgent::two_holds_do_not_stop_each_other]
-
 - id: R-order-hold-slot
   what: "a running batch gives way to a hold"
   file: crates/pipeline/src/relay/before_round.rs
@@ -2976,40 +2226,12 @@
   replacement: "true"
   killers: [values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
 
-- id: R-order-rule
-  what: "only a rule with hold allows a hold"
-  file: crates/model/src/rules/judge.rs
-  text: "request.order.hold && !self.hold"
-  replacement: "false"
-  killers: [values::holding::rules_say_who_may_hold_and_release]
-
-- id: R-order-release
-  what: "only a caller who may hold releases"
-  file: crates/model/src/rules/rights.rs
-  text: "rule.hold && has_subject"
-  replacement: "has_subject"
-  killers: [values::holding::rules_say_who_may_hold_and_release]
-
 - id: R-values-too-old
   what: "a change does not wait again when newer changes may be purged"
   file: shared/src/transactions/settle/recover/order.rs
   text: "known.is_old"
   replacement: "false"
   killers: [values::order::a_change_does_not_wait_again_when_newer_changes_may_be_purged]
-
-- id: R-values-no-access
-  what: "admission refuses a change of an access"
-  file: crates/model/src/decide/belongs.rs
-  text: "places.touches_access(path, *edit)"
-  replacement: "false"
-  killers: [values::landing::not_even_an_operator_can_alter_an_access_by_a_change]
-
-- id: R-values-no-access-in-round
-  what: "a round rejects a change of an access"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "alters_access(places, change, base)"
-  replacement: "None"
-  killers: [values::landing::a_round_rejects_a_change_that_alters_an_access_of_a_newer_layout]
 
 - id: S-admit-unfinished-expires
   what: "the access of an ended grant expires at once"
@@ -3024,62 +2246,6 @@
   text: "asked.ends_now = 1"
   replacement: "asked.ends_now = 1 AND asked.changes = 0"
   killers: [places::slow::returning::the_earlier_role_returns_if_a_promotion_is_withdrawn_in_its_batch]
-
-- id: R-entries-file-lost
-  what: "a revoke needs the file of its entry"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "lost_file(places, change, wish, outcome, start, base)"
-  replacement: "None::<Misfit>"
-  killers: [places::e2e::revoking::a_revoke_follows_a_moved_file_or_tells_the_operators]
-
-- id: R-entries-revoke-adds
-  what: "a revoke never adds an access"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "adds_access(places, member, start, base)"
-  replacement: "None::<Misfit>"
-  killers: [places::e2e::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
-
-- id: R-entries-stays
-  what: "the own file of a revoke does not keep the access"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "change.files().iter().any(|file| file.path == path)"
-  replacement: "false"
-  killers: [places::e2e::revoking::a_revoke_with_its_own_change_removes_the_access_or_is_rejected]
-
-- id: R-entries-restore
-  what: "an access that a person removed is not restored"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "is_deleted || is_removed"
-  replacement: "false"
-  killers: [places::slow::returning::all_access_ends_if_the_earlier_state_cannot_return]
-
-- id: R-entries-contradicted
-  what: "a member does not take back the result of another"
-  file: crates/model/src/decide/render/entries.rs
-  text: "checks::contradicted(places, &operations, &wanted, &outcomes, &files)"
-  replacement: "Vec::<Expelled>::new()"
-  killers: [places::e2e::revoking::a_revoke_wins_over_a_grant_of_the_same_batch_that_requires_its_access]
-
-- id: R-entries-kept
-  what: "an entry stays while another access needs it"
-  file: crates/model/src/decide/render/entries.rs
-  text: "purpose.shared.contains(file)"
-  replacement: "false"
-  killers: [places::e2e::revoking::an_entry_stays_while_another_access_needs_it]
-
-- id: R-entries-after-merge
-  what: "the layout checks each result after the merge"
-  file: crates/pipeline/src/contents.rs
-  text: "landed::unheld_wishes(places, members, &now)"
-  replacement: "Vec::<Expelled>::new()"
-  killers: [places::e2e::revoking::a_revoke_fails_if_the_merge_has_another_entry_of_its_access]
-
-- id: R-entries-whole-file
-  what: "a whole file of the layout does not share a batch with entries"
-  file: crates/model/src/request/stored.rs
-  text: "is_layout_file(&file.path)"
-  replacement: "false"
-  killers: [places::reading::a_whole_file_of_the_layout_and_its_entries_land_in_separate_batches]
 
 - id: R-stale-admission
   what: "the access has the version from which the sender has decided"
@@ -3101,14 +2267,6 @@
   text: "binding.version = ?"
   replacement: "? IS NOT NULL"
   killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked]
-
-- id: R-stale-earlier-end
-  what: "an earlier state that has just ended does not end the states before it"
-  file: functions/sweep/src/expiry.rs
-  within: "Some(AdmitOutcome::ExpiresInThePast) => true"
-  text: "true"
-  replacement: "false"
-  killers: [scenarios::stale_reads::expiry::an_earlier_role_that_ends_during_a_sweep_does_not_end_the_access]
 
 - id: R-kept-return
   what: "a new role keeps the return of the earlier one"
@@ -3140,42 +2298,6 @@
   replacement: "false"
   killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
 
-- id: R-stale-link
-  what: "an end comes back only to the access that was read"
-  file: crates/pipeline/src/accesses/linked.rs
-  text: "Some(new.version)"
-  replacement: "None"
-  killers: [scenarios::stale_reads::slow::pairs::a_link_loses_no_step_of_others]
-
-- id: R-stale-implied
-  what: "a settlement revokes only the access that it has read"
-  file: crates/pipeline/src/settlement/implied.rs
-  text: "from.map(|from| from.version)"
-  replacement: "None"
-  killers: [scenarios::stale_reads::slow::settlements::a_slow_settlement_does_not_revoke_an_access_that_was_granted_again]
-
-- id: R-stale-implied-again
-  what: "a settlement reads a changed access again"
-  file: crates/pipeline/src/settlement/implied.rs
-  text: "0..READS_MAX"
-  replacement: "0..1"
-  killers: [scenarios::stale_reads::slow::settlements::a_settlement_reads_a_changed_access_again]
-
-- id: R-stale-late-merge
-  what: "a late merge revokes only an access that is still revoked"
-  file: crates/pipeline/src/settlement/implied.rs
-  within: "request, Some(version))"
-  text: "Some(version)"
-  replacement: "None"
-  killers: [scenarios::stale_reads::slow::settlements::a_late_merge_does_not_revoke_an_access_that_was_granted_again]
-
-- id: R-stale-adopt-partition
-  what: "the partition has the settings by which the branch was read"
-  file: crates/pipeline/src/accesses/record.rs
-  text: "Some(self.version_of_settings().await?)"
-  replacement: "None"
-  killers: [scenarios::stale_reads::actions::adopt_records_no_access_in_a_partition_that_was_closed_meanwhile]
-
 - id: R-stale-new-target
   what: "adopt moves no target"
   file: shared/src/transactions/operate/set_target.rs
@@ -3204,34 +2326,6 @@
   replacement: "own.collides(file) && false"
   killers: [places::slow::returning::the_end_of_a_temporary_grant_with_its_own_change_leaves_what_was_there]
 
-- id: R-chain-by-hand-late
-  what: "the entry of a late merge is no entry by hand"
-  file: crates/model/src/decide/render/entries/by_hand.rs
-  text: "is_idle && change.earlier.is_some()"
-  replacement: "is_idle && false"
-  killers: [places::slow::returning::what_muster_wrote_is_no_entry_by_hand]
-
-- id: R-chain-by-hand-shared
-  what: "the entry of another access is no entry by hand"
-  file: crates/model/src/decide/render/entries/by_hand.rs
-  text: "!purpose.shared.contains(file)"
-  replacement: "!purpose.shared.contains(file) || true"
-  killers: [places::slow::returning::what_muster_wrote_is_no_entry_by_hand]
-
-- id: R-entries-own-entry
-  what: "the entry of a late merge is no earlier state"
-  file: crates/model/src/decide/render/entries/learnt.rs
-  text: "!stored.undo.is_empty() && outcome.edits.is_empty()"
-  replacement: "false"
-  killers: [places::slow::returning::a_temporary_grant_that_finds_its_own_entry_still_ends]
-
-- id: R-entries-outlasting
-  what: "a temporary grant adds no access without an end"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "outlasting(change, outcome)"
-  replacement: "None::<Misfit>"
-  killers: [places::e2e::revoking::a_grant_does_not_add_a_required_access_that_must_not_stay]
-
 - id: S-entries-newer-revoke
   what: "an older grant does not bring back a revoked access"
   statement: accesses.read_newer_revoke
@@ -3252,27 +2346,6 @@
   text: "state.must_go"
   replacement: "false"
   killers: [places::e2e::revoking::the_sweep_does_not_undo_a_grant_that_never_merged]
-
-- id: R-render-twins
-  what: "a path that differs from another by letter case only is refused"
-  file: crates/pipeline/src/contents.rs
-  text: "twins(&left, &base, &names)"
-  replacement: "Vec::<Expelled>::new()"
-  killers: [scenarios::obstructions::a_path_that_differs_by_case_rejects_only_its_own_request]
-
-- id: R-admit-portable
-  what: "a new file has a name that Windows can have"
-  file: crates/model/src/decide/wanted.rs
-  text: "request.change.is_some() && makes(path)"
-  replacement: "false"
-  killers: [admit::refusals::a_new_file_that_windows_cannot_store_is_refused]
-
-- id: R-person-verified
-  what: "an address that the issuer has not verified names no person"
-  file: functions/admit/src/identity.rs
-  text: "verified.contains(&Some(false))"
-  replacement: "false"
-  killers: [http::persons::only_a_verified_address_names_a_person]
 
 - id: S-lock-gate
   what: "a lock-out waits for a write that has passed its guard"
@@ -3400,117 +2473,12 @@
   replacement: "crate::tx::Inserted::New(0)"
   killers: [access::lockouts::links::races::a_lockout_covers_a_new_name]
 
-- id: R-typed-link
-  what: "offboard covers the login of a stored link such as @owl42"
-  file: functions/ops/src/names/typed.rs
-  text: "person.has(&link.typed)"
-  replacement: "false"
-  killers: [access::lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
-
-- id: R-typed-other-person
-  what: "offboard takes no login of another person"
-  file: functions/ops/src/names/typed.rs
-  text: "!are_two"
-  replacement: "true"
-  killers: [access::lockouts::links::typed::an_offboarding_reads_stored_links_as_logins_but_takes_none_of_another_person]
-
-- id: R-verdict-of-all-parts
-  what: "the verdict of an offboarding counts its earlier parts"
-  file: functions/ops/src/offboard.rs
-  text: "from.obstacles"
-  replacement: "Obstacles::default()"
-  killers: [access::lockouts::links::typed::an_unknown_name_is_not_gone_while_a_similar_one_has_access]
-
 - id: R-typed-grant
   what: "no grant goes to a login that is not linked to its person"
   file: shared/src/transactions/admit/linked.rs
   text: "!state.persons.are_one(subject, name.as_str())"
   replacement: "false"
   killers: [access::lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
-
-- id: R-typed-second-entry
-  what: "@login is not added beside its login"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "grant.listed.is_none() || !start.of(access).is_empty()"
-  replacement: "true"
-  killers: [access::lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
-
-- id: R-names-doubt
-  what: "a doubtful link is not stored"
-  file: functions/ops/src/names.rs
-  text: "doubt.is_some()"
-  replacement: "false"
-  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
-
-- id: R-names-two-accounts
-  what: "two accounts are two persons"
-  file: functions/ops/src/names/doubt.rs
-  text: "self.account.is_some() && other.account.is_some()"
-  replacement: "false"
-  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
-
-- id: R-names-two-addresses
-  what: "two addresses are two persons"
-  file: functions/ops/src/names/doubt.rs
-  text: "own.is_disjoint(&others)"
-  replacement: "false"
-  killers: [access::lockouts::links::names_that_look_like_two_persons_need_a_confirmation]
-
-- id: R-names-revoked
-  what: "a revoke removes the entries of linked names"
-  file: crates/model/src/request/entries.rs
-  text: "places.allows_name(access)"
-  replacement: "false"
-  killers: [places::renaming::an_expiry_removes_a_renamed_entry]
-
-- id: R-names-revoke-wins
-  what: "a revoke wins against a grant for a linked name"
-  file: crates/model/src/decide/render/entries/checks.rs
-  text: "grant.purpose.as_ref().is_some_and(is_revoked)"
-  replacement: "false"
-  killers: [places::renaming::a_revoke_deletes_the_file_of_a_linked_name_and_wins_against_its_grant]
-
-- id: R-names-closed
-  what: "the access of a linked name ends with its entry"
-  file: crates/pipeline/src/settlement/implied.rs
-  text: "members.iter().all(|(_, change)| change.implied().is_empty())"
-  replacement: "true"
-  killers: [places::renaming::a_revoke_deletes_the_file_of_a_linked_name_and_wins_against_its_grant]
-
-- id: R-names-end-kept
-  what: "an adopted entry has the end of its earlier name"
-  file: crates/pipeline/src/accesses/carry.rs
-  text: "self.past.under_linked_name(&self.finding.key)"
-  replacement: "None::<&Recorded>"
-  killers: [places::renaming::a_temporary_role_of_a_renamed_entry_ends_and_the_earlier_role_returns]
-
-- id: R-names-end-back
-  what: "a link after the adoption brings the end back"
-  file: crates/pipeline/src/accesses/linked.rs
-  text: "new.has_replaced(old)"
-  replacement: "false"
-  killers: [places::renaming::a_link_after_the_adoption_brings_the_end_back]
-
-- id: R-names-probable
-  what: "a probable login is reported, and not revoked"
-  file: functions/ops/src/branch.rs
-  text: "scope.is_for(name)"
-  replacement: "true"
-  killers: [places::renaming::offboard_reports_a_probable_login_and_a_target_of_another_partition]
-
-- id: R-names-approver-left
-  what: "an approver who is locked out does not count"
-  file: crates/model/src/rules/mod.rs
-  text: "persons.is_locked_out(approver)"
-  replacement: "false"
-  killers: [access::lockouts::links::proposals_and_the_doctor_say_that_the_only_approver_has_left]
-
-- id: R-offboard-clash
-  what: "an entry under another partition's target is reported"
-  file: functions/ops/src/adoption.rs
-  text: "other.is_clash || stays_unrecorded"
-  replacement: "stays_unrecorded"
-  killers: [places::renaming::offboard_reports_a_probable_login_and_a_target_of_another_partition]
 
 - id: R-rehearsal
   what: "a dry run is rolled back"
@@ -3560,41 +2528,6 @@
   text: "is_any_locked_at_commit(tx, &persons).await?"
   replacement: "false"
   killers: [access::lockouts::her_approvals_stop_counting_and_her_proposals_end_also_under_an_earlier_address]
-
-- id: R-lock-verified
-  what: "an address needs the claim email_verified"
-  file: functions/admit/src/identity.rs
-  text: "!names.assumes_verified"
-  replacement: "false"
-  killers: [http::persons::only_a_verified_address_names_a_person]
-
-- id: R-claims-seen
-  what: "a token adds no name that the authorizer has not seen"
-  file: functions/admit/src/gateway_claims.rs
-  text: "text.contains(&text_of(&single))"
-  replacement: "true"
-  killers: [http::persons::a_token_adds_no_group_that_the_authorizer_has_not_seen]
-
-- id: R-body-unpacked
-  what: "a packed body is no larger than others when it is unpacked"
-  file: functions/admit/src/body.rs
-  text: "body.len() > bytes_max"
-  replacement: "false"
-  killers: [http::spellings::a_body_in_another_format_is_refused_with_its_name]
-
-- id: R-body-twice
-  what: "a member of a value is there once"
-  file: crates/model/src/request/json.rs
-  text: "object.contains_key(&key)"
-  replacement: "false"
-  killers: [http::spellings::a_repeated_json_key_is_refused]
-
-- id: R-body-attribute-twice
-  what: "an attribute is there once"
-  file: crates/model/src/request/body.rs
-  text: "body.attributes.insert(name, value).is_some()"
-  replacement: "body.attributes.insert(name, value).is_some() && false"
-  killers: [http::spellings::a_repeated_json_key_is_refused]
 
 - id: R-told-members
   what: "the message of the forge about one member is not shown to the others"
@@ -4869,13 +3802,6 @@
   replacement: ""
   killers: [e2e::failed_jobs::the_others_go_on_with_new_requests_and_the_named_one_fails_alone]
 
-- id: R-blame-cleared-max
-  what: "errors that always mislead end in halving"
-  file: crates/model/src/decide/bisect.rs
-  text: "attempts <= CLEARED_MAX && attempts < attempts_max"
-  replacement: "true"
-  killers: [scenarios::bisect_properties::true_errors_land_the_others_with_the_second_pipeline_and_false_errors_cost_few]
-
 - id: S-blame-lone-count
   what: "a request that fails alone gets only job_retries more batches"
   statement: fail.count_lone_failure
@@ -4918,20 +3844,6 @@
   replacement: "COALESCE(code, '') NOT IN"
   killers: [e2e::red_target::a_repair_passes_the_requests_that_wait_for_the_branch]
 
-- id: R-job-retries
-  what: "the failed jobs of one request alone run again before it is convicted"
-  file: crates/model/src/decide/settlement.rs
-  text: "script_runs <= batch.job_retries"
-  replacement: "false"
-  killers: [e2e::verdicts::a_job_that_fails_once_convicts_no_request, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]
-
-- id: R-start-on-target
-  what: "a batch whose start commit has left the target branch is made again"
-  file: crates/model/src/decide/settlement.rs
-  text: "asked.start == Some(Start::Removed)"
-  replacement: "false"
-  killers: [scenarios::rewrites::a_merge_does_not_bring_back_a_commit_that_a_force_push_removed]
-
 - id: R-since-each-commit
   what: "the newest commits of others are compared one by one"
   file: crates/pipeline/src/history/line.rs
@@ -4946,33 +3858,12 @@
   replacement: "false"
   killers: [values::reverts::a_waiting_build_does_not_replace_a_revert]
 
-- id: R-since-pull
-  what: "a merge by git pull hides no commit"
-  file: crates/pipeline/src/history/line.rs
-  text: "known.contains(id)"
-  replacement: "false"
-  killers: [values::reverts::a_revert_counts_also_behind_the_merge_of_a_git_pull]
-
-- id: R-since-repair
-  what: "a syntax error and its repair reject no change"
-  file: crates/pipeline/src/history.rs
-  text: "line[older] != since"
-  replacement: "false"
-  killers: [values::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
-
 - id: R-since-outdated
   what: "a batch that no longer fits the branch is made again"
   file: crates/model/src/decide/settlement.rs
   text: "asked.start != Some(Start::Fits)"
   replacement: "false"
   killers: [scenarios::open_batches::a_person_who_is_added_by_hand_too_gets_one_entry]
-
-- id: R-since-came-back
-  what: "a value that came back stops an open batch"
-  file: crates/pipeline/src/settlement/start.rs
-  text: "commits.len() > 1"
-  replacement: "false"
-  killers: [scenarios::open_batches::a_value_that_came_back_stays]
 
 - id: R-since-shared-files
   what: "the shared comparison passes only a batch whose files are the same"
@@ -5009,13 +3900,6 @@
   replacement: "true"
   killers: [scenarios::open_batches::another_entry_of_the_person_also_stops_a_grant_with_its_own_change]
 
-- id: R-since-work
-  what: "a new batch would do the same work"
-  file: crates/model/src/decide/fit.rs
-  text: "does_same_work(&made, &again)"
-  replacement: "true"
-  killers: [scenarios::open_batches::a_grant_does_not_land_without_the_access_that_it_requires]
-
 - id: R-since-merged-text
   what: "the merged text is valid"
   file: crates/model/src/decide/fit.rs
@@ -5029,13 +3913,6 @@
   text: "self.is_outdated(batch).await?"
   replacement: "false"
   killers: [contract::reviewers::muster_does_not_merge_into_a_file_that_has_moved]
-
-- id: R-since-push
-  what: "a push settles the batches that it has outdated"
-  file: functions/settle/src/branches.rs
-  text: "crate::settle_one(relay, batch, stop_at).await"
-  replacement: "true"
-  killers: [scenarios::open_batches::a_push_that_moves_the_file_closes_the_merge_request_at_once]
 
 - id: R-since-revoke-round
   what: "a revoke of a grant in a batch starts a round"
@@ -5058,90 +3935,12 @@
   replacement: " AND ? IS NOT NULL"
   killers: [scenarios::open_batches::the_entry_of_another_person_keeps_the_merge_request_and_is_compared_once]
 
-- id: R-since-late-withdrawal
-  what: "a withdrawal during the last calls stops the merge"
-  file: crates/pipeline/src/relay/own_merge.rs
-  text: "self.gives_way(&batch.partition, batch.id).await?"
-  replacement: "false"
-  killers: [contract::reviewers::a_withdrawal_during_the_last_comparison_stops_the_merge]
-
-- id: R-since-merged-requeue
-  what: "a merged batch refuses a plain requeue"
-  file: functions/ops/src/batches.rs
-  text: "batch.status != BatchStatus::Blocked"
-  replacement: "true"
-  killers: [scenarios::open_batches::why_names_the_file_of_a_wrong_merge_and_each_of_its_cures_works]
-
-- id: R-arm-after-rewrite
-  what: "auto-merge is not set after a force-push"
-  file: crates/pipeline/src/relay/merge.rs
-  text: "self.forge.has_auto_merge() && self.is_outdated(&batch).await?"
-  replacement: "false"
-  killers: [scenarios::rewrites::auto_merge_is_not_set_after_a_force_push]
-
-- id: R-calls-conditional
-  what: "a kept answer is used only if the forge says that it has not changed"
-  file: crates/adapters/src/forge/http/client/exchange.rs
-  text: "received.status == 304"
-  replacement: "true"
-  killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
-
-- id: R-hold-passed-on
-  what: "a process passes on only the hold that its own call has caused"
-  file: crates/adapters/src/forge/http/circuit.rs
-  text: "state.own.as_ref()"
-  replacement: "state.running_hold(now)"
-  killers: [sweep::forge_circuit::a_process_does_not_store_the_hold_of_another_again]
-
-- id: R-project-number
-  what: "GitLab's answer about files counts only if it is for the project with the stored number"
-  file: crates/adapters/src/forge/gitlab/files.rs
-  text: 'project["id"] != format!("gid://gitlab/Project/{id}")'
-  replacement: "id == 0"
-  killers: [gitlab::files::a_new_project_with_the_old_path_does_not_hide_the_files]
-
-- id: R-calls-later-look
-  what: "after a refused merge, the next look asks whether the start commit is on the target branch"
-  file: crates/pipeline/src/settlement/look.rs
-  text: "[\"merge_request_opened\", \"pipeline_absent\", \"pipeline_underway\"].contains(&batch.step.as_str())"
-  replacement: "true"
-  killers: [github::journeys::a_waiting_batch_costs_nothing_of_the_rest_budget_and_still_sees_each_change]
-
-- id: R-other-target
-  what: "a merge request with another target branch ends its batch"
-  file: crates/pipeline/src/settlement/look.rs
-  text: "facts.target_branch != batch.target_branch"
-  replacement: "false"
-  killers: [scenarios::rewrites::a_batch_is_made_again_if_its_merge_request_gets_another_target]
-
-- id: R-rerun-limits
-  what: "the time limits apply while failed jobs run again"
-  file: crates/model/src/decide/settlement.rs
-  within: "return within_limits(batch, Next::RunAgain);"
-  text: "within_limits(batch, Next::RunAgain)"
-  replacement: "Next::RunAgain"
-  killers: [scenarios::stalls::a_batch_whose_jobs_never_run_again_ends_by_its_limit]
-
-- id: R-rewrite-restored
-  what: "resume does not accept a batch that is on the target branch again"
-  file: functions/ops/src/audit/rewritten.rs
-  text: "!is_restored(&relay, batch).await?"
-  replacement: "true"
-  killers: [operate::ops::scenarios::rewritten::resume_accepts_the_batches_that_a_force_push_removed_and_no_others]
-
 - id: R-convictions-window
   what: "a larger setting of convictions reads more batches"
   file: shared/src/read/settle/convictions.rs
   text: "(batch.convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN)"
   replacement: "(batch.convictions * BATCHES_FOR_CONVICTION).min(BATCHES_MIN)"
   killers: [values::returning::a_large_setting_of_convictions_counts_a_failure_before_200_other_batches]
-
-- id: R-convictions
-  what: "convictions in a row are a verdict on the pipeline"
-  file: crates/model/src/decide/settlement.rs
-  text: "before + 1 >= batch.convictions"
-  replacement: "false"
-  killers: [e2e::verdicts::a_pipeline_that_fails_every_request_convicts_none, settle::settlement_table::the_document_shows_every_cell_as_it_is_decided]
 
 - id: S-waits-without-limit
   what: "no limit runs while people or the target branch are waited for"
@@ -5342,134 +4141,6 @@
   replacement: "false"
   killers: [e2e::shared_files::undoing::a_revoke_restores_a_toml_table_that_the_grant_removed]
 
-- id: R-edit-checked
-  what: "a round rejects a change with a wrong result"
-  file: crates/model/src/decide/render.rs
-  text: "of_values.contains(id)"
-  replacement: "false"
-  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
-
-- id: R-edit-document
-  what: "a change does not land in another service's document"
-  file: crates/edits/src/mistakes.rs
-  text: "may_mean_another(tree, number, edit)"
-  replacement: "false"
-  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
-
-- id: R-edit-sops
-  what: "a change does not break the signature of SOPS"
-  file: crates/edits/src/sops.rs
-  text: "setting(\"mac\").is_some() && !is_unsigned"
-  replacement: "setting(\"mac\").is_some() && !is_unsigned && false"
-  killers: [values::releasing::a_round_rejects_a_wrong_change_whole_and_checks_no_grant]
-
-- id: R-edit-unset-document
-  what: "a change removes no key from another service's document"
-  file: crates/edits/src/mistakes.rs
-  within: "(edit.document, &edit.named, &edit.action"
-  text: "edit.document"
-  replacement: "edit.document.or(matches!(edit.action, Action::Unset).then_some(0))"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-dotted-key
-  what: "a key with dots is not created again as nested keys"
-  file: crates/edits/src/mistakes/keys.rs
-  text: "left.len() > 1"
-  replacement: "false"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-deeper-key
-  what: "a tag is not added beside image.tag"
-  file: crates/edits/src/mistakes/keys.rs
-  text: "self.is_edited(&parent, meant)"
-  replacement: "true"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-joined-keys
-  what: "imageTag is not added beside image.tag"
-  file: crates/edits/src/mistakes/keys.rs
-  text: "self.joined_keys(key)"
-  replacement: "None"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-count
-  what: "a count stays a number"
-  file: crates/edits/src/mistakes/values.rs
-  text: "self.loses_number(key, old, new)"
-  replacement: "false"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-whole-image
-  what: "a tag does not replace a whole image"
-  file: crates/edits/src/mistakes/values.rs
-  text: "self.part.is_none()"
-  replacement: "false"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-image-digest
-  what: "an image gets no new tag beside an old digest"
-  file: crates/edits/src/mistakes/values.rs
-  text: "key == \"image\""
-  replacement: "false"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-version-digest
-  what: "a version does not change beside an old digest"
-  file: crates/edits/src/mistakes/values.rs
-  text: "key == \"version\""
-  replacement: "false"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-tag-port
-  what: "the port of an address is no tag"
-  file: crates/edits/src/parts.rs
-  text: "!image[..name].ends_with(\":/\")"
-  replacement: "true"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-tag-end
-  what: "a new tag does not cut off the rest of a text"
-  file: crates/edits/src/parts.rs
-  text: "is_valid(&text[start..], TAG)"
-  replacement: "true"
-  killers: [values::releasing::an_edit_that_would_damage_another_value_is_refused]
-
-- id: R-edit-ref-space
-  what: "a ref ends at a space"
-  file: crates/edits/src/parts.rs
-  text: "['&', '#', ' ', '\\n']"
-  replacement: "['&', '#', '#', '\\n']"
-  killers: [values::releasing::a_new_ref_keeps_the_text_behind_it]
-
-- id: R-edit-ref-folder
-  what: "a ref ends before a folder"
-  file: crates/edits/src/parts.rs
-  within: ".split(\"//\")"
-  text: "\"//\""
-  replacement: "\"#\""
-  killers: [values::releasing::a_new_ref_keeps_the_text_behind_it]
-
-- id: R-edit-get-prefix
-  what: "get reads only below the allowed prefixes"
-  file: functions/ops/src/get.rs
-  text: "!paths::is_allowed(path, &found.settings.allowed_prefixes)"
-  replacement: "false"
-  killers: [values::releasing::a_caller_reads_only_what_it_may_change]
-
-- id: R-edit-get-rules
-  what: "get shows a caller only a file whose change it may ask for"
-  file: crates/model/src/rules/rights.rs
-  text: "about.path.is_none_or(|path| rule.has_path(path))"
-  replacement: "about.path.is_none_or(|path| rule.has_path(path) || true)"
-  killers: [values::releasing::a_caller_reads_only_what_it_may_change]
-
-- id: R-edit-inert
-  what: "a value in a commit gives the forge no command"
-  file: crates/pipeline/src/relay/message.rs
-  text: "format!(\"- {}\", inert(line))"
-  replacement: "format!(\"- {line}\")"
-  killers: [values::releasing::a_commit_names_the_value_and_gives_the_forge_no_command]
-
 - id: R-edits-was
   what: "an edit changes only the value that it expects"
   file: crates/edits/src/change.rs
@@ -5477,110 +4148,12 @@
   replacement: "true"
   killers: [e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value]
 
-- id: R-places-hidden
-  what: "a revoke is refused if something that cannot be read may hide an entry"
-  file: crates/places/src/revoke.rs
-  text: "self.obstacle(access, WishKind::Revoke).or_else(|| self.dependent_obstacle(access))"
-  replacement: "self.obstacle(access, WishKind::Revoke).filter(|_| false)"
-  killers: [refusals::what_cannot_be_read_is_named_and_stops_only_a_revoke_that_it_may_hide]
-
-- id: R-chain-own-target
-  what: "an entry that requires its own target does not keep it"
-  file: crates/places/src/revoke.rs
-  text: "required.as_deref() != Some(target)"
-  replacement: "required.is_none() || required.is_some()"
-  killers: [chains::revokes_in_any_order_remove_exactly_the_entries_that_need_their_targets]
-
-- id: R-chain-missing-link
-  what: "a revoke follows a chain in which the person lacks a link"
-  file: crates/places/src/revoke.rs
-  text: "node.place == *place && agree(&node.marks, marks)"
-  replacement: "node.place == *place && agree(&node.marks, marks) && false"
-  killers: [chains::revokes_in_any_order_remove_exactly_the_entries_that_need_their_targets]
-
-- id: R-chain-holds
-  what: "a revoke does not hold while an entry requires its target"
-  file: crates/places/src/plan.rs
-  text: "self.with_dependents(&wish.access)"
-  replacement: "std::collections::BTreeMap::from([(String::new(), self.entries(&wish.access).to_vec())])"
-  killers: [chains::a_revoke_does_not_hold_while_an_entry_requires_its_target]
-
-- id: R-chain-slow-settlement
-  what: "only the settlement of an active batch records a required access"
-  file: crates/pipeline/src/settlement/implied.rs
-  text: "now.status.is_active()"
-  replacement: "now.status.is_active() || true"
-  killers: [places::e2e::chains::a_slow_settlement_of_a_grant_does_not_bring_back_a_revoked_access]
-
 - id: S-chain-offboarded
   what: "an offboard ends the access that a grant in a batch requires"
   statement: accesses.read_newer_offboard
   text: "o.reason LIKE ?"
   replacement: "o.reason NOT LIKE ?"
   killers: [places::e2e::chains::an_offboard_also_ends_the_access_that_a_grant_in_a_batch_requires]
-
-- id: R-chain-empty-item
-  what: "an empty item hides nobody"
-  file: crates/places/src/walk.rs
-  text: "is_blank(&words)"
-  replacement: "is_blank(&words) && false"
-  killers: [refusals::an_empty_item_names_nobody_and_stops_nothing]
-
-- id: R-chain-empty-name
-  what: "an item with an empty name is no misfit"
-  file: crates/places/src/scan.rs
-  text: "form.names_nobody(item, mode)"
-  replacement: "form.names_nobody(item, mode) && false"
-  killers: [refusals::an_empty_item_names_nobody_and_stops_nothing]
-
-- id: R-chain-offboard-skips
-  what: "an offboard removes the entries that can be read"
-  file: crates/places/src/revoke.rs
-  text: "!wish.skips_unreadable"
-  replacement: "true"
-  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
-
-- id: R-chain-offboard-reason
-  what: "a caller's reason does not make a revoke one of an offboard"
-  file: crates/model/src/request/mod.rs
-  text: "reason.starts_with(OFFBOARD_REASON)"
-  replacement: "false"
-  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
-
-- id: R-chain-offboard-hidden
-  what: "an offboard does not close an access of which it can read no entry"
-  file: crates/places/src/revoke.rs
-  text: "going.is_empty()"
-  replacement: "false"
-  killers: [places::offboarding::offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read]
-
-- id: R-places-read-back
-  what: "a change whose result the reader does not find is refused"
-  file: crates/places/src/write.rs
-  text: "!outcome.edits.is_empty()"
-  replacement: "false"
-  killers: [refusals::a_change_that_the_reader_would_not_find_is_refused]
-
-- id: R-places-depends
-  what: "a wish waits for an earlier wish that it depends on"
-  file: crates/places/src/write.rs
-  text: "person.allows(&plan)"
-  replacement: "true"
-  killers: [language::requirements_are_transitive_and_end_on_cycles]
-
-- id: R-places-own-entry
-  what: "an edit of a caller changes only the caller's entry"
-  file: crates/places/src/guard.rs
-  text: "!self.is_own_entry(edit, steps, marks)"
-  replacement: "false"
-  killers: [refusals::an_edit_of_a_caller_may_change_only_the_own_entry]
-
-- id: R-chain-aliases
-  what: "aliases are replaced only up to a number of values"
-  file: crates/edits/src/expand.rs
-  text: "values + open.len() > VALUES_MAX"
-  replacement: "values + open.len() > 2 * VALUES_MAX"
-  killers: [language::a_file_of_places_with_too_many_aliases_is_refused]
 
 - id: R-edits-read-back
   what: "a file that would say something else is not committed"
@@ -5595,13 +4168,6 @@
   text: "if member.idle.is_some() { Some(ALREADY_APPLIED) } else { self.code }"
   replacement: "self.code"
   killers: [e2e::shared_files::undoing::a_revoke_in_a_larger_batch_reports_a_missing_entry]
-
-- id: R-accesses-caller
-  what: "a list of accesses shows callers no others'"
-  file: functions/admit/src/accesses.rs
-  text: "sight.scope_of_accesses(filter.target.as_ref())"
-  replacement: "None"
-  killers: [access::accesses::callers_see_their_own_accesses_and_those_they_requested]
 
 - id: S-accesses-merged
   what: "an access whose grant never merged is not listed"
@@ -5658,144 +4224,6 @@
   text: " AND earlier.at <= ?"
   replacement: " AND ? IS NOT NULL"
   killers: [access::accesses::the_history_shows_who_had_access_at_a_given_time]
-
-- id: R-sight-request
-  what: "a caller reads no request of others"
-  file: functions/admit/src/requests.rs
-  text: "sight.sees(&request.about())"
-  within: "if !sight.sees(&request.about())\n        && !read::shares_pair("
-  replacement: "true"
-  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
-
-- id: R-sight-request-list
-  what: "nor in a list"
-  file: functions/admit/src/request_list.rs
-  text: "sight.scope_of_requests(self.filter.target.as_ref())"
-  replacement: "None"
-  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
-
-- id: R-sight-lane
-  what: "nor in a lane of the queue"
-  file: functions/admit/src/queue.rs
-  text: "self.sight.sees(&one.about(self.partition.key.as_str()))"
-  replacement: "true"
-  killers: [http::queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
-
-- id: R-sight-lane-note
-  what: "a stranger does not read who must review a batch"
-  file: functions/admit/src/queue.rs
-  text: "members.requests.is_empty()"
-  replacement: "false"
-  killers: [http::queue::a_lane_follows_a_search_and_gives_a_stranger_only_numbers]
-
-- id: R-sight-searched-value
-  what: "a search finds no request by a value that the caller may not read"
-  file: functions/admit/src/request_list.rs
-  text: "sight.may(Act::ReadSentValue, &one.about().in_file(&value.path))"
-  replacement: "true"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-
-- id: R-sight-searched-old-value
-  what: "nor by such an old value"
-  file: functions/admit/src/request_list.rs
-  text: "sight.may(Act::ReadValue, &one.about().in_file(&value.path))"
-  replacement: "true"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-
-- id: R-sight-proposal
-  what: "a caller reads no proposal of others"
-  file: functions/admit/src/proposals.rs
-  text: "sight.sees(&proposal.row.about())"
-  replacement: "true"
-  killers: [scenarios::sight::table::each_caller_reads_only_what_concerns_them]
-
-- id: R-sight-withdraw
-  what: "to read a request is not enough to withdraw it"
-  file: functions/admit/src/requests.rs
-  text: "sight.may(Act::WithdrawRequest, &about)"
-  replacement: "true"
-  killers: [scenarios::sight::table::each_caller_may_do_exactly_what_the_answers_say]
-
-- id: R-sight-own-revoke
-  what: "the subject of a revoke cannot withdraw it"
-  file: functions/admit/src/requests.rs
-  text: "sight.may(Act::WithdrawRevoke, &about)"
-  replacement: "true"
-  killers: [scenarios::sight::table::the_subject_of_a_revoke_cannot_withdraw_it]
-
-- id: R-sight-kept
-  what: "a request shows no attributes of the access of another person"
-  file: functions/admit/src/redact.rs
-  text: "sight.may(Act::ReadAccess, &request.about())"
-  replacement: "true"
-  killers: [scenarios::sight::table::a_caller_who_changes_an_end_does_not_learn_the_attributes]
-- id: R-rights-release-approval
-  what: "a caller whose hold needs an approval cannot release"
-  file: crates/model/src/rules/rights.rs
-  text: "rule.needed() == 0"
-  replacement: "true"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-- id: R-rights-release-two
-  what: "one of two needed approvers cannot release"
-  file: crates/model/src/rules/rights.rs
-  text: "rule.needed() == 1"
-  replacement: "true"
-  killers: [scenarios::rights::values_and_holds_follow_the_present_rules]
-- id: R-rights-release-reason
-  what: "a release needs the reason that a hold needs"
-  file: crates/model/src/rules/rights.rs
-  text: "about.has_reason"
-  replacement: "true"
-  killers: [scenarios::rights::values_and_holds_follow_the_present_rules]
-- id: R-rights-stale
-  what: "unconfirmed rules show no value"
-  file: crates/model/src/rules/rights.rs
-  text: "set.is_stale"
-  replacement: "set.is_stale && false"
-  killers: [scenarios::rights::values_and_holds_follow_the_present_rules]
-- id: R-rights-job
-  what: "a job has no right without rules"
-  file: crates/model/src/rules/rights.rs
-  text: "caller.kind != Kind::Job"
-  replacement: "true"
-  killers: [scenarios::rights::values_and_holds_follow_the_present_rules]
-- id: R-rights-owner
-  what: "an approver of files is no owner"
-  file: crates/model/src/rules/mod.rs
-  text: "*action != Action::Change"
-  replacement: "*action != Action::Change || true"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-- id: R-rights-owners-revoke
-  what: "nor among the callers owners of a revoke"
-  file: crates/model/src/rules/mod.rs
-  text: "action == Action::Change"
-  replacement: "true"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-- id: R-rights-old-value
-  what: "a proposal shows an old value only if get would"
-  file: functions/admit/src/redact.rs
-  text: "sight.may(Act::ReadValue, &about.in_file(&value.path))"
-  replacement: "true"
-  killers: [scenarios::rights::values_and_holds_follow_the_present_rules]
-- id: R-rights-sent-value
-  what: "a request shows no value of a file that the caller may not read"
-  file: functions/admit/src/redact.rs
-  text: "change.sets_values()"
-  replacement: "false"
-  killers: [scenarios::rights::each_caller_gets_from_each_route_what_the_manual_says]
-- id: R-members-claims
-  what: "only members sign in"
-  file: functions/admit/src/identity.rs
-  text: "names.members.lacking(claims)"
-  replacement: "None::<&str>"
-  killers: [http::persons::only_a_token_with_the_claims_of_members_signs_in]
-
-- id: R-accesses-formula
-  what: "no cell of a table begins a formula"
-  file: functions/admit/src/csv.rs
-  text: "may_begin && FORMULAS.contains(letter)"
-  replacement: "false"
-  killers: [access::accesses::a_csv_table_lists_thousands_of_accesses_and_names_the_next_page]
 
 - id: S-forget-live
   what: "the person has no access"
@@ -5874,41 +4302,6 @@
   replacement: ""
   killers: [database::growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
 
-- id: R-gitea-hook-signed
-  what: "a delivery of Gitea must be signed"
-  file: crates/adapters/src/forge/webhook.rs
-  text: "gitea::webhook::is_signed(headers, body, secrets)"
-  replacement: "true"
-  killers: [deliveries::hints::gitea::only_a_body_signed_with_one_of_the_secrets_is_accepted]
-
-- id: R-gitea-hook-fork
-  what: "a pull request from a fork causes no hint"
-  file: crates/adapters/src/forge/webhook.rs
-  text: "*source == event.project_id"
-  replacement: "true"
-  killers: [deliveries::hints::gitea::an_event_that_is_not_about_a_batch_causes_no_hint]
-
-- id: R-status-hint-project
-  what: "a status counts only in the project of its batch"
-  file: functions/settle/src/handler.rs
-  text: "project.is_none_or(|project| project == project_id)"
-  replacement: "true"
-  killers: [deliveries::hints::a_status_finds_its_batch_by_the_token]
-
-- id: R-github-signature
-  what: "a delivery of GitHub counts only with its signature"
-  file: crates/adapters/src/forge/webhook.rs
-  text: "github::webhook::is_signed(headers, body, secrets)"
-  replacement: "true"
-  killers: [deliveries::hints::gitea::a_delivery_of_the_other_forge_is_refused]
-
-- id: R-status-hint-active
-  what: "a status counts only for an active batch"
-  file: functions/settle/src/handler.rs
-  text: "is_of_project && is_active(relay, batch).await?"
-  replacement: "is_of_project"
-  killers: [deliveries::hints::a_status_of_an_ended_batch_starts_no_settlement]
-
 - id: S-pause-past
   what: "the end of a pause is in the future"
   statement: pause.is_past
@@ -5946,25 +4339,11 @@
   replacement: "false"
   killers: [operate::ops::retention::a_dry_run_of_purge_removes_nothing]
 
-- id: R-tally-once
-  what: "forget counts a row once that two parts find"
-  file: crates/model/src/decide/tally.rs
-  text: 'count.saturating_sub(repeated)'
-  replacement: 'count'
-  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
-
 - id: R-tally-new-key
   what: "forget knows a row whose key has got a pseudonym"
   file: shared/src/transactions/access/forget/tables.rs
   text: 'found.tally.remember(table.name, key(table, &names, &values))'
   replacement: 'false'
-  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
-
-- id: R-tally-calls
-  what: "forget counts a row once that two calls find"
-  file: functions/ops/src/forget.rs
-  text: '!goes_on && done.next.is_none()'
-  replacement: 'true'
   killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
 
 - id: R-end-forgetting-own
@@ -6002,27 +4381,6 @@
   replacement: "{ drop(outcome); CommandOutcome::Preempted }"
   killers: [operate::ops::requests::a_waiting_request_is_withdrawn_once]
 
-- id: R-checks-forge-first
-  what: "a partition without checks still waits for those that the forge requires"
-  file: crates/adapters/src/forge/github/facts.rs
-  text: "rules.checks.is_empty() && self.project.has_no_checks()"
-  replacement: "self.project.has_no_checks()"
-  killers: [contract::github::a_partition_never_weakens_what_the_forge_requires]
-
-- id: R-checks-none-is-said
-  what: "only a partition that says so merges without a check"
-  file: crates/pipeline/src/forge/mod.rs
-  text: "self.required_checks.as_ref().is_some_and(Vec::is_empty)"
-  replacement: "self.named_checks().is_empty()"
-  killers: [contract::github::a_partition_without_checks_merges_at_the_first_order]
-
-- id: R-checks-named
-  what: "the checks that a partition names must pass"
-  file: crates/adapters/src/forge/github/rules.rs
-  text: "self.project.named_checks()"
-  replacement: "self.project.named_checks().get(..0).unwrap_or_default()"
-  killers: [contract::github::the_checks_that_a_partition_names_must_pass]
-
 - id: R-late-second-closed
   what: "a late runner closes the second merge request that it has opened"
   file: crates/pipeline/src/relay/open.rs
@@ -6044,13 +4402,6 @@
   text: "facts.as_ref()"
   replacement: "facts.as_ref().filter(|_| false)"
   killers: [gitlab::squashing::a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook]
-
-- id: R-checks-gitlab-names
-  what: "on GitLab, a partition that names checks never merges without a pipeline"
-  file: crates/adapters/src/forge/gitlab/arming.rs
-  text: "self.project.has_no_checks()"
-  replacement: "true"
-  killers: [contract::gitlab::the_checks_that_a_partition_names_must_pass]
 
 - id: S-look-note-running
   what: "only a running batch gets a note"
@@ -6080,215 +4431,12 @@
   replacement: ""
   killers: [sweep::looks::a_due_look_is_taken_once_and_only_for_an_active_batch]
 
-- id: R-look-after-webhook
-  what: "a webhook always causes a look"
-  file: functions/settle/src/handler.rs
-  text: "cause == Cause::Reminder"
-  replacement: "cause >= Cause::Reminder"
-  killers: [sweep::looks::each_webhook_causes_a_look_and_then_sweeps_look_once_a_minute]
-
 - id: S-look-digest-running
   what: "only a running batch gets a digest"
   statement: note_look.set_digest_of_running_batch
   text: " AND status = 1"
   replacement: ""
   killers: [contract::github::an_objection_stops_the_merge_and_why_names_the_reviewer]
-
-- id: R-objection-before-merge
-  what: "the reviews are read again before the merge"
-  file: crates/adapters/src/forge/github/merge.rs
-  text: "pull.objection()"
-  replacement: "None"
-  killers: [contract::github::an_objection_stops_the_merge_and_why_names_the_reviewer]
-
-- id: R-objection-in-queue
-  what: "an objection takes a pull request out of the merge queue"
-  file: crates/adapters/src/forge/github/facts.rs
-  text: "pull.objection().is_some()"
-  replacement: "false"
-  killers: [github::merging::an_awaited_code_owner_stops_each_attempt_and_an_objection_counts_in_the_queue]
-
-- id: R-objection-owner-awaited
-  what: "no merge is tried while a code owner is awaited"
-  file: crates/adapters/src/forge/github/facts.rs
-  text: "rules.needs_code_owners()"
-  replacement: "false"
-  killers: [github::merging::an_awaited_code_owner_stops_each_attempt_and_an_objection_counts_in_the_queue]
-
-- id: R-objection-disarms
-  what: "an objection cancels GitLab's auto-merge"
-  file: crates/pipeline/src/settlement/waiting.rs
-  text: "facts.has_reviewers"
-  replacement: "false"
-  killers: [contract::gitlab::an_objection_stops_the_merge_and_why_names_the_reviewer]
-
-- id: R-objection-no-auto-merge
-  what: "a merge request with reviewers gets no auto-merge"
-  file: crates/pipeline/src/forge/facts.rs
-  text: "self.has_reviewers"
-  replacement: "false"
-  killers: [contract::waiting::gitlab_gets_no_auto_merge_while_a_reviewer_can_object]
-
-- id: R-objection-gitea-read
-  what: "the reviews are read again before the merge on Gitea"
-  file: crates/adapters/src/forge/gitea/merge.rs
-  text: "self.reviews(number).await?"
-  replacement: "super::reviews::Reviews::default()"
-  killers: [answers::only_a_reviewer_who_counts_stops_the_call_to_merge]
-
-- id: R-objection-gitea-asked
-  what: "no merge is tried while a requested review blocks it"
-  file: crates/adapters/src/forge/gitea/reviews.rs
-  text: "reviews.asked.is_empty()"
-  replacement: "true"
-  killers: [answers::only_a_reviewer_who_counts_stops_the_call_to_merge]
-
-- id: R-objection-gitea-invited
-  what: "the objection of a person who was asked counts"
-  file: crates/adapters/src/forge/gitea/reviews.rs
-  text: "!unofficial.is_empty()"
-  replacement: "false"
-  killers: [answers::only_a_reviewer_who_counts_stops_the_call_to_merge]
-
-- id: R-objection-gitea-stranger
-  what: "a stranger's objection does not count"
-  file: crates/adapters/src/forge/gitea/reviews.rs
-  text: "self.ever_asked(number).await?"
-  replacement: "unofficial.clone()"
-  killers: [answers::only_a_reviewer_who_counts_stops_the_call_to_merge]
-
-- id: R-resting-change
-  what: "a review ends the rest of a batch"
-  file: crates/pipeline/src/settlement/resting.rs
-  text: "batch.look_digest.as_ref() == Some(&digest)"
-  replacement: "true"
-  killers: [contract::github::a_long_wait_for_a_review_reaches_its_goal]
-
-- id: R-resting-limit
-  what: "a resting batch still gets full looks"
-  file: crates/pipeline/src/settlement/resting.rs
-  text: "age_s < FULL_LOOK_EVERY_S"
-  replacement: "age_s < i64::MAX"
-  killers: [contract::github::a_long_wait_for_a_review_reaches_its_goal]
-
-- id: R-resting-newer-value
-  what: "a newer value ends the rest of a batch"
-  file: crates/pipeline/src/settlement/resting.rs
-  text: "batch.step == WAITS_FOR_APPROVAL"
-  replacement: "false"
-  killers: [contract::waiting::a_newer_value_ends_a_long_wait_at_once]
-
-- id: R-apply-later-failure
-  what: "a failure replaces the success on the same commit"
-  file: crates/model/src/decide/apply/mod.rs
-  text: "newest.result == CheckResult::Failed"
-  replacement: "false"
-  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
-
-- id: R-apply-older-success
-  what: "a success on an older commit does not end a later failure"
-  file: crates/model/src/decide/apply/mod.rs
-  text: "taken_back.map_or(self.commit, |success| success.commit.as_str())"
-  replacement: "self.commit"
-  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
-
-- id: R-apply-watch-ends
-  what: "a success is final after the limit"
-  file: crates/model/src/decide/apply/mod.rs
-  text: "!seen.checks.contains_key(&success.commit)"
-  replacement: "true"
-  killers: [values::apply::values::a_failure_after_the_success_counts_until_the_limit]
-
-- id: R-apply-long-names
-  what: "a short pattern does not match the name of a workflow"
-  file: crates/model/src/decide/apply/mod.rs
-  text: "pattern.contains(\" / \")"
-  replacement: "true"
-  killers: [github::jobs::a_job_has_its_displayed_names_and_a_run_by_hand_counts]
-
-- id: R-apply-empty-success
-  what: "a success that has applied nothing does not count"
-  file: crates/adapters/src/forge/checks.rs
-  text: "of_success(&check.description)"
-  replacement: "CheckResult::Passed"
-  killers: [github::jobs::a_job_has_its_displayed_names_and_a_run_by_hand_counts]
-
-- id: R-apply-skipped-run
-  what: "a skipped job does not replace a result"
-  file: crates/adapters/src/forge/github/suites.rs
-  text: "check.state == CheckState::Skipped"
-  replacement: "false"
-  killers: [github::jobs::a_job_has_its_displayed_names_and_a_run_by_hand_counts]
-
-- id: R-apply-event
-  what: "a run of another event counts only by its own name"
-  file: crates/model/src/decide/apply/mod.rs
-  text: "pattern.ends_with(end.as_str())"
-  replacement: "!end.is_empty()"
-  killers: [github::jobs::a_run_that_may_not_have_applied_the_commit_counts_only_by_its_own_name]
-
-- id: R-apply-branch-github
-  what: "a run for another branch confirms nothing on GitHub"
-  file: crates/adapters/src/forge/github/suites.rs
-  text: "name == target_branch"
-  replacement: "name == target_branch || true"
-  killers: [github::jobs::a_run_that_may_not_have_applied_the_commit_counts_only_by_its_own_name]
-
-- id: R-apply-branch-gitea
-  what: "a run for another branch confirms nothing on Gitea"
-  file: crates/adapters/src/forge/gitea/branch_checks.rs
-  text: "task.head_branch == self.target_branch"
-  replacement: "!task.head_branch.is_empty()"
-  killers: [answers::only_the_run_of_the_target_branch_counts_on_gitea]
-
-- id: R-apply-schedule-gitlab
-  what: "a scheduled job counts only by its own name"
-  file: crates/adapters/src/forge/gitlab/statuses.rs
-  text: "Some(pipeline.id) == status.pipeline_id"
-  replacement: "Some(pipeline.id) == status.pipeline_id && false"
-  killers: [values::apply::schedules::a_scheduled_job_counts_only_by_its_own_name]
-
-- id: R-apply-trigger
-  what: "a trigger counts by all pipelines below it"
-  file: crates/adapters/src/forge/gitlab/statuses.rs
-  text: "trigger.result.max(result_of(&child.status, \"\"))"
-  replacement: "trigger.result"
-  killers: [answers::a_trigger_of_gitlab_counts_by_the_pipelines_below_it]
-
-- id: R-forgejo-branch-gone
-  what: "a failed deletion counts only if the branch is gone"
-  file: crates/adapters/src/forge/gitea/commits.rs
-  text: "matches!(self.branch(branch).await, Ok(None))"
-  replacement: "true"
-  killers: [answers::an_unreadable_pull_request_and_a_missing_branch_stop_nothing_on_forgejo]
-
-- id: R-blocked-admin
-  what: "Muster does not try a blocked merge if it may bypass the classic protection"
-  file: crates/adapters/src/forge/github/facts.rs
-  text: "!pull.viewer_can_merge_as_admin"
-  replacement: "true"
-  killers: [github::merging::muster_bypasses_no_rule_and_never_merges_without_required_checks]
-
-- id: R-blocked-ruleset
-  what: "Muster tries a blocked merge only if it is known to bypass no ruleset"
-  file: crates/adapters/src/forge/github/facts.rs
-  text: "self.can_bypass(&rules).await? == Some(false)"
-  replacement: "self.can_bypass(&rules).await? != Some(true)"
-  killers: [github::merging::muster_bypasses_no_rule_and_never_merges_without_required_checks]
-
-- id: R-blocked-limit
-  what: "a block without a reason has a time limit"
-  file: crates/pipeline/src/settlement/look.rs
-  text: "Some(Stuck::Unexplained)"
-  replacement: "Some(Stuck::Person)"
-  killers: [github::journeys::a_batch_that_stays_blocked_without_a_reason_is_left_to_an_operator]
-
-- id: R-train-first-drop
-  what: "the first drop from a merge train blames no request"
-  file: crates/pipeline/src/settlement/deciding.rs
-  text: "was_dropped_before(&relay.store, batch).await?"
-  replacement: "true"
-  killers: [contract::github::a_request_that_fails_only_in_the_merge_queue_is_found]
 
 - id: R-train-alone
   what: "a request is convicted on a merge train only after it was dropped alone"
@@ -6297,197 +4445,12 @@
   replacement: "true"
   killers: [contract::github::a_request_that_fails_only_in_the_merge_queue_is_found]
 
-- id: R-train-script
-  what: "a drop from a merge train without a failed script blames no request"
-  file: crates/model/src/decide/settlement.rs
-  text: "infrastructure(batch, DROPPED_FROM_TRAIN)"
-  replacement: "script_failed(batch, asked, u64::MAX)"
-  killers: [github::journeys::drops_from_the_merge_queue_without_a_failed_step_blame_no_request]
-
-- id: R-token-given-time
-  what: "an App's new token is kept while GitHub refuses it"
-  file: crates/adapters/src/forge/github/calls.rs
-  within: "&read).await;\n            if !self.refuses_app_token(&answer)"
-  text: "!self.refuses_app_token(&answer)"
-  replacement: "true"
-  killers: [github::access::a_new_token_is_kept_while_github_does_not_know_it_yet]
-
-- id: R-skipped-after-failure
-  what: "a skipped job does not pass after a failed job, or while one runs"
-  file: crates/adapters/src/forge/checks.rs
-  text: "other.state > CheckState::Skipped"
-  replacement: "false"
-  killers: [contract::github::a_skipped_job_passes_only_if_the_other_jobs_of_its_run_have_passed, github::jobs::a_skipped_job_does_not_pass_while_the_failed_one_runs_again]
-
-- id: R-skipped-in-passed-run
-  what: "a job that may fail does not fail a skipped job"
-  file: crates/adapters/src/forge/checks.rs
-  text: "job.run_state == RunState::Passed"
-  replacement: "false"
-  killers: [github::jobs::a_job_that_may_fail_does_not_fail_a_skipped_one]
-
-- id: R-target-later-failure
-  what: "a job that fails after a required job was skipped does not make the target branch red"
-  file: crates/adapters/src/forge/checks.rs
-  text: "end(other) > end(check)"
-  replacement: "false"
-  killers: [github::jobs::a_skipped_job_makes_the_target_red_only_after_an_earlier_failure]
-
-- id: R-gate-by-its-run
-  what: "a gate is judged by the jobs before it"
-  file: crates/adapters/src/forge/checks.rs
-  text: "other.state >= CheckState::Canceled"
-  replacement: "false"
-  killers: [contract::github::a_gate_is_judged_by_the_jobs_before_it]
-
-- id: R-gate-starts-later
-  what: "only a job that ended before the start of a failed job can be its cause"
-  file: crates/adapters/src/forge/checks.rs
-  text: "its.ended <= job.started"
-  replacement: "true"
-  killers: [github::jobs::a_cancellation_after_the_start_of_a_job_does_not_excuse_its_failure]
-
-- id: R-gate-lost-runner
-  what: "the steps of the cause are read too"
-  file: crates/adapters/src/forge/github/jobs.rs
-  text: "check.cause.as_ref() == Some(&job.name)"
-  replacement: "false"
-  killers: [github::jobs::a_gate_blames_no_request_for_a_lost_runner]
-
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/settle/members.rs
   text: "matches!(\n            end.code.as_deref(),\n            Some(\n                HELD | MEMBER_WITHDRAWN\n                    | VALUE_REPLACED\n                    | COMMIT_TOO_SLOW\n                    | TARGET_MOVED\n                    | SIBLING_MERGED\n                    | TARGET_RED\n                    | PIPELINE_FAILED\n                    | FILE_UNREAD\n            )\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
-
-- id: R-trial-awaits-close
-  what: "a trial waits in further calls for the confirmation of its close"
-  file: functions/ops/src/trial.rs
-  text: "trial.awaits_close"
-  replacement: "false"
-  killers: [github::trial::later_calls_wait_for_the_close_and_then_clean_up]
-
-- id: R-trial-wait-ends
-  what: "the wait for the confirmation has a limit"
-  file: functions/ops/src/trial.rs
-  text: "call < CONFIRMATIONS_MAX"
-  replacement: "true"
-  killers: [github::trial::later_calls_wait_for_the_close_and_then_clean_up]
-
-- id: R-places-not-persons
-  what: "a name in not_persons is no access"
-  file: crates/places/src/scan.rs
-  text: "place.is_person(name)"
-  replacement: "place.is_person(name) || true"
-  killers: [language::a_name_that_is_no_person_is_not_read_granted_or_revoked]
-
-- id: R-places-not-persons-revoke
-  what: "a revoke of a name in not_persons is refused, because its entries are not read"
-  file: crates/places/src/revoke.rs
-  text: "!self.places.all[*place].is_person(&access.subject)"
-  replacement: "false"
-  killers: [language::a_name_that_is_no_person_is_not_read_granted_or_revoked]
-
-- id: R-places-leavers-read
-  what: "the file of leavers is none that its place reads"
-  file: crates/places/src/parse/beside.rs
-  text: "is_read && place.at == of.at"
-  replacement: "is_read && false"
-  killers: [language::a_line_moves_to_the_leavers_with_its_columns]
-
-- id: R-places-leavers-file
-  what: "a round reads the file of leavers before it writes it"
-  file: crates/places/src/sources.rs
-  text: "self.all[*leavers].has_own_path"
-  replacement: "self.all[*leavers].has_own_path && false"
-  killers: [language::leavers_in_another_file_get_the_name_and_give_it_back]
-
-- id: R-fence-all
-  what: "the fence drops the default of passes_fence"
-  file: migrations/src/fence.rs
-  text: "\"DROP DEFAULT\""
-  replacement: "\"SET DEFAULT 0\""
-  killers: [database::fence::the_fence_refuses_the_rows_of_older_releases_until_it_is_lifted]
-
-- id: R-read-many-size
-  what: "a file that is read with many others has the same limit on its size"
-  file: crates/pipeline/src/contents.rs
-  text: "text.len() <= EDITED_BYTES_MAX"
-  replacement: "text.len() < usize::MAX"
-  killers: [contract::gitlab::many_files_are_read_in_one_call_and_none_is_lost_or_changed]
-
-- id: R-adopt-settled
-  what: "an ended access is adopted only if no commit was added while the branch was read"
-  file: functions/ops/src/branch.rs
-  text: "!findings.iter().any(may_be_outrun)"
-  replacement: "true"
-  killers: [operate::ops::adopting::an_access_whose_revoke_merges_during_the_read_is_not_adopted_again]
-
-- id: R-adopt-preempted
-  what: "accesses that a transaction did not store are read again, and reported in the end"
-  file: functions/ops/src/adoption.rs
-  text: "doubtful.len() + count"
-  replacement: "doubtful.len()"
-  killers: [operate::ops::adopting::accesses_that_no_try_can_store_are_reported_with_the_cause]
-
-- id: R-review-own-files
-  what: "a head must have the edits of the batch"
-  file: crates/pipeline/src/settlement/head.rs
-  text: "!has_file(&differing, file)"
-  replacement: "false"
-  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
-
-- id: R-review-other-files
-  what: "a head may change only generated paths besides the edits"
-  file: crates/pipeline/src/settlement/head.rs
-  text: "!is_generated(path, &batch.generated_paths)"
-  replacement: "false"
-  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
-
-- id: R-review-held-files
-  what: "a held file is never generated"
-  file: crates/pipeline/src/settlement/head.rs
-  text: "held.iter().any(|one| one == path)"
-  replacement: "false"
-  killers: [contract::reviewers::a_bot_cannot_change_a_held_file]
-
-- id: R-review-ci-files
-  what: "a file of the CI is never generated"
-  file: crates/model/src/paths.rs
-  text: "check_generated(path).is_ok()"
-  replacement: "true"
-  killers: [contract::gitlab::a_bot_may_add_generated_paths_and_no_other_file]
-
-- id: R-review-hotfix
-  what: "the rules of order are checked again on the new base"
-  file: crates/pipeline/src/settlement/head.rs
-  text: "!keeps_order(relay, batch, &start_sha, &members).await?"
-  replacement: "false"
-  killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
-
-- id: R-since-updated
-  what: "the places of the members are untouched in the new base"
-  file: crates/pipeline/src/settlement/head.rs
-  within: "if is_touched ||"
-  text: "is_touched"
-  replacement: "false"
-  killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
-
-- id: R-review-time
-  what: "a reviewer gets time before the next replacement"
-  file: crates/pipeline/src/settlement/newer_values.rs
-  text: "seconds < REVIEW_S"
-  replacement: "seconds < 0"
-  killers: [contract::gitlab::a_newer_value_replaces_an_older_one_before_the_review]
-
-- id: R-review-withdrawn
-  what: "a withdrawn member stops its batch"
-  file: crates/pipeline/src/relay/before_round.rs
-  within: "is_some_and(|active| active.has_withdrawn_member)"
-  text: "active.has_withdrawn_member"
-  replacement: "active.has_withdrawn_member && false"
-  killers: [contract::gitlab::a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_so]
 
 - id: S-review-head-read
   what: "the batch has the head that was compared"
@@ -6509,34 +4472,6 @@
   text: "mark.sequence = asked.sequence, mark.is_inherited = 1, "
   replacement: ""
   killers: [values::returning::a_member_that_waits_again_is_replaced_and_leaves_its_number]
-
-- id: R-order-skip-replaces
-  what: "a change replaces nothing on a place that it may skip"
-  file: crates/model/src/decide/order/replacing.rs
-  text: "!later.is_empty()"
-  replacement: "false"
-  killers: [values::parts::a_job_replaces_nothing_on_a_place_that_it_skips]
-
-- id: R-order-skip-keeps-proposal
-  what: "a change that may skip a place keeps a proposal that may still land there"
-  file: crates/model/src/decide/order/replacing.rs
-  text: "!is_outdated(met.other)"
-  replacement: "false"
-  killers: [values::proposing::a_build_that_waits_behind_a_newer_one_keeps_a_later_proposal_of_a_person]
-
-- id: R-order-skip-hides
-  what: "a skipped place does not overwrite a mark"
-  file: crates/model/src/decide/order/retention.rs
-  text: "later.sets(mark)"
-  replacement: "later.covers(mark)"
-  killers: [values::parts::a_skipped_place_does_not_hide_a_fix_from_an_older_job]
-
-- id: R-order-return-listed
-  what: "a round judges only the replaced requests whose files it has read"
-  file: crates/model/src/decide/order/replacing.rs
-  text: "replaced.contains(&change[0].operation_id)"
-  replacement: "!replaced.is_empty()"
-  killers: [values::returning::a_value_that_is_replaced_while_a_round_is_prepared_can_still_return]
 
 - id: R-resume-all-fault
   what: "resume --all leaves a pause that reports a fault"
@@ -6651,47 +4586,12 @@
   replacement: "AND (failures = ? OR TRUE)"
   killers: [sweep::branches::a_slow_reader_changes_nothing_after_a_quicker_one]
 
-- id: R-branch-late-note
-  what: "a late note does not hide a hotfix"
-  file: crates/pipeline/src/branch/notes.rs
-  text: "self.answered_at <= asked_at.plus_us(PROMPT_US)"
-  replacement: "true"
-  killers: [sweep::branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
-
-- id: R-branch-later-date
-  what: "a commit with a later date is later"
-  file: crates/pipeline/src/branch/notes.rs
-  text: "date > asked_at"
-  replacement: "false"
-  killers: [sweep::branches::notes::a_commit_keeps_its_value_unless_the_job_clearly_came_later]
-
-- id: R-branch-earlier-merge
-  what: "an earlier build is no hotfix"
-  file: crates/pipeline/src/branch/notes.rs
-  text: "ended_at <= asked_at"
-  replacement: "false"
-  killers: [sweep::branches::notes::a_late_note_does_not_take_an_earlier_build_for_a_hotfix]
-
-- id: R-branch-short-fault
-  what: "one failure skips nothing"
-  file: crates/pipeline/src/branch/read.rs
-  text: "self.position.failures >= FAILURES_MAX"
-  replacement: "true"
-  killers: [sweep::branches::a_list_that_always_fails_stops_nothing_and_a_hotfix_in_it_stays]
-
 - id: R-branch-awaited
   what: "no round takes a request whose file may have moved"
   file: shared/src/read/claim/waiting.rs
   text: "row.waits_for_reader"
   replacement: "false"
   killers: [values::recording::unread::an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file]
-
-- id: R-branch-half-in-order
-  what: "the second half of a move waits for the search of the first one"
-  file: crates/pipeline/src/branch/next.rs
-  text: "added_or_deleted_contents(one).is_disjoint(&added_or_deleted_contents(other))"
-  replacement: "true"
-  killers: [values::recording::unread::a_failing_search_for_moves_holds_up_only_the_moves_that_may_continue_it]
 
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"
@@ -6706,13 +4606,6 @@
   text: "!batch.is_followed"
   replacement: "false"
   killers: [sweep::branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
-
-- id: R-branch-moved
-  what: "a merge into another branch is not lost"
-  file: crates/pipeline/src/branch/rewrites.rs
-  text: "facts.target_branch == project.target_branch"
-  replacement: "true"
-  killers: [sweep::branches::rewrites::a_partition_that_moves_has_lost_nothing]
 
 - id: R-restore-round
   what: "a round makes no commit after lost batches"
@@ -6741,10 +4634,3 @@
   text: "request.action = 2"
   replacement: "FALSE"
   killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
-
-- id: R-sweep-cut-short
-  what: "a sweep reports that a pass ran out of time"
-  file: functions/sweep/src/handler.rs
-  text: "Instant::now() >= deadline"
-  replacement: "false"
-  killers: [e2e::sweeping::a_sweep_that_leaves_expired_requests_reports_that_it_was_cut_short]
