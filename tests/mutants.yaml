@@ -666,7 +666,7 @@
 
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"
-  file: functions/ops/src/absent.rs
+  file: functions/ops/src/access/absent.rs
   text: "accesses.len().min(self.allowed)"
   replacement: "accesses.len()"
   killers: [access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]

@@ -1,5 +1,12 @@
 //! Identifies the caller: by the identity that `muster serve` passes, by a bearer token, or by the data of API Gateway's authorizer.
 
+pub mod bearer;
+pub(crate) mod gateway_claims;
+pub mod identity;
+pub(crate) mod redact;
+pub(crate) mod sight;
+pub mod standing;
+
 use std::sync::Arc;
 
 use adapters::Request;
@@ -13,9 +20,10 @@ use shared::read::standing::LOCKED_OUT;
 use shared::transactions::admit::Member;
 use shared::transactions::called::Called;
 
-use crate::bearer::bearer;
-use crate::gateway::{self, Authorized};
-use crate::{AdmitState, gateway_claims, identity, problems, standing};
+use self::bearer::bearer;
+use crate::AdmitState;
+use crate::web::gateway::{self, Authorized};
+use crate::web::problems;
 
 /// An authenticated caller.
 #[derive(Debug, Clone, PartialEq, Eq)]

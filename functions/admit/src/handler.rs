@@ -2,46 +2,12 @@
 //!
 //! Admission only writes to the waiting set. Rounds and sweeps do the rest, so an answer never waits for a queue or a forge.
 
-mod accesses;
-mod answer;
-mod batches;
-pub mod bearer;
-mod body;
-mod bounded;
+mod admission;
 mod caller;
-pub mod csv;
-mod decisions;
-mod download;
-mod gateway;
-mod gateway_claims;
-mod history;
-mod holds;
-pub mod identity;
 mod lambda;
-mod me;
-mod offboarded;
-mod offers;
-mod outcomes;
-pub mod page;
-mod post_batch;
-mod post_request;
-pub mod problem_pages;
-mod problems;
-mod proposals;
-mod public;
-mod query;
-mod queue;
-mod redact;
-mod repositories;
-mod request_list;
-mod requests;
-mod reviews;
 mod route;
-mod sight;
-mod sign_in;
-pub mod standing;
-mod unseen_entry;
-mod values;
+mod routes;
+mod web;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,11 +23,15 @@ use shared::Store;
 use shared::hot_row::{Limits, Mode};
 use shared::transactions::admit::{Admission, Admissions, AdmitOutcome, Proposed, Terms};
 
-use bearer::Bearer;
 pub use caller::Caller;
+use caller::bearer::Bearer;
+pub use caller::{bearer, identity, standing};
 pub use lambda::{handle, plain_request};
-pub use problems::NOT_FOUND;
 pub use route::ROUTES;
+pub use routes::start::page;
+use web::problems;
+pub use web::problems::NOT_FOUND;
+pub use web::{csv, problem_pages};
 
 /// State that all calls share.
 #[derive(Clone)]

@@ -6,7 +6,7 @@ use lambda_http::{Body, Request, RequestExt, Response};
 use shared::BoxFuture;
 
 use crate::AdmitState;
-use crate::gateway::{Authorized, Gateway, Signer};
+use crate::web::gateway::{Authorized, Gateway, Signer};
 
 /// Answers one event of API Gateway.
 ///

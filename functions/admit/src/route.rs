@@ -5,11 +5,18 @@ use adapters::problem::Problem;
 use http::Method;
 use percent_encoding::percent_decode_str;
 
-use crate::answer::Answered;
+use crate::AdmitState;
+use crate::admission::{post_batch, post_request};
 use crate::caller::Caller;
-use crate::sight::Act;
-use crate::{AdmitState, accesses, batches, decisions, download, history, holds, identity, me, offers, page};
-use crate::{post_batch, post_request, problems, proposals, public, repositories, requests, reviews, sign_in, values};
+use crate::caller::identity;
+use crate::caller::sight::Act;
+use crate::routes::access::{accesses, decisions, offers, proposals, reviews};
+use crate::routes::follow::{batches, history, requests};
+use crate::routes::start::{download, me, page, public, repositories, sign_in};
+use crate::routes::values;
+use crate::routes::values::holds;
+use crate::web::answer::Answered;
+use crate::web::problems;
 
 /// Makes the list of routes and the function that calls their handlers from the same lines. `{id}` stands for any part of a path.
 macro_rules! routes {
@@ -66,7 +73,7 @@ routes! { |state, caller, id, request|
 }
 
 pub(crate) async fn answer_to(state: &AdmitState, request: &Request) -> Answered {
-    let path = crate::gateway::of(request).and_then(|gateway| gateway.path.as_deref()).unwrap_or(request.uri().path());
+    let path = crate::web::gateway::of(request).and_then(|gateway| gateway.path.as_deref()).unwrap_or(request.uri().path());
     let method = request.method();
     let (pattern, id) = find(method, path)?;
     let act = Act::of_call(&format!("{method} {pattern}")).ok_or_else(|| problems::refused("the table of rights lacks this route"))?;

@@ -3,47 +3,15 @@
 //! Every action that writes is guarded, takes `dry_run`, and is stored in the audit with `actor` and `reason`. A
 //! refusal is an answer. An error means that the database did not answer or contradicts itself.
 
-mod absent;
-mod accept;
-mod adopt;
-mod adopt_values;
-mod adoption;
+mod access;
 mod answer;
-mod audit;
-mod batches;
-mod branch;
-mod clashes;
-mod differing;
+mod checks;
 mod direct;
-mod doctor;
-mod drift;
 mod fields;
-mod forget;
-mod get;
-mod log;
-mod looks;
-mod names;
-mod offboard;
-mod operations;
-mod partitions;
-mod pause;
-mod persons;
-mod plan;
-mod plan_promotion;
-mod recover;
-mod removal;
-mod renamed;
-mod reopen;
-mod retention;
-mod rules;
-mod sample;
-mod sequence;
-mod split;
-mod stalls;
-mod targets;
-mod trial;
-mod try_rollback;
-mod why;
+mod follow;
+mod operate;
+mod settings;
+mod values;
 
 use std::time::{Duration, Instant};
 
@@ -53,11 +21,17 @@ use serde_json::Value;
 use shared::BoxFuture;
 use shared::StoreError;
 
+use access::{adopt, drift, forget, names, offboard, persons};
 use answer::{Answered, Halt, OpsAnswer};
-pub use audit::{Breaches, seen_twice};
+pub use checks::audit::{Breaches, seen_twice};
+pub use checks::doctor::Deployment;
+use checks::{audit, doctor, trial};
 pub use direct::Direct;
-pub use doctor::Deployment;
 pub use fields::Fields;
+use follow::{log, looks, why};
+use operate::{accept, batches, operations, pause, plan, recover, reopen, retention};
+use settings::{partitions, removal, rules, split, targets};
+use values::{get, plan_promotion, sequence, try_rollback};
 
 /// Whether an action changes anything.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -223,7 +223,7 @@ fn every_problem_type_has_a_page() {
     let named: BTreeSet<&str> = text.split("const: /problems/").skip(1).filter_map(|rest| rest.split([' ', '\n', '}']).next()).collect();
     assert!(named.len() > 10, "{named:?}");
     let missing: Vec<&&str> = named.iter().filter(|name| admit::problem_pages::page(name).is_none()).collect();
-    assert!(missing.is_empty(), "no page in docs/problems, or not in functions/admit/src/problem_pages.rs: {missing:?}");
+    assert!(missing.is_empty(), "no page in docs/problems, or not in functions/admit/src/web/problem_pages.rs: {missing:?}");
     for (name, page) in admit::problem_pages::PAGES {
         assert!(page.starts_with(&format!("# {name}\n")), "{name}");
     }

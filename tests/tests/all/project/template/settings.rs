@@ -61,7 +61,7 @@ pub fn of_a_deployment(template: &Value) -> Vec<String> {
 #[test]
 fn every_setting_of_a_partition_is_documented_with_its_default() {
     let rows = rows("## Settings of a partition");
-    let source = documents::read("functions/ops/src/partitions.rs");
+    let source = documents::read("functions/ops/src/settings/partitions.rs");
     let (_, reader) = source.split_once("fn wish_from(").expect("the function that reads the settings");
     let (reader, _) = reader.split_once("fn listing(").expect("the function after it");
     let fields = arguments(reader, &[".text(", ".texts(", ".flag(", ".value_or_null(", "listing(fields, ", "text_list(fields, "]);

@@ -1,0 +1,227 @@
+//! `POST /requests/batch`: up to a thousand requests in one call, each with its own key and its own answer.
+
+use std::time::Instant;
+
+use adapters::Request;
+use adapters::problem::Problem;
+use api::admissions::{ItemResult, ItemResults, NewRequests};
+use model::input_error::InputError;
+use model::layout::folded;
+use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
+use model::state::Action;
+use serde::Deserialize;
+use serde_json::value::RawValue;
+use serde_json::{Value, json};
+use shared::transactions::admit::{Member, MemberAnswer, Terms, admit_or_rehearse};
+
+use crate::AdmitState;
+use crate::admission::bounded::bounded;
+use crate::admission::outcomes::{Accepted, answer_for};
+use crate::admission::{offboarded, post_request, unseen_entry};
+use crate::caller::Caller;
+use crate::caller::redact;
+use crate::web::answer::{self, Answered};
+use crate::web::body::unpacked;
+use crate::web::problems;
+
+/// The key of an item, which is part of its answer even if the item is not a valid request.
+#[derive(Deserialize)]
+struct Keyed {
+    idempotency_key: String,
+}
+
+/// Result of one item: the status and the body that `POST /requests` would answer.
+type ItemAnswer = Result<Accepted, Problem>;
+
+/// Bytes of items that are parsed and admitted together, because parsed JSON can take thirty times the memory of its text.
+const PART_BYTES: usize = 1024 * 1024;
+
+pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let api_request = post_request::api_request_of(request);
+    let until = Instant::now() + state.call_limit;
+    let body = unpacked(request, BATCH_BYTES_MAX)?;
+    let text = text_of(&body).map_err(|why| problems::invalid(vec![InputError::general(why)]))?;
+    let NewRequests { requests: items, dry_run } = read(&text)?;
+    let mut results: Vec<Value> = Vec::with_capacity(items.len());
+    let mut rest = &items[..];
+    while !rest.is_empty() {
+        let (part, after) = rest.split_at(part_of(rest));
+        let answers = admit_part(state, caller, until, part, api_request.as_deref(), dry_run).await;
+        results.extend(part.iter().zip(answers).map(|(item, answer)| json!(result(answer, key_in(item)))));
+        rest = after;
+    }
+    answer::ok(&ItemResults { results: bounded(results) })
+}
+
+/// Number of items for the next part; at least one.
+fn part_of(items: &[&RawValue]) -> usize {
+    let mut bytes = 0;
+    let fitting = items.iter().take_while(|item| {
+        bytes += item.get().len();
+        bytes <= PART_BYTES
+    });
+    fitting.count().max(1)
+}
+
+/// The answer to each item, in their order.
+async fn admit_part(
+    state: &AdmitState,
+    caller: &Caller,
+    until: Instant,
+    items: &[&RawValue],
+    api_request: Option<&str>,
+    dry_run: bool,
+) -> Vec<Option<ItemAnswer>> {
+    let mut answers: Vec<Option<ItemAnswer>> = Vec::with_capacity(items.len());
+    let mut members = Vec::new();
+    for (at, item) in items.iter().enumerate() {
+        answers.push(match member(caller, item) {
+            Ok(member) => {
+                members.push((at, member));
+                None
+            }
+            Err(problem) => Some(Err(problem)),
+        });
+    }
+    let (positions, members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
+    let mut outcomes = admit_within(state, until, &members, state.admissions.terms(), dry_run).await;
+    repeat_after_read(state, until, &members, dry_run, &mut outcomes).await;
+    if !dry_run {
+        for outcome in outcomes.iter().flatten().flatten() {
+            post_request::note(outcome, api_request);
+            state.start_round(outcome).await;
+        }
+    }
+    let mut decided = Vec::with_capacity(members.len());
+    for (member, outcome) in members.iter().zip(outcomes) {
+        decided.push(match outcome {
+            Ok(outcome) => of_outcome(state, caller, outcome, member.request.action)
+                .await
+                .map_err(|problem| crate::caller::identity::explained(problem, caller.warnings())),
+            Err(problem) => Err(problem),
+        });
+    }
+    let accepted = members
+        .iter()
+        .zip(&mut decided)
+        .filter_map(|(member, answer)| Some((member.request.action, &member.request.subject, &mut answer.as_mut().ok()?.body)))
+        .collect();
+    offboarded::mark(state, caller, accepted).await;
+    for (at, answer) in positions.into_iter().zip(decided) {
+        answers[at] = Some(answer);
+    }
+    answers
+}
+
+/// Reads the branch for the requests of unknown accesses or targets, and admits them again. A revoke must not overtake a later grant of the same call.
+async fn repeat_after_read(
+    state: &AdmitState,
+    until: Instant,
+    members: &[Member],
+    dry_run: bool,
+    outcomes: &mut [Result<MemberAnswer, Problem>],
+) {
+    let is_repeated = |at: &usize| {
+        let member = &members[*at];
+        let follows =
+            |later: &Member| later.request.action == Action::Grant && folded(&later.request.access()) == folded(&member.request.access());
+        let would_overtake = || member.request.action == Action::Revoke && members[*at..].iter().any(follows);
+        matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, member, outcome)) && !would_overtake()
+    };
+    let positions: Vec<usize> = (0..members.len()).filter(is_repeated).collect();
+    if positions.is_empty() {
+        return;
+    }
+    let repeated: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
+    let unread = unseen_entry::look_for(state, &repeated, until).await;
+    let mut read = Vec::new();
+    for at in positions {
+        match unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at])) {
+            Some(problem) => outcomes[at] = Err(problem),
+            None => read.push(at),
+        }
+    }
+    if read.is_empty() {
+        return;
+    }
+    let repeated: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
+    let again = admit_within(state, until, &repeated, unseen_entry::terms_after_read(state), dry_run).await;
+    for (at, outcome) in read.into_iter().zip(again) {
+        outcomes[at] = outcome;
+    }
+}
+
+/// Waits until `until` at most, so that the caller gets all answers before the invocation times out.
+async fn admit_within(
+    state: &AdmitState,
+    until: Instant,
+    members: &[Member],
+    terms: Terms,
+    dry_run: bool,
+) -> Vec<Result<MemberAnswer, Problem>> {
+    if Instant::now() >= until {
+        return members
+            .iter()
+            .map(|_| Err(problems::try_again("the call reached its time limit before this item was processed")))
+            .collect();
+    }
+    // If the time is over, the connection of the transaction is closed. The server then rolls back, unless it has received the COMMIT.
+    match tokio::time::timeout_at(until.into(), admit_or_rehearse(&state.store, members, terms, dry_run)).await {
+        Ok(answers) => answers.into_iter().map(Ok).collect(),
+        Err(_) => members.iter().map(|_| Err(problems::cut_off())).collect(),
+    }
+}
+
+fn key_in(item: &RawValue) -> Option<String> {
+    serde_json::from_str::<Keyed>(item.get()).ok().map(|keyed| keyed.idempotency_key)
+}
+
+fn read(text: &str) -> Result<NewRequests<&RawValue>, Problem> {
+    let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a batch of requests: {why}"), str::to_owned);
+    let batch: NewRequests<&RawValue> =
+        serde_json::from_str(text).map_err(|why| problems::invalid(vec![InputError::general(unread(why))]))?;
+    match batch.requests.len() {
+        1..=BATCH_ITEMS_MAX => Ok(batch),
+        0 => Err(problems::invalid(vec![InputError::invalid("requests", "requests is empty; name at least one")])),
+        many => Err(problems::invalid(vec![InputError::invalid(
+            "requests",
+            format!("requests has {many} items, and the limit is {BATCH_ITEMS_MAX}; split it into several calls"),
+        )])),
+    }
+}
+
+fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
+    let text = item.get().as_bytes();
+    if text.len() > BODY_BYTES_MAX {
+        return Err(problems::too_large(text.len(), BODY_BYTES_MAX));
+    }
+    let (key, request) = request::Request::parse_item(text).map_err(problems::invalid)?;
+    Ok(caller.member(key, request))
+}
+
+async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, action: Action) -> ItemAnswer {
+    let outcome = outcome.map_err(problems::store)?;
+    let outcome = redact::holder(state, caller, action, outcome).await?;
+    answer_for(outcome, action, None)
+}
+
+fn result(answer: Option<ItemAnswer>, idempotency_key: Option<String>) -> ItemResult<Value> {
+    // Each item has an answer, because it was either refused or admitted.
+    let answer = answer.unwrap_or_else(|| Err(problems::internal(&"an item of a batch without an answer")));
+    match answer {
+        Ok(Accepted { status, body, .. }) => {
+            ItemResult { idempotency_key, http_status: status.as_u16(), request: Some(body), problem: None, retry_after_s: None }
+        }
+        Err(problem) => {
+            problems::note(&problem);
+            let http_status = problem.kind.status;
+            ItemResult {
+                idempotency_key,
+                http_status,
+                request: None,
+                problem: Some(problem.to_json()),
+                retry_after_s: problem.retry_after_s,
+            }
+        }
+    }
+}

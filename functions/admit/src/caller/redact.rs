@@ -1,0 +1,138 @@
+//! Removes from an answer what the table of rights does not let its caller read.
+
+use adapters::problem::Problem;
+use api::batches::BatchAnswer;
+use api::deploys::ChangedValue;
+use api::proposals::ProposalAnswer;
+use api::requests::{Details, RequestAnswer};
+use api::{Behind, FailedJob, Paused, StatusView};
+use model::ids::TargetKey;
+use model::request::Change;
+use model::state::{AccessStatus, Action};
+use shared::read::access::access_list::{AccessView, EarlierGrants};
+use shared::read::access::recorded::is_removal_by_hand;
+use shared::read::admit::requests::{self, RequestView};
+use shared::transactions::admit::{Admission, AdmitOutcome};
+use shared::transactions::settle::fail::FORGE_CODES;
+
+use crate::AdmitState;
+use crate::caller::Caller;
+use crate::caller::sight::{About, Act, Rights, Sight};
+use crate::web::problems;
+
+/// The answer to a request if another request holds the access. A second revoke gets the state of the first revoke, even if the first one
+/// has failed, because Muster tries it again. In other cases the caller gets the id of the other request only if it is its requester, its subject
+/// or an operator. If a person has removed the entry, a revoke gets the MERGED request that stands for that commit.
+pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
+    let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &outcome else { return Ok(outcome) };
+    let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)? else { return Ok(outcome) };
+    let is_under_way = matches!(status, Some(AccessStatus::Revoking | AccessStatus::Failed));
+    if action == Action::Revoke
+        && first.action == Action::Revoke
+        && (is_under_way || is_removal_by_hand(&state.store, holder).await.map_err(problems::store)?)
+    {
+        return Ok(AdmitOutcome::Replayed(Admission {
+            operation: first.operation_id,
+            status: first.status,
+            created_at: first.created_at,
+            target_is_new: false,
+            subject_is_offboarded: false,
+            asks_round: None,
+        }));
+    }
+    let operation = Rights::without_rules(&caller.identity).sees(&first.about()).then(|| holder.clone());
+    Ok(AdmitOutcome::BindingHeld { status: *status, operation })
+}
+
+/// The forge's message about a commit may contain a path, and so the name of a person, of any request in the batch.
+pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
+    let codes = [&batch.code, &batch.fail_code];
+    if !sight.reads_all_of(&batch.partition) && codes.into_iter().flatten().any(|code| FORGE_CODES.contains(&code.as_str())) {
+        batch.message = batch.message.map(|_| "the forge refused this batch; operators can read the reason".to_owned());
+    }
+    batch
+}
+
+/// The reason that an operator gave for a pause may also contain the name of a person. Other callers read it only in a request or a
+/// proposal that the pause stops.
+pub(crate) fn status(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
+    let hidden = status.partitions.iter_mut().filter(|partition| !sight.reads_all_of(&partition.partition));
+    for Paused { reason, by, cause, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
+        *reason = "an operator paused this partition; operators can read why".to_owned();
+        *by = Paused::UNNAMED.to_owned();
+        *cause = None;
+    }
+    status.behind = behind(sight, status.behind);
+    status
+}
+
+/// A path can contain the name of a person or a target, and an error can contain a path.
+pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
+    for behind in all.iter_mut().filter(|behind| !sight.reads_all_of(&behind.partition)) {
+        behind.files.clear();
+        behind.error = None;
+    }
+    all
+}
+
+/// A grant that changes an access keeps the attributes that it leaves out. A revoke undoes the changes of a grant. So both contain data
+/// of the access that their requester did not send.
+pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: Details) -> RequestAnswer {
+    let may_withdraw =
+        (!request.status.is_terminal() || request.may_return) && crate::routes::follow::requests::may_withdraw(sight, &request).is_ok();
+    if !sight.may(Act::ReadAccess, &request.about()) {
+        if request.changes_access || request.action == Action::Revoke {
+            details.attributes = None;
+            details.changes = None;
+            details.failed_job = details.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
+        }
+        request.binding = request.binding.filter(|binding| binding.operation_id == request.operation_id);
+    }
+    request.into_answer(details, may_withdraw)
+}
+
+/// Whether the change sets values in a file that the caller may not read. After the merge, they are the file's values.
+pub(crate) fn hides_change(sight: &Sight<'_>, about: About<'_>, change: &Change) -> bool {
+    let mut paths = change.files().iter().map(|file| &file.path).chain(change.edits().iter().map(|file| &file.path));
+    change.sets_values() && paths.any(|path| !sight.may(Act::ReadSentValue, &about.in_file(path)))
+}
+
+pub(crate) fn values_of_request(sight: &Sight<'_>, request: &mut RequestAnswer) {
+    let about = About { requested_by: Some(&request.requested_by), ..About::partition(&request.partition) };
+    // The cause of a rejection can quote the file's value.
+    if hide_values(sight, about, &request.target_key, &mut request.values) {
+        request.message = None;
+    }
+}
+
+pub(crate) fn values_of_proposal(sight: &Sight<'_>, proposal: &mut ProposalAnswer) {
+    let about = About { requested_by: Some(&proposal.requested_by), rule: Some(&proposal.rule), ..About::partition(&proposal.partition) };
+    if hide_values(sight, about, &proposal.target_key, &mut proposal.values) {
+        proposal.message = None;
+    }
+}
+
+/// Returns whether it has removed a whole entry.
+pub(crate) fn hide_values(sight: &Sight<'_>, about: About<'_>, target: &str, values: &mut Vec<ChangedValue>) -> bool {
+    let target = TargetKey::parse(target).ok();
+    let about = About { target: target.as_ref(), ..about };
+    let all = values.len();
+    values.retain(|value| sight.may(Act::ReadSentValue, &about.in_file(&value.path)));
+    for value in values.iter_mut() {
+        if !sight.may(Act::ReadValue, &about.in_file(&value.path)) {
+            value.old = None;
+            value.old_since = None;
+        }
+    }
+    values.len() < all
+}
+
+/// As [`request`], for the access that such a grant has changed.
+pub(crate) fn access(sight: &Sight<'_>, mut access: AccessView) -> AccessView {
+    if access.changes_access && !sight.may(Act::ReadAccess, &access.about()) {
+        access.attributes = None;
+        access.earlier = EarlierGrants::default();
+        access.first_since.clone_from(&access.since);
+    }
+    access
+}

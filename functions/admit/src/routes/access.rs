@@ -1,0 +1,7 @@
+//! The routes for accesses, approvals and access reviews.
+
+pub(crate) mod accesses;
+pub(crate) mod decisions;
+pub(crate) mod offers;
+pub(crate) mod proposals;
+pub(crate) mod reviews;

@@ -1,0 +1,159 @@
+//! `GET /accesses`.
+
+use std::time::Instant;
+
+use adapters::Request;
+use adapters::problem::Problem;
+use api::Behind;
+use api::accesses::{Access, AccessPage};
+use api::lists::Listed;
+use http::header::ACCEPT;
+use model::ids::{PartitionKey, SubjectId, TargetKey};
+use model::moment::Moment;
+use model::state::AccessStatus;
+use serde_json::json;
+use shared::read::access::access_list::{self as read, AccessCursor, AccessFilter, AccessView};
+use shared::read::access::renames;
+use shared::read::operate::behind;
+use shared::read::partitions::partitions;
+use shared::read::view::Page;
+
+use crate::AdmitState;
+use crate::caller::Caller;
+use crate::caller::redact;
+use crate::caller::sight::{Role, Sight};
+use crate::web::answer::{self, Answered};
+use crate::web::query::Query;
+use crate::web::{csv, problems};
+
+const KNOWN: [&str; 11] =
+    ["subject", "subject_id", "target", "target_key", "status", "partition", "expires_before", "at", "format", "cursor", "limit"];
+/// Most rows and bytes of a table in one answer. Lambda escapes the quotes of an answer again, and allows 6 MB after that.
+const TABLE_ROWS_MAX: u32 = 10_000;
+pub(crate) const TABLE_BYTES_MAX: usize = 3 * 1024 * 1024;
+/// Rows of a table that are read at once.
+pub(crate) const TABLE_PAGE: u32 = 500;
+
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let mut query = Query::of(request, &KNOWN);
+    let mut filter = AccessFilter {
+        subject: query.either(["subject", "subject_id"], |text| SubjectId::parse(text).map_err(|why| why.to_string())),
+        target: query.either(["target", "target_key"], |text| TargetKey::parse(text).map_err(|why| why.to_string())),
+        partition: query.optional("partition", |text| PartitionKey::parse(text).map_err(|why| why.to_string())),
+        status: query.one_of("status", AccessStatus::IN_FORCE),
+        expires_before: query.optional("expires_before", |text| moment(text, "T00:00:00Z")),
+        at: query.optional("at", |text| moment(text, "T23:59:59.999999Z")),
+        scope: None,
+    };
+    let is_table = query.one_of("format", &["json", "csv"]).map_or_else(|| accepts_csv(request), |format| format == "csv");
+    let after = query.optional("cursor", AccessCursor::parse);
+    let limit = if is_table { query.number("limit", TABLE_ROWS_MAX).unwrap_or(TABLE_ROWS_MAX) } else { query.limit() };
+    query.end()?;
+    let sight = Sight::of(state, caller).await?;
+    filter.scope = sight.scope_of_accesses(filter.target.as_ref());
+    if let Some(at) = filter.at
+        && read::is_to_come(&state.store, at).await.map_err(problems::store)?
+    {
+        let says = ": the time is in the future; expires_before lists the accesses that end before a time";
+        return Err(problems::invalid(vec![problems::of_parameter("at", says)]));
+    }
+    // This comes before the list, so the list has all that is not reported here.
+    let mut behind = redact::behind(&sight, behind::of_accesses(&state.store).await.map_err(problems::store)?);
+    behind.retain(|behind| filter.partition.as_ref().is_none_or(|partition| partition.as_str() == behind.partition));
+    if is_table {
+        return table(state, &sight, &filter, &behind, after, limit).await;
+    }
+    let Listed { items, next_cursor } = page(state, &sight, &filter, after, limit).await?;
+    let renamed_to = if items.is_empty() { new_name(state, &sight, &filter).await? } else { None };
+    answer::ok(&AccessPage { accesses: items, next_cursor, behind, renamed_to })
+}
+
+/// Only for a caller who would see an access under that name.
+async fn new_name(state: &AdmitState, sight: &Sight<'_>, filter: &AccessFilter) -> Result<Option<String>, Problem> {
+    let Some(old) = &filter.target else { return Ok(None) };
+    let Some(new) = renames::new_name(&state.store, old).await.map_err(problems::store)? else { return Ok(None) };
+
+    let renamed = AccessFilter { target: Some(new.clone()), scope: sight.scope_of_accesses(Some(&new)), ..filter.clone() };
+    let seen = page(state, sight, &renamed, None, 1).await?;
+    Ok((!seen.items.is_empty()).then(|| new.to_string()))
+}
+
+async fn page(
+    state: &AdmitState,
+    sight: &Sight<'_>,
+    filter: &AccessFilter,
+    after: Option<AccessCursor>,
+    limit: u32,
+) -> Result<Listed<Access>, Problem> {
+    let page = Page { after, limit };
+    let listed = if sight.has_somewhere(Role::ApproverOfTarget) && is_about_another_person(filter) {
+        // A scope cannot name all targets of an owner.
+        let unscoped = AccessFilter { scope: None, ..filter.clone() };
+        read::wanted_of_person(&state.store, &unscoped, &page, |access| sight.sees(&access.about())).await
+    } else {
+        read::accesses(&state.store, filter, &page).await
+    };
+    let Listed { mut items, next_cursor } = listed.map_err(problems::store)?;
+    add_default_roles(state, &mut items).await?;
+    Ok(Listed { items: items.into_iter().map(|access| redact::access(sight, access).into()).collect(), next_cursor })
+}
+
+/// A grant stores only the role that it has named. Each other role than the default would be an edit by hand.
+async fn add_default_roles(state: &AdmitState, accesses: &mut [AccessView]) -> Result<(), Problem> {
+    let is_default = |access: &AccessView| access.has_default_role && !access.adopted && access.by_hand.is_none();
+    if !accesses.iter().any(is_default) {
+        return Ok(());
+    }
+
+    for partition in partitions(&state.store).await.map_err(problems::store)? {
+        let layout = partition.settings.layout();
+        for access in accesses.iter_mut().filter(|access| access.partition == partition.key.as_str() && is_default(access)) {
+            if let Some(role) = layout.default_role(access.subject_id.as_str(), access.target_key.as_str()) {
+                access.attributes.get_or_insert_default().insert("role".to_owned(), role.into());
+            }
+        }
+    }
+    Ok(())
+}
+
+fn is_about_another_person(filter: &AccessFilter) -> bool {
+    let (Some(subject), Some(scope)) = (&filter.subject, &filter.scope) else { return false };
+    scope.subjects.iter().all(|own| own.folded() != subject.folded())
+}
+
+/// As many rows as fit into one answer. If there are more, the last line says so.
+async fn table(
+    state: &AdmitState,
+    sight: &Sight<'_>,
+    filter: &AccessFilter,
+    behind: &[Behind],
+    mut after: Option<AccessCursor>,
+    mut rows: u32,
+) -> Answered {
+    let begun = Instant::now();
+    let mut table = csv::start();
+    let rest = loop {
+        let listed = page(state, sight, filter, after, rows.min(TABLE_PAGE)).await?;
+        table.extend(listed.items.iter().map(|access| csv::row(&json!(access))));
+        rows = rows.saturating_sub(TABLE_PAGE);
+        let Some(next) = listed.next_cursor else { break None };
+        if rows == 0 || table.len() > TABLE_BYTES_MAX || begun.elapsed() > state.call_limit / 2 {
+            break Some(next);
+        }
+        after = Some(AccessCursor::parse(&next).map_err(|why| problems::internal(&why))?);
+    };
+    table.extend(behind.iter().map(csv::not_up_to_date));
+    table.extend(rest.map(|next| csv::unfinished(&next, "accesses")));
+    Ok(answer::table("accesses.csv", table))
+}
+
+/// A time, or a day, which means this time of the day in UTC.
+fn moment(text: &str, time_of_day: &str) -> Result<Moment, String> {
+    let is_day = text.len() == 10;
+    Moment::parse(&if is_day { format!("{text}{time_of_day}") } else { text.to_owned() })
+        .map_err(|_| format!("{text:?} is neither a day such as 2027-01-31 nor a time such as 2027-01-31T09:00:00Z"))
+}
+
+pub(crate) fn accepts_csv(request: &Request) -> bool {
+    request.headers().get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok()).any(|value| value.contains("text/csv"))
+}

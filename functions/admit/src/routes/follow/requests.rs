@@ -1,0 +1,203 @@
+//! `GET /requests`, `GET` and `DELETE /requests/{operation_id}`.
+
+use std::collections::BTreeMap;
+
+use adapters::Request;
+use adapters::problem::Problem;
+use api::lists::Listed;
+use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
+use http::StatusCode;
+use model::decide::values::secrets::origin_by_values;
+use model::decide::values::summary::summary;
+use model::decide::words::asked_from;
+use model::ids::{IdPart, OperationId, PartitionKey};
+use model::layout::attributes::attributes;
+use model::request::Change;
+use model::secrets::depends_on_file;
+use model::state::{Action, OperationStatus};
+use serde_json::json;
+use shared::read::admit::failed_job::failed_job;
+use shared::read::admit::id_parts;
+use shared::read::admit::requests::{self as read, RequestView};
+use shared::read::claim::changes::{changes, skipped};
+use shared::read::operate::waits::waits_for;
+use shared::read::secrets::AllPatterns;
+use shared::read::values;
+use shared::read::values::{Asked, apply};
+use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
+use shared::{Store, StoreError};
+
+use crate::AdmitState;
+use crate::caller::Caller;
+use crate::caller::redact;
+use crate::caller::sight::{Act, Sight};
+use crate::routes::follow::request_list::ListQuery;
+use crate::web::answer::{self, Answered};
+use crate::web::problems;
+
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let query = ListQuery::of(request)?;
+    let sight = Sight::of(state, caller).await?;
+    if let Some(part) = &query.id_part {
+        return page_of(state, &sight, matching(state, &sight, part, query.limit()).await?, None).await;
+    }
+    let Listed { items, next_cursor } = query.find(&state.store, &sight).await.map_err(problems::store)?;
+    page_of(state, &sight, items, next_cursor).await
+}
+
+async fn page_of(state: &AdmitState, sight: &Sight<'_>, items: Vec<RequestView>, next_cursor: Option<String>) -> Answered {
+    let requests = listed(&state.store, sight, items).await.map_err(problems::store)?;
+    answer::ok(&RequestPage { requests, next_cursor })
+}
+
+/// Requests that the caller may see, as a list has them.
+pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestView>) -> Result<Vec<RequestAnswer>, StoreError> {
+    let mut requests: Vec<_> = items.into_iter().map(|request| redact::request(sight, request, Details::default())).collect();
+    add_values(store, sight, &mut requests).await?;
+    Ok(requests)
+}
+
+async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
+    let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
+    let mut found = values::of_requests(store, &changes).await?;
+    let rollbacks = rollbacks_among(store, &found).await?;
+    for request in requests {
+        request.values = found.remove(&request.operation_id).unwrap_or_default().values;
+        redact::values_of_request(sight, request);
+        request.summary = summary(&request.values);
+        request.is_rollback = !request.values.is_empty() && rollbacks.contains(&request.operation_id);
+    }
+    Ok(())
+}
+
+/// A content can be large, so this reads only those of the holds that change a value.
+async fn rollbacks_among(store: &Store, all: &BTreeMap<String, Asked>) -> Result<Vec<String>, StoreError> {
+    let held = all.iter().filter(|(_, asked)| asked.is_hold && asked.values.iter().any(|value| value.old != value.new));
+    let ids: Vec<OperationId> = held.filter_map(|(id, _)| OperationId::parse(id.as_str()).ok()).collect();
+    if ids.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let contents = changes(store, &ids.iter().collect::<Vec<_>>()).await?;
+    Ok(contents.into_iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id.to_string()).collect())
+}
+
+/// The newest requests that the caller may see, and whose ids begin or end with `part`.
+async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u32) -> Result<Vec<RequestView>, Problem> {
+    let found = id_parts::requests(&state.store, part).await.map_err(problems::store)?;
+    let mut found = found.ok_or_else(problems::too_many_ids)?;
+    found.retain(|parties| sight.sees(&parties.about()));
+    let mut requests = Vec::new();
+    for parties in found.into_iter().take(limit as usize) {
+        requests.extend(read::request(&state.store, &parties.operation_id).await.map_err(problems::store)?);
+    }
+    Ok(requests)
+}
+
+pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
+    let request = stored(state, id).await?;
+    let sight = Sight::of(state, caller).await?;
+    if !sight.sees(&request.about())
+        && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(problems::store)?
+    {
+        return Err(missing(id));
+    }
+    let details = details(state, &sight, &request).await?;
+    let mut shown = redact::request(&sight, request, details);
+    add_values(&state.store, &sight, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
+    answer::ok(&shown)
+}
+
+/// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.
+pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
+    let request = stored(state, id).await?;
+    let sight = Sight::of(state, caller).await?;
+    if !sight.sees(&request.about()) {
+        return Err(missing(id));
+    }
+    may_withdraw(&sight, &request).map_err(problems::refused)?;
+    let operation = request.operation_id;
+    let transaction = Withdraw { operation: operation.clone(), actor: caller.principal.clone(), ending: WaitingEnd::Withdrawn };
+    let outcome = caller.run(state, &transaction).await?;
+    // The round makes the batch again, or sends again a value that the change has replaced.
+    let may_have_replaced = request.action == Action::Change && outcome == WithdrawOutcome::Withdrawn;
+    if let (Some(rounds), Ok(partition)) = (&state.rounds, PartitionKey::parse(request.partition))
+        && (may_have_replaced || outcome == WithdrawOutcome::Noted { status: OperationStatus::InBatch })
+    {
+        rounds.ask(&partition).await;
+    }
+    let (code, status) = match outcome {
+        WithdrawOutcome::Withdrawn => (StatusCode::OK, OperationStatus::Withdrawn),
+        WithdrawOutcome::Noted { status } => (StatusCode::ACCEPTED, status),
+        WithdrawOutcome::Ended { status } => {
+            return Err(problems::REQUEST_ENDED
+                .because(format!("the request is {status}, which is final; to undo a merged request, send a revoke or another change"))
+                .with("request", json!({ "operation_id": operation, "status": status })));
+        }
+        WithdrawOutcome::Unknown => return Err(problems::not_found(&format!("request {operation}"))),
+        WithdrawOutcome::Preempted => return Err(problems::try_again("the request changed in between")),
+    };
+    // The request is withdrawn, even if its new state cannot be read.
+    if let Ok(request) = stored(state, id).await
+        && let Ok(details) = details(state, &sight, &request).await
+    {
+        return answer::json(code, &redact::request(&sight, request, details));
+    }
+    answer::json(code, &Withdrawn { operation_id: operation.to_string(), status })
+}
+
+/// The error says why not.
+pub(crate) fn may_withdraw(sight: &Sight<'_>, request: &RequestView) -> Result<(), &'static str> {
+    let about = request.about();
+    if !sight.may(Act::WithdrawRequest, &about) {
+        return Err("only the caller who sent a request and operators can withdraw it");
+    }
+    if request.action == Action::Revoke && sight.rule_set(&request.partition).is_some() && !sight.may(Act::WithdrawRevoke, &about) {
+        return Err("in a partition with rules, only operators can withdraw a revoke; ask for the access again after the revoke is merged");
+    }
+    Ok(())
+}
+
+/// The answer for a request that does not exist, and for one that the caller may not see.
+fn missing(id: &str) -> Problem {
+    problems::not_found(&format!("request {:?}", id.chars().take(80).collect::<String>()))
+}
+
+async fn stored(state: &AdmitState, id: &str) -> Result<RequestView, Problem> {
+    let operation = OperationId::parse(id).map_err(|_| missing(id))?;
+    read::request(&state.store, &operation).await.map_err(problems::store)?.ok_or_else(|| missing(id))
+}
+
+async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -> Result<Details, Problem> {
+    let operation = &request.operation_id;
+    let change = changes(&state.store, &[operation]).await.map_err(problems::store)?.pop().map(|(_, change)| change);
+    let mut kept = Vec::new();
+    if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
+        let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
+        kept.extend(found.into_values().flat_map(|asked| asked.values));
+    }
+    let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();
+    let all = AllPatterns::for_rows(&state.store, &edits).await.map_err(problems::store)?;
+    let patterns = all.of(&request.partition);
+    let lines = asked_from(&change, |change, file| origin_by_values(change, file, &kept, patterns), patterns);
+    let mut details = Details { changes: Some(lines), ..Details::default() };
+    if let Some(change) = &change
+        && request.action == Action::Change
+        && request.status == OperationStatus::Merged
+    {
+        details.added = model::decide::words::added(change);
+        details.left_out = model::decide::words::left_out(change, patterns);
+        details.skipped = skipped(&state.store, operation, change).await.map_err(problems::store)?;
+    }
+    let granted = change.as_ref().and_then(Change::as_grant);
+    details.attributes = granted.and_then(|grant| attributes(grant, request.subject_id.as_str(), request.target_key.as_str()));
+    details.failed_job = failed_job(&state.store, request).await.map_err(problems::store)?;
+    if request.status == OperationStatus::Merged {
+        details.apply = apply::of_requests(&state.store, &[operation]).await.map_err(problems::store)?.remove(operation);
+    }
+    if change.as_ref().is_some_and(|change| redact::hides_change(sight, request.about(), change)) {
+        details = Details { apply: details.apply, ..Details::default() };
+    }
+    details.waits = waits_for(&state.store, request).await.map_err(problems::store)?;
+    Ok(details)
+}

@@ -1,0 +1,181 @@
+//! `GET /values/rollback`: the change that undoes an earlier one. It changes nothing: the caller sends it as an ordinary request.
+
+use adapters::Request;
+use adapters::problem::Problem;
+use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
+use model::decide::values::Kept;
+use model::decide::values::changed::Landed;
+use model::decide::values::rollback::{self, Obstacle, Step, values_of};
+use model::ids::{OperationId, PartitionKey, RequestKey, TargetKey};
+use model::input_error::InputError;
+use model::moment::Moment;
+use model::request::{Change, FileEdit, WrittenIn, subject};
+use model::rules::JudgedRequest;
+use serde_json::{Value, json};
+use shared::read::values::{self as read, Branches, rollbacks};
+
+use super::file::NamedFile;
+use crate::AdmitState;
+use crate::caller::Caller;
+use crate::caller::sight::Sight;
+use crate::web::answer::{self, Answered};
+use crate::web::problems;
+use crate::web::query::Query;
+
+pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let mut query = Query::of(request, &["path", "key", "document", "target", "to", "request", "idempotency_key"]);
+    let file = NamedFile::of(&mut query);
+    let to = query.optional("to", |text| Ok(text.to_owned()));
+    let operation = query.optional("request", |text| OperationId::parse(text).map_err(|why| why.to_string()));
+    let key = query.optional("idempotency_key", |text| RequestKey::parse(text).map_err(|why| why.to_string()));
+    query.end()?;
+    let store = &state.store;
+    let sight = Sight::of(state, caller).await?;
+    let branches = Branches::read(store).await.map_err(problems::store)?;
+    let sent = match key {
+        Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?,
+        None => None,
+    };
+    match (file, operation) {
+        (Some(file), None) => {
+            let mut history = file.history(store, &sight, &branches).await?;
+            if let Some(sent) = sent.filter(|sent| is_about(sent, &history, to.as_deref())) {
+                return repeated(&sent, &file.target);
+            }
+            let stored = file.with_all_keys().history(store, &sight, &branches).await?;
+            let mut of_file = stored.clone();
+            rollback::align(&mut of_file, &stored);
+            rollback::align(&mut history, &stored);
+            let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
+            let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
+            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)
+        }
+        (None, Some(operation)) if to.is_none() => {
+            let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
+            if own.is_empty() || !own.iter().all(|one| sight.reads_values(&one.partition_key, &one.target_key, &one.path)) {
+                return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
+            }
+            let undoes = |sent: &Change| {
+                let is_merge = |commit: &str| own.iter().any(|one| one.merge_sha.as_deref() == Some(commit));
+                sent.written_in().iter().filter_map(WrittenIn::replaced_commit).any(is_merge)
+                    || sent
+                        .edits()
+                        .iter()
+                        .any(|file| own.iter().any(|one| one.new == values_of(&file.edit).0 || one.old == values_of(&file.edit).1))
+            };
+            if let Some(sent) = sent.filter(|sent| is_about(sent, &own, None) && undoes(sent)) {
+                return repeated(&sent, &own[0].target_key);
+            }
+            let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
+            let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
+            let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
+            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
+        }
+        _ => Err(problems::invalid(vec![InputError::general("the query needs either path or request, and only path allows to")])),
+    }
+}
+
+/// Whether a rollback that was sent has a key of these changes, with the named value. If not, the admission refuses its idempotency key.
+fn is_about(sent: &Change, changes: &[Landed], to: Option<&str>) -> bool {
+    sent.written_in().iter().zip(sent.edits()).any(|(one, file)| {
+        changes.iter().any(|change| change.path == one.path && change.key == one.key)
+            && to.is_none_or(|to| values_of(&file.edit).1.is_named(to) || names_commit(to, one, changes))
+    })
+}
+
+/// Whether the key had the named value, or that of the named commit, in the commit from which it has got its text.
+fn names_commit(to: &str, one: &WrittenIn, changes: &[Landed]) -> bool {
+    let own = || changes.iter().filter(|change| change.key == one.key);
+    let mut sides = own().flat_map(|change| [(&change.old_sha, &change.old), (&change.merge_sha, &change.new)]);
+    let Some((_, value)) = sides.find(|(commit, _)| commit.as_deref() == Some(one.earlier_commit())) else { return false };
+    value.is_named(to) || rollback::in_commit(changes, &one.key, to) == Some(value)
+}
+
+fn repeated(sent: &Change, target: &TargetKey) -> Answered {
+    let value = |(one, file): (&WrittenIn, &FileEdit)| {
+        let (old, new) = values_of(&file.edit);
+        let (old, new) = Kept::pair_in_words(&old, &new);
+        ChangedValue { path: one.path.clone(), key: one.key.clone(), old, new, old_since: None }
+    };
+    let values = sent.written_in().iter().zip(sent.edits()).map(value).collect();
+    answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
+}
+
+fn planned(sight: &Sight<'_>, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Answered {
+    let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) = steps.iter().filter_map(Step::edit).unzip();
+    let failed = |change: &&Landed| {
+        let (old, new) = Kept::pair_in_words(&change.old, &change.new);
+        ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None }
+    };
+    let request = request_for(&edits, &written_in, target);
+    answer::ok(&Rollback {
+        approval: steps.first().and_then(|step| needed_approval(sight, &step.present.partition_key, &request)),
+        values: steps.iter().map(changed_value).collect(),
+        undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
+        passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(failed).collect(),
+        ..request
+    })
+}
+
+/// What the rules will say if the caller sends the rollback with a hold and a reason.
+fn needed_approval(sight: &Sight<'_>, partition: &PartitionKey, rollback: &Rollback) -> Option<NeededApproval> {
+    let Some(set) = sight.rule_set(partition.as_str()) else { return Some(NeededApproval::default()) };
+
+    let change: Value = serde_json::from_str(&rollback.change).ok()?;
+    let body = json!({
+        "action": "change", "subject_id": rollback.subject_id, "target_key": rollback.target_key,
+        "change": change, "hold": true, "reason": "rollback",
+    });
+    let request = model::request::Request::parse(body.to_string().as_bytes()).ok()?;
+
+    // A change has no expiry, so the time does not matter.
+    let asked = JudgedRequest { request: &request, now: Moment::EPOCH, persons: &sight.persons };
+    let rule = set.rules.judge(sight.identity, &asked).ok()?;
+    let approvers = rule.approvers_of(sight.identity.name(), &request.subject, &sight.persons);
+    Some(NeededApproval { needed: rule.needed(), approvers: approvers.into_iter().map(ToString::to_string).collect() })
+}
+
+fn changed_value(Step { present, to, .. }: &Step<'_>) -> ChangedValue {
+    let (old, new) = Kept::pair_in_words(&present.new, to);
+    let old_since = (old.is_some() && present.old != present.new).then(|| present.merged_at.to_rfc3339());
+    ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since }
+}
+
+fn two_readings(readings: &[rollback::Reading<'_>], named: &str) -> Problem {
+    let answer = |one: &rollback::Reading<'_>| Reading {
+        meaning: one.meaning,
+        key: one.key.map(str::to_owned),
+        to: one.to.clone(),
+        values: one.steps.iter().map(changed_value).collect(),
+    };
+    let readings: Vec<Reading> = readings.iter().map(answer).collect();
+    let choices: Vec<String> = readings.iter().map(|one| format!("{} (--to {})", one.in_words(), one.to)).collect();
+    let why = format!("a commit has brought back an earlier state of {named}, so name the value that you want; {}", choices.join("; "));
+    problems::TWO_READINGS.because(why).with("readings", json!(readings))
+}
+
+fn request_for(edits: &[FileEdit], written_in: &[WrittenIn], target: &TargetKey) -> Rollback {
+    Rollback {
+        subject_id: subject::shortened(&subject::of_edits(edits)),
+        target_key: target.to_string(),
+        change: serde_json::to_string(&edits::AsWritten(&json!({ "edits": edits, "written_in": written_in }))).unwrap_or_default(),
+        ..Rollback::default()
+    }
+}
+
+fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
+    let place = |change: &Landed| format!("{} {}", change.path, change.key).trim_end().to_owned();
+    problems::NOT_FOUND.because(match obstacle {
+        Obstacle::TwoReadings(readings) => return two_readings(readings, named),
+        Obstacle::NoEarlierValue => format!("Muster knows no earlier value for {named}"),
+        Obstacle::NeverHad => format!("the history of {named} does not have this value"),
+        Obstacle::SeveralKeys(keys) => format!("several keys of {named} have had this value; name one: {}", keys.join(", ")),
+        Obstacle::NotKept(change) => {
+            let others = "and no value of a file that it cannot read; send the value that you want as a new change";
+            format!("Muster has not kept the values of {}; it rolls back no whole file, {others}", place(change))
+        }
+        Obstacle::Replaced(later) => {
+            format!("{} has changed {} since, so {named} cannot be rolled back as a whole", later.origin(), place(later))
+        }
+    })
+}

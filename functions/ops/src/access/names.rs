@@ -1,0 +1,102 @@
+//! link and unlink: the names of a person.
+
+mod doubt;
+pub mod typed;
+
+use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
+use model::decide::typed_name::meant;
+use model::ids::SubjectId;
+use model::input_error::InputError;
+use pipeline::accesses::linked;
+use pipeline::relay::Relay;
+use serde_json::Value;
+use shared::read::persons::names_of;
+use shared::read::spellings;
+use shared::read::standing::{locked_out, principal_of};
+use shared::transactions::access::names::{LinkNames, LinkSource, UnlinkName};
+use shared::transactions::command::{Command, CommandOutcome};
+
+use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::fields::Fields;
+use crate::settings::rules;
+
+pub async fn link(relay: &Relay, mut fields: Fields) -> Answered {
+    let command = fields.command("link");
+    let person = fields.needed_id("subject_id", SubjectId::parse);
+    let texts = fields.texts("other_names").unwrap_or_default();
+    let is_one_person = fields.flag("is_one_person").unwrap_or(false);
+    if texts.is_empty() {
+        fields.wrong("other_names", "other_names must list at least one name");
+    }
+    let mut others = Vec::new();
+    for text in texts {
+        match SubjectId::parse(text) {
+            Ok(name) => others.push(name),
+            Err(why) => fields.all_wrong([InputError::invalid("other_names", why.to_string()).called(why.what)]),
+        }
+    }
+    let (command, person) = fields.checked(command.zip(person))?;
+    let store = &relay.store;
+    let mut names = Vec::new();
+    // After the link, Muster knows each of these names.
+    let mut unknown_names = Vec::new();
+    for given in [vec![person], others].concat() {
+        let forms = typed::to_link(store, given.clone()).await?;
+        let is_known_as_typed = is_known(relay, &given).await?;
+        for name in &forms {
+            if !is_known_as_typed && meant(name.as_str()).is_empty() && !is_known(relay, name).await? {
+                unknown_names.push(name.to_string());
+            }
+        }
+        names.extend(forms);
+    }
+    let person = names.remove(0);
+    let present = names_of(store, &person).await?;
+    let mut all = present.clone();
+    for name in &names {
+        if all.iter().all(|known| known.folded() != name.folded()) {
+            all.push(name.clone());
+        }
+    }
+    let doubt = if is_one_person { None } else { doubt::of(store, &present, &all[present.len()..]).await? };
+    // A refusal that no confirmation can lift comes before the doubt.
+    let command = Command { dry_run: command.dry_run || doubt.is_some(), ..command };
+    let link = LinkNames { person, names, source: LinkSource::Operator, command };
+    let outcome = store.run(&link).await?;
+    if let (CommandOutcome::WouldDo { .. }, Some(doubt)) = (&outcome, doubt) {
+        return Err(Halt::refused(format!("{doubt}{CONFIRM_ONE_PERSON}")));
+    }
+    let answer = OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null));
+    if answer.is("refused") {
+        return Ok(answer);
+    }
+    let kept_ends = linked::bring_back(store, &all, None, &link.command).await?;
+    let is_locked_out = !locked_out(store, &[link.person.as_str()]).await?.is_empty();
+    Ok(answer.and(&Linked { unknown_names, kept_ends, is_locked_out }))
+}
+
+async fn is_known(relay: &Relay, name: &SubjectId) -> Answered<bool> {
+    let store = &relay.store;
+    Ok(spellings::is_stored(store, name).await?
+        || names_of(store, name).await?.len() > 1
+        || principal_of(store, name).await?.is_some()
+        || !rules::naming(store, name).await?.is_empty())
+}
+
+pub async fn unlink(relay: &Relay, mut fields: Fields) -> Answered {
+    let command = fields.command("unlink");
+    let name = fields.needed_id("subject_id", SubjectId::parse);
+    let (command, name) = fields.checked(command.zip(name))?;
+    let mut forms = typed::to_unlink(&relay.store, name.clone()).await?.into_iter();
+    let first = UnlinkName { name: forms.next().unwrap_or(name), command };
+    let outcome = relay.store.run(&first).await?;
+    if matches!(outcome, CommandOutcome::Done { .. }) {
+        for name in forms {
+            let next = relay.store.run(&UnlinkName { name, command: first.command.causing("unlink", &first.command.reason) }).await?;
+            if !matches!(next, CommandOutcome::Done { .. } | CommandOutcome::Already { .. }) {
+                return Ok(OpsAnswer::from_outcome(next, |why| OpsAnswer::refused(why, Value::Null)));
+            }
+        }
+    }
+    Ok(OpsAnswer::from_outcome(outcome, |why| OpsAnswer::refused(why, Value::Null)))
+}

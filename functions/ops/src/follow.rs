@@ -1,0 +1,5 @@
+//! Actions that show and explain requests and batches.
+
+pub(crate) mod log;
+pub(crate) mod looks;
+pub(crate) mod why;

@@ -1,0 +1,124 @@
+//! Actions that stop and continue rounds: pause, resume.
+
+use api::ops::partitions::{PartitionView, PauseView};
+use api::ops::rounds::{PausedAll, Pauses, Resumed, ResumedAll, StillRunning};
+use api::ops::{Changed, NoMore, Outcome, texts};
+use model::ids::PartitionKey;
+use model::moment::Moment;
+use pipeline::relay::Relay;
+use serde::Deserialize;
+use serde_json::Value;
+use shared::read::partitions::{EXCEPT_REVOKES, Partition, partitions};
+use shared::read::siblings;
+use shared::transactions::command::{Command, CommandOutcome};
+use shared::transactions::operate::pause::{Pause, Rounds};
+
+use crate::answer::{Answered, OpsAnswer};
+use crate::checks::audit::rewritten;
+use crate::fields::Fields;
+
+const STRICTER_STAYS: &str = "the partitions in `stricter` keep an earlier pause, which lasts longer or also stops revokes; to replace an \
+                              operator's pause, send `partition` instead of `all`";
+
+pub async fn pause(relay: &Relay, mut fields: Fields) -> Answered {
+    let command = fields.command("pause");
+    let until = fields.parsed("until", |text| Moment::parse(text).map_err(|why| format!("until {why}")));
+    let except = fields.text("except");
+    if except.as_deref().is_some_and(|except| except != EXCEPT_REVOKES) {
+        fields.wrong("except", format!("except can only be {EXCEPT_REVOKES:?}"));
+    }
+    let spares_revokes = except.is_some();
+    if is_for_all(&mut fields) {
+        let (answer, paused, after) =
+            set_all(relay, &fields.checked(command)?, Rounds::PausedAtLeast { until, spares_revokes }, |_| true).await?;
+        let differs = |pause: &PauseView| pause.except != except || pause.until.as_deref().and_then(|end| Moment::parse(end).ok()) != until;
+        let kept = after.into_iter().filter(|(name, pause)| !paused.contains(name) && pause.as_ref().is_some_and(differs));
+        let stricter: Vec<String> = kept.map(|(name, _)| name).collect();
+        let note = (!stricter.is_empty()).then(|| STRICTER_STAYS.to_owned());
+        return Ok(answer.and(&PausedAll { paused, stricter, note }));
+    }
+    let key = fields.needed_id("partition", PartitionKey::parse);
+    let (command, key) = fields.checked(command.zip(key))?;
+    let mut running = siblings::others(&relay.store, &key).await?;
+    running.retain(|one| !one.settings.closed && !is_paused(one));
+    let answer = run(relay, Pause { partition: key, rounds: Rounds::Paused { until, spares_revokes }, command }).await?;
+    Ok(answer.and(&StillRunning { still_running: texts(running.iter().map(|one| &one.key)) }))
+}
+
+fn is_for_all(fields: &mut Fields) -> bool {
+    let is_for_all = fields.flag("all") == Some(true);
+    if is_for_all && fields.text("partition").is_some() {
+        fields.wrong("all", "give either partition or all");
+    }
+    is_for_all
+}
+
+/// Pauses or resumes the open partitions that need it, and also returns their names and the resulting pauses.
+///
+/// Each partition has its own transaction and audit record. If one fails, the same order does the rest.
+async fn set_all(
+    relay: &Relay,
+    order: &Command,
+    rounds: Rounds,
+    is_needed: impl Fn(&Partition) -> bool,
+) -> Answered<(OpsAnswer, Vec<String>, Pauses)> {
+    let pause_in = |state: Value| PartitionView::deserialize(state).unwrap_or_default().paused;
+    let mut before = Pauses::new();
+    let mut after = Pauses::new();
+    let mut changed = Vec::new();
+    for partition in partitions(&relay.store).await?.iter().filter(|one| !one.settings.closed) {
+        let was = partition.view().paused;
+        let mut is = was.clone();
+        if is_needed(partition) {
+            let command = order.causing(order.action, &order.reason);
+            match relay.store.run(&Pause { partition: partition.key.clone(), rounds, command }).await? {
+                CommandOutcome::Done { change, .. } | CommandOutcome::WouldDo { change } => {
+                    is = pause_in(change.after);
+                    changed.push(partition.key.to_string());
+                }
+                CommandOutcome::Already { state } => is = pause_in(state),
+                outcome @ (CommandOutcome::Refused(_) | CommandOutcome::Preempted) => {
+                    return Ok((OpsAnswer::from_outcome(outcome, |refusal| OpsAnswer::refused(refusal, Value::Null)), changed, after));
+                }
+            }
+        }
+        before.insert(partition.key.to_string(), was);
+        after.insert(partition.key.to_string(), is);
+    }
+    let outcome = if changed.is_empty() {
+        Outcome::Already
+    } else if order.dry_run {
+        Outcome::DryRun
+    } else {
+        Outcome::Done
+    };
+    Ok((
+        OpsAnswer::done(&Changed { outcome, audit_id: None, before: Some(before), after: Some(after.clone()), more: NoMore {} }),
+        changed,
+        after,
+    ))
+}
+
+pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
+    let command = fields.command("resume");
+    if is_for_all(&mut fields) {
+        let (answer, resumed, _) = set_all(relay, &fields.checked(command)?, Rounds::ResumedUnlessFault, is_paused).await?;
+        return Ok(answer.and(&ResumedAll { resumed }));
+    }
+    let key = fields.needed_id("partition", PartitionKey::parse);
+    let (command, partition) = fields.checked(command.zip(key))?;
+    // This comes first, so that an audit between the two steps does not pause the partition again.
+    let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
+    let mut others = partitions(&relay.store).await?;
+    others.retain(|one| one.key != partition && !one.settings.closed && is_paused(one));
+    let answer = run(relay, Pause { partition, rounds: Rounds::Resumed, command }).await?;
+    Ok(answer.and(&Resumed { accepted_batches, still_paused: texts(others.iter().map(|one| &one.key)) }))
+}
+
+fn is_paused(partition: &Partition) -> bool {
+    partition.pause.as_ref().is_some_and(|pause| pause.holds)
+}
+
+async fn run(relay: &Relay, transaction: Pause) -> Answered {
+    Ok(OpsAnswer::from_outcome(relay.store.run(&transaction).await?, |refusal| OpsAnswer::refused(refusal, Value::Null)))
+}

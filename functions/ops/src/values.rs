@@ -1,0 +1,7 @@
+//! Actions on the values in files.
+
+pub(crate) mod adopt_values;
+pub(crate) mod get;
+pub(crate) mod plan_promotion;
+pub(crate) mod sequence;
+pub(crate) mod try_rollback;

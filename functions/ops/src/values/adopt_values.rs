@@ -1,0 +1,32 @@
+//! `adopt` with `only_values`: records the image tags and chart versions in the folders of a partition.
+
+use std::time::Instant;
+
+use api::ops::branch::AdoptedValues;
+use model::ids::PartitionKey;
+use pipeline::branch::values::first::Inventory;
+use pipeline::relay::{EffectError, Relay};
+use shared::read::partitions::{partition, unknown_partition};
+
+use crate::access::branch;
+use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::fields::Fields;
+
+pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answered {
+    let command = fields.command("adopt");
+    let key = fields.needed_id("partition", PartitionKey::parse);
+    let after = fields.text("after").unwrap_or_default();
+    let (command, key) = fields.checked(command.zip(key))?;
+    let partition = partition(&relay.store, &key).await?.ok_or_else(|| Halt::refused(unknown_partition(&key)))?;
+    if partition.closed_at.is_some() {
+        return Ok(OpsAnswer::done(&AdoptedValues::default()));
+    }
+    let mut inventory = Inventory { is_dry_run: command.dry_run, after: after.clone(), ..Inventory::default() };
+    match inventory.go_on(relay, &partition, stop_at).await {
+        Err(EffectError::Store(error)) => Err(error.into()),
+        Err(EffectError::Forge(error)) if inventory.after == after => Ok(branch::refusal(&error)),
+        Ok(()) | Err(EffectError::Forge(_)) => {
+            Ok(OpsAnswer::done(&AdoptedValues { new_values: inventory.values, next: (!inventory.is_finished).then_some(inventory.after) }))
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! The action `try_rollback`: reads the newest commits into the history, and renders a planned rollback as a round would. It sends nothing.
+
+use std::collections::BTreeSet;
+
+use api::deploys::TriedRollback;
+use api::values::NoValue;
+use model::ids::{OperationId, TargetKey};
+use model::input_error::InputError;
+use model::paths::check_path;
+use model::request::{Change, Request, exact_json, place_of};
+use model::rules::Identity;
+use pipeline::branch::values::earlier::{self, Wanted};
+use pipeline::branch::values::image_names::{self, ImageNames};
+use pipeline::contents::first_rendering;
+use pipeline::forge::{ForgeError, ProjectRef};
+use pipeline::relay::{EffectError, Relay};
+use serde_json::json;
+use shared::read::partitions::{self, Partition};
+
+use crate::answer::{Answered, Halt, OpsAnswer};
+use crate::fields::Fields;
+use crate::values::get::{readable_partition, refused};
+
+/// `caller` is `None` for an operator.
+pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -> Answered {
+    if fields.has("path") == fields.has("change") {
+        fields.all_wrong([InputError::general("send either path or change")]);
+    }
+    let target = fields.needed_id("target_key", TargetKey::parse);
+    let path = fields.parsed("path", |path| check_path(path).map(|()| path.to_owned()));
+    let change = fields.parsed("change", planned_change);
+    let has_key = fields.text("key").is_some();
+    let place = fields.parsed("place", |text| serde_json::from_str::<edits::Edit>(text));
+    let place = place.map(|edit| place_of(edits::Edit { action: edits::Action::Unset, ..edit }));
+    let target = fields.checked(target)?;
+    let mut places = Vec::from_iter(path.as_deref().map(|path| (path, place.as_ref())));
+    places.extend(change.iter().flat_map(Change::edits).map(|file| (file.path.as_str(), Some(&file.edit))));
+    let partition = match readable_partition(&relay.store, caller, &target, &places).await? {
+        Ok(partition) => partition,
+        Err(refusal) => return Ok(refusal),
+    };
+    let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
+    match Box::pin(trial(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
+        Ok(tried) => Ok(OpsAnswer::done(&tried)),
+        Err(EffectError::Forge(error @ ForgeError::Unread { .. })) => Ok(refused(NoValue::Unavailable, error)),
+        Err(EffectError::Forge(error)) => Err(Halt::refused(error)),
+        Err(EffectError::Store(error)) => Err(error.into()),
+    }
+}
+
+fn planned_change(text: &str) -> Result<Change, String> {
+    let body = json!({ "action": "change", "subject_id": "rollback", "change": exact_json(text)? });
+    let body = serde_json::to_vec(&edits::AsWritten(&body)).unwrap_or_default();
+    let change = Request::parse(&body).map_err(|problems| problems.join("; "))?.change;
+    change.filter(Change::is_rollback).ok_or_else(|| "send the change as GET /values/rollback gives it".to_owned())
+}
+
+async fn trial(
+    relay: &Relay,
+    partition: &Partition,
+    file: Option<(&str, Wanted<'_>)>,
+    change: Option<Change>,
+) -> Result<TriedRollback, EffectError> {
+    let project = ProjectRef::of(&partition.settings);
+    let mut paths: BTreeSet<String> = file.iter().map(|(path, _)| (*path).to_owned()).collect();
+    if let Some(change) = &change {
+        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+    }
+    let head = pipeline::branch::follow_history(relay, &project, &paths).await?;
+
+    // A secret may just have moved to one of the files.
+    let now = partitions::partition(&relay.store, &partition.key).await?;
+    let partition = now.as_ref().unwrap_or(partition);
+    if let Some((path, wanted)) = file {
+        Box::pin(earlier::record(relay, partition, &head, path, wanted)).await?;
+    }
+    let Some(change) = change else { return Ok(TriedRollback::default()) };
+    match Box::pin(image_names::record(relay, partition, &head, &change)).await? {
+        ImageNames::Fit => {}
+        ImageNames::Recorded => {
+            let why = "a commit has changed the image's name with its tag; roll back again, and Muster returns both";
+            return Ok(TriedRollback { rejection: Some(why.to_owned()), plan_again: true, ..TriedRollback::default() });
+        }
+        ImageNames::Unclear { key, commit } => {
+            let why = format!(
+                "commit {commit:.8} has changed {key} with the tag, and Muster cannot tell which name the earlier tag needs now; \
+                 set the name and the tag yourself"
+            );
+            return Ok(TriedRollback { rejection: Some(why), ..TriedRollback::default() });
+        }
+    }
+    let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
+    let mut members = vec![(OperationId::new(), change)];
+    let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
+    if refused.is_empty() {
+        let layout = partition.settings.layout();
+        let at = project.at(&*relay.forge, &head);
+        refused = first_rendering(at, &layout.places(), &members, &partition.settings.allowed_prefixes, &partition.settings.secrets)
+            .await?
+            .1
+            .expelled;
+    }
+    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, plan_again: false })
+}
