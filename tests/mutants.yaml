@@ -391,6 +391,20 @@
   replacement: " AND ? IS NOT NULL"
   killers: [settle::record::only_a_new_step_counts_as_progress]
 
+- id: S-progress-restarts
+  what: "a new step after a wait restarts the time limits"
+  statement: note_progress.note_new_step_of_running_batch
+  text: "IF(step IN ("
+  replacement: "IF(FALSE AND step IN ("
+  killers: [settle::batch_steps::only_a_wait_stops_the_time_limits_and_restarts_them]
+
+- id: S-head-restarts
+  what: "a new head after a wait restarts the time limits"
+  statement: accept_head.replace_read_head
+  text: "IF(step IN ("
+  replacement: "IF(FALSE AND step IN ("
+  killers: [settle::batch_steps::only_a_wait_stops_the_time_limits_and_restarts_them]
+
 - id: S-progress-running
   what: "only a RUNNING batch makes progress"
   statement: note_progress.note_new_step_of_running_batch
@@ -1269,7 +1283,7 @@
 - id: R-notice-batch-people
   what: "only a wait for people asks for a review"
   file: shared/src/transactions/settle/note_progress.rs
-  text: "waits_for_people(self.step)"
+  text: "self.step.waits_for_people()"
   replacement: "true"
   killers: [deliveries::notices::a_batch_asks_for_its_review_once]
 
@@ -3945,8 +3959,8 @@
 - id: S-waits-without-limit
   what: "no limit runs while people or the target branch are waited for"
   statement: batch.read_batch
-  text: "WHEN LEFT(b.step, 6) = 'waits_' THEN 0 "
-  replacement: ""
+  text: "WHEN b.step IN ("
+  replacement: "WHEN FALSE AND b.step IN ("
   killers: [e2e::verdicts::the_time_limits_restart_after_the_approval]
 
 - id: R-merged-content

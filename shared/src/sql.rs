@@ -1,7 +1,8 @@
-//! Names in SQL texts: states, the column types of `JSON_TABLE`, the format of times, and the guard that ends a packet.
+//! Names in SQL texts: states, steps, the column types of `JSON_TABLE`, the format of times, and the guard that ends a packet.
 //!
 //! `sql!` replaces the names at compile time, so the server gets a constant text.
 
+use model::batch_step::BatchStep;
 use model::decide::settlement::Overdue;
 use model::settings::limits::Limits;
 use model::state::{
@@ -42,10 +43,14 @@ pub(crate) fn has_requirement(sql: &str) -> bool {
     sql.contains("EXP(IF(")
 }
 
-/// The given pairs, and a pair such as `("{Action::Grant}", "1")` for each state.
+/// The given pairs, a pair such as `("{Action::Grant}", "1")` for each state, and one with the name of each step, without quotes.
 macro_rules! names {
-    ($($pair:expr),+; $($kind:ident: $($state:ident)|+,)+) => {
-        &[$($pair,)+ $($((concat!("{", stringify!($kind), "::", stringify!($state), "}"), digit($kind::$state as i64)),)+)+]
+    ($($pair:expr),+; $($kind:ident: $($state:ident)|+),+; BatchStep: $($step:ident)|+,) => {
+        &[
+            $($pair,)+
+            $($((concat!("{", stringify!($kind), "::", stringify!($state), "}"), digit($kind::$state as i64)),)+)+
+            $((concat!("{BatchStep::", stringify!($step), "}"), BatchStep::$step.name()),)+
+        ]
     };
 }
 
@@ -75,6 +80,7 @@ pub const NAMES: &[(&str, &str)] = names! {
     ("{Limits::MARKS}", Limits::MARKS),
     ("{Limits::ASSIGNMENTS}", Limits::ASSIGNMENTS),
     ("{Limits::JSON_PAIRS}", Limits::JSON_PAIRS),
+    ("{BatchStep::WITHOUT_TIME_LIMITS}", BatchStep::WITHOUT_TIME_LIMITS),
     ("{Spelling::Subject}", digit(SUBJECT as i64)),
     ("{Spelling::Target}", digit(TARGET as i64));
     Action: Grant | Revoke | Change,
@@ -89,7 +95,8 @@ pub const NAMES: &[(&str, &str)] = names! {
     ForgeState: Closed | Limited | Down,
     ProposalStatus: Open | Approved | Denied | Withdrawn | Expired | Refused,
     OwnerVerdict: Approve | Deny,
-    ReviewVerdict: Keep | Remove,
+    ReviewVerdict: Keep | Remove;
+    BatchStep: Rendered | MergeRequestOpened | HeadAccepted | Blocked | Unblocked | Failing | Failed | Succeeded | WaitsForTarget,
 };
 
 /// Writes the text with its names replaced, as far as it fits, and returns its whole length.

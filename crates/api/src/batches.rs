@@ -1,5 +1,6 @@
 //! Answers of `GET /batches` and `GET /batches/{id}`.
 
+use model::batch_step::BatchStep;
 use model::state::{Action, BatchStatus, FailCause, MemberOutcome, OperationStatus, Trigger};
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +20,7 @@ pub struct BatchAnswer {
     pub requested_by: String,
     pub branch: String,
     /// The last step, or the last known pipeline status.
-    pub step: String,
+    pub step: BatchStep,
     pub start_sha: Option<String>,
     pub head_sha: Option<String>,
     pub merge_sha: Option<String>,

@@ -29,6 +29,7 @@ pub mod values;
 pub mod waits;
 mod why;
 
+use model::batch_step::BatchStep;
 use model::columns::truth;
 use model::freeze::Frozen;
 use model::ids::BatchId;
@@ -97,7 +98,7 @@ pub struct ActiveBatch {
     /// `RUNNING` or `BLOCKED`.
     pub status: String,
     /// The last step, or the last known pipeline status.
-    pub step: String,
+    pub step: BatchStep,
     /// Seconds since it was claimed.
     pub age_s: u64,
     /// Seconds since its last new step or pipeline status.

@@ -1,5 +1,6 @@
 //! Decides what a request or a batch waits for, and names it for requesters and for operators.
 
+use model::batch_step::BatchStep;
 use model::codes;
 use model::columns::truth;
 use model::decide::order::HELD;
@@ -112,11 +113,11 @@ impl<'s> Wait<'s> {
 
     pub fn of_batch(batch: &ActiveBatch) -> Self {
         let is_failing = batch.fail_code.is_some();
-        match batch.step.as_str() {
+        match &batch.step {
             _ if batch.is_blocked() => Self::Operator { is_failing },
             _ if is_failing => Self::Withdrawal,
-            "waits_for_target" => Self::TargetBranch,
-            step if step.starts_with("waits_for_") => Self::People,
+            BatchStep::WaitsForTarget => Self::TargetBranch,
+            step if step.waits_for_people() => Self::People,
             _ if batch.merge_request.is_none() => Self::Opening { has_failed: batch.cannot_open },
             _ => Self::Pipeline,
         }

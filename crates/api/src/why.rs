@@ -1,5 +1,6 @@
 //! The input and the answer of the action `why`.
 
+use model::batch_step::BatchStep;
 use model::ids::BatchId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -60,7 +61,7 @@ pub struct WhyFacts {
     pub batch_id: Option<BatchId>,
     /// The code that `why` has for this batch.
     pub batch_code: Option<String>,
-    pub step: Option<String>,
+    pub step: Option<BatchStep>,
     pub merge_request_url: Option<String>,
     /// The code and the message with which the batch is blocked, fails or has ended.
     pub cause: Option<String>,

@@ -6,6 +6,7 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use time::{Date, Month, Time};
 
+use crate::batch_step::BatchStep;
 use crate::ids::{BatchId, ClaimToken, LeaseToken, OperationId, PartitionKey, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
 use crate::moment::Moment;
 use crate::state::{
@@ -86,6 +87,7 @@ columns! {
     MoveEvidence: |value| Self::from_code(read(value)?).ok(),
     AccessStatus: |value| Self::from_code(read(value)?).ok(),
     BatchStatus: |value| Self::from_code(read(value)?).ok(),
+    BatchStep: |value| read::<String>(value).map(Self::from),
     ApplyStatus: |value| Self::from_code(read(value)?).ok(),
     FailCause: |value| Self::from_code(read(value)?).ok(),
     ForgeState: |value| Self::from_code(read(value)?).ok(),

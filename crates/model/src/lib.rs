@@ -5,6 +5,7 @@
 // The code of `derive(FromRow)` names this crate, also inside it.
 extern crate self as model;
 
+pub mod batch_step;
 pub mod codes;
 pub mod columns;
 pub mod decide;

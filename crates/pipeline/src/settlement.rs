@@ -20,10 +20,11 @@ mod waiting;
 
 use std::time::{Duration, Instant};
 
+use model::batch_step::BatchStep;
 use model::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED};
 use model::ids::{BatchId, Principal};
 use model::state::{BatchStatus, FailCause};
-use shared::read::settle::batch::{self, Batch, UNBLOCKED};
+use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::convictions::FAILS_EVERYBODY;
 use shared::store::Store;
 use shared::transactions::command::{Command, REASON_MAX};
@@ -40,16 +41,10 @@ use shared::{BoxFuture, StoreError};
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
-pub(crate) use head::OUTDATED;
 pub use look::{Held, Look, carried, held_now, look};
 use look::{Observed, observe, report};
-pub(crate) use waiting::PIPELINE_PASSED;
 use waiting::wait;
 
-/// Step of a batch whose target branch is red without the batch.
-const WAITS_FOR_TARGET: &str = "waits_for_target";
-/// Step of a batch whose failed jobs run once more.
-pub(crate) const RUN_AGAIN: &str = "pipeline_run_again";
 /// Code of an unblocked batch that is made again, because only a new commit gets a new pipeline.
 const CANNOT_RERUN: &str = "pipeline_cannot_rerun";
 /// Steps in one call: begin to fail, withdraw, fail, and a few lost races between them.
@@ -116,7 +111,7 @@ pub fn settle(relay: &Relay, id: BatchId, patience: Duration, deadline: Instant)
 
 enum Step {
     /// The reason for waiting, if the merge request does not show it.
-    Wait(Option<&'static str>),
+    Wait(Option<BatchStep>),
     Ended(Progress),
     /// There are effects to perform. `Some`: the batch is settled; `None`: the settlement continues after them.
     Flipped(Option<Progress>),
@@ -143,21 +138,21 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         }
         Next::Wait | Next::WaitForPeople => return Ok(Step::Wait(None)),
         Next::WaitWithAlarm => {
-            tracing::error!(event = "alarm", alarm = "batch_overdue", batch = %batch.id, step = batch.step);
+            tracing::error!(event = "alarm", alarm = "batch_overdue", batch = %batch.id, step = batch.step.name());
             return Ok(Step::Wait(None));
         }
         Next::WaitForTarget => {
             let Some(findings) = red_target::gives_way(relay, batch, observed).await? else {
-                return Ok(Step::Wait(Some(WAITS_FOR_TARGET)));
+                return Ok(Step::Wait(Some(BatchStep::WaitsForTarget)));
             };
             (store.run(&BeginFail { findings, ..failing(FailCause::Infrastructure, TARGET_RED) }).await?, None)
         }
         Next::RunAgain => match run_again(&*relay.forge, batch, observed.facts.as_ref()).await {
-            Some(Rerun::Started) => return Ok(Step::Wait(Some(RUN_AGAIN))),
+            Some(Rerun::Started) => return Ok(Step::Wait(Some(BatchStep::PipelineRunAgain))),
             Some(Rerun::Impossible) if batch.is_unblocked() => (store.run(&failing(FailCause::Infrastructure, CANNOT_RERUN)).await?, None),
             Some(Rerun::Impossible) => (store.run(&failing(FailCause::Infrastructure, FAILED_ALONE)).await?, None),
             // The old run must not be judged before there is a new one.
-            None => return Ok(Step::Wait(batch.is_unblocked().then_some(UNBLOCKED))),
+            None => return Ok(Step::Wait(batch.is_unblocked().then_some(BatchStep::Unblocked))),
         },
         Next::Ended => return Ok(Step::Ended(Progress::Ended)),
         Next::LateMerge => {
@@ -226,7 +221,7 @@ async fn may_be_decided(relay: &Relay, before: &Batch) -> Result<bool, StoreErro
     }
     Ok(batch::find(&relay.store, before.id)
         .await?
-        .is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain() || now.step == OUTDATED))
+        .is_some_and(|now| now.is_failing() || now.state().is_merge_uncertain() || now.step == BatchStep::BranchOutdated))
 }
 
 /// Checks the merge request of a batch that is on the target branch of a forge without auto-merge.

@@ -33,7 +33,7 @@ pub(crate) async fn tell(store: &Store) -> Result<(), StoreError> {
             frozen = partition.frozen.is_some(),
         );
         if let Some(batch) = &partition.active_batch {
-            tracing::info!(event = "batch_seen", partition = partition.partition, batch = %batch.batch_id, step = batch.step, step_age_s = batch.progress_age_s);
+            tracing::info!(event = "batch_seen", partition = partition.partition, batch = %batch.batch_id, step = batch.step.name(), step_age_s = batch.progress_age_s);
         }
         if let Some(batch) = &partition.active_batch
             && let Some(code) = &batch.fail_code

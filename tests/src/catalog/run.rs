@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::pin::Pin;
 
+use model::batch_step::BatchStep;
 use model::decide::forgotten::Forgotten;
 use model::decide::moves::Pair;
 use model::decide::values::Kept;
@@ -194,7 +195,7 @@ impl Command {
             Self::RecordDeliveries => spawned(store, RecordDeliveries { token: cast.lease(), outcomes: outcomes(cast) }),
             Self::Rearm => spawned(store, Rearm { batch, effect: RepeatedEffect::Arm }),
             Self::NoteLook => spawned(store, NoteLook { batch, found: Found::Note(Some("a review is missing".into())) }),
-            Self::NoteProgress => spawned(store, NoteProgress { batch, step: "waits_for_approval" }),
+            Self::NoteProgress => spawned(store, NoteProgress { batch, step: BatchStep::WaitsForApproval }),
             Self::ReplaceWaiting => spawned(store, ReplaceWaiting { operations: vec![cast.member.clone()] }),
             Self::AcceptHead => {
                 spawned(store, AcceptHead { batch, old_head_sha: "b".repeat(40), head_sha: "c".repeat(40), start_sha: "d".repeat(40) })

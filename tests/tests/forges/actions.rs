@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use adapters::forge::ProjectRef;
 use local::gitea::{Ci, FORBIDDEN_ROLE, RUNNER_LABEL, Runner, Status, TARGET_BRANCH, User};
+use model::batch_step::BatchStep;
 use serde_json::{Value, json};
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
@@ -31,7 +32,7 @@ async fn a_batch_leaves_the_result_of_a_red_target_alone_and_lands_after_the_rep
     site.grant("ann").await;
     let batch = site.opened().await;
     run(batch.head_sha.as_deref().expect("a commit"), 2).await;
-    site.settle_until(&batch, "the wait for the target", |now| now.step == "waits_for_target").await;
+    site.settle_until(&batch, "the wait for the target", |now| now.step == BatchStep::WaitsForTarget).await;
     assert_eq!(statuses(&red).await, before);
 
     run(&site.repository.push(TARGET_BRANCH, "Repair", &[("bad.yaml", None)]).await.expect("a push"), 1).await;

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use local::gitea::{Status, TARGET_BRANCH, User};
+use model::batch_step::BatchStep;
 use serde_json::{Value, json};
 use shared::transactions::settle::rearm::{Rearm, RepeatedEffect};
 
@@ -58,7 +59,7 @@ async fn a_requested_review_is_one_wait_without_a_time_limit() {
     site.call(User::Admin, "POST", &format!("{}/requested_reviewers", route(&batch)), json!({ "reviewers": [User::Person.name()] })).await;
     site.check().await;
     until("a wait that is a day old", async || {
-        site.settle_until(&batch, "the wait for people", |now| now.step == "waits_for_people").await;
+        site.settle_until(&batch, "the wait for people", |now| now.step == BatchStep::WaitsForPeople).await;
         site.world.age_seconds(86_400).await;
         site.settle(&batch).await;
         site.batch(batch.id).await.step_age_s >= 86_400

@@ -1,6 +1,7 @@
 //! The rules of a protected target branch: approvals, an up-to-date branch, and required checks.
 
 use local::gitea::{Status, TARGET_BRANCH, User};
+use model::batch_step::BatchStep;
 use model::state::BatchStatus;
 use serde_json::json;
 
@@ -13,7 +14,7 @@ async fn a_batch_waits_for_its_approval_without_a_time_limit() {
     let request = site.grant("ann").await;
     let batch = site.opened().await;
     site.check().await;
-    site.settle_until(&batch, "the wait for an approval", |now| now.step == "waits_for_approval").await;
+    site.settle_until(&batch, "the wait for an approval", |now| now.step == BatchStep::WaitsForApproval).await;
     site.world.age_seconds(86_400).await;
     site.sweep().await;
     assert_eq!(site.status_of(&request).await, "IN_BATCH");

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use model::batch_step::BatchStep;
 use model::decide::order::verdict::held_by;
 use model::decide::order::{HELD, Mark, Stage};
 use model::decide::settlement::MEMBER_WITHDRAWN;
@@ -15,7 +16,6 @@ use shared::read::operate::waits::situation;
 use shared::read::partitions;
 use shared::read::settle::{batch, corrections};
 use shared::transactions::admit::{SendAgain, SendAgainOutcome};
-use shared::transactions::settle::note_progress::WAITS_FOR_APPROVAL;
 
 use super::{EffectError, Relay, begin_fail};
 use crate::branch::{follow_members, tell_unread};
@@ -65,7 +65,7 @@ impl Relay {
         let Some(active) = corrections::active(&self.store, partition).await? else { return Ok(has_sent || has_holds) };
         let has_stopped = (has_holds || active.has_withdrawn_member) && self.gives_way(partition, active.id).await?;
         // The settlement reads the reviews again before it decides.
-        let may_be_replaced = active.step == WAITS_FOR_APPROVAL && self.has_newer_values(active.id).await?;
+        let may_be_replaced = active.step == BatchStep::WaitsForApproval && self.has_newer_values(active.id).await?;
         if has_stopped || may_be_replaced {
             let _ = settle(self, active.id, Duration::ZERO, deadline).await?;
         }

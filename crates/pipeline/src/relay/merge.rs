@@ -1,5 +1,6 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
+use model::batch_step::BatchStep;
 use model::decide::render::{BaseFiles, Members};
 use model::decide::settlement::Start;
 use model::decide::values::secrets::SecretFiles;
@@ -13,7 +14,7 @@ use super::open::trailer;
 use super::{EffectError, Effected, Performed, Relay, message, project_of};
 use crate::contents::base;
 use crate::forge::{ArmAnswer, ForgeResult, MrFacts, MrState, PipelineState, Rerun};
-use crate::settlement::{RUN_AGAIN, start};
+use crate::settlement::start;
 
 impl Relay {
     /// The batch was read just before. So a runner that was frozen until its batch was settled arms nothing.
@@ -39,7 +40,7 @@ impl Relay {
             if let Some(facts) = ended
                 && self.forge.run_again(&project_of(&batch), &facts).await? == Rerun::Started
             {
-                let _ = self.store.run(&NoteProgress { batch: batch.id, step: RUN_AGAIN }).await?;
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::PipelineRunAgain }).await?;
             }
         }
         // The project's rules also apply to merge commits.
@@ -55,7 +56,7 @@ impl Relay {
         };
         match answer {
             ArmAnswer::Armed | ArmAnswer::Merged => {
-                let _ = self.store.run(&NoteProgress { batch: batch.id, step: "armed" }).await?;
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::Armed }).await?;
                 Ok(Performed::Done)
             }
             ArmAnswer::NotYet { reason } => Ok(Performed::Later { delay_s: None, why: reason }),

@@ -1,5 +1,6 @@
 //! Merges a batch on a forge without auto-merge. The database records the attempt before the forge hears of it.
 
+use model::batch_step::BatchStep;
 use model::decide::settlement::{Next, infrastructure};
 use model::state::FailCause;
 use shared::StoreError;
@@ -7,11 +8,11 @@ use shared::read::settle::batch::Batch;
 use shared::transactions::deliveries::{LeaseToken, clip};
 use shared::transactions::settle::block::Block;
 use shared::transactions::settle::note_merge_attempt::{Attempt, NoteMergeAttempt, NoteMergeAttemptOutcome};
-use shared::transactions::settle::note_progress::{NoteProgress, WAITS_FOR_PEOPLE};
+use shared::transactions::settle::note_progress::NoteProgress;
 
 use super::{Effected, Performed, Relay, begin_fail, project_of};
 use crate::forge::{Containment, MergeAnswer};
-use crate::settlement::{OUTDATED, PIPELINE_PASSED, carried};
+use crate::settlement::carried;
 
 impl Relay {
     /// If the result of the call is unknown, the effect ends. The settlement asks Git, and orders a new attempt when that is safe.
@@ -50,17 +51,17 @@ impl Relay {
             MergeAnswer::Merged | MergeAnswer::Queued => {}
             MergeAnswer::NotYet { reason } => {
                 // People are not the cause, so the time limits must run.
-                let _ = self.store.run(&NoteProgress { batch: batch.id, step: PIPELINE_PASSED }).await?;
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::PipelinePassed }).await?;
                 return Ok(Performed::Later { delay_s: None, why: reason });
             }
             MergeAnswer::Conflict => self.make_again(batch, "conflict", "").await?,
             MergeAnswer::NeedsRebase => {
-                let _ = self.store.run(&NoteProgress { batch: batch.id, step: OUTDATED }).await?;
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::BranchOutdated }).await?;
                 self.outbound.remind(batch.project_id, &batch.branch()).await;
             }
             MergeAnswer::NeedsPeople { reason } => {
                 tracing::info!(event = "arming_refused", batch = %batch.id, iid, reason);
-                let _ = self.store.run(&NoteProgress { batch: batch.id, step: WAITS_FOR_PEOPLE }).await?;
+                let _ = self.store.run(&NoteProgress { batch: batch.id, step: BatchStep::WaitsForPeople }).await?;
             }
             MergeAnswer::ContentRefused { reason } => {
                 self.blame_content(batch, "commit_refused", &format!("the forge refused to merge the commit: {reason}")).await?;

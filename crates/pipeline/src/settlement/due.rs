@@ -4,14 +4,12 @@
 
 use std::time::Duration;
 
+use model::batch_step::BatchStep;
 use model::ids::BatchId;
 use shared::StoreError;
 use shared::read::settle::looks::{self, Experience, Timing};
 use shared::store::Store;
 use shared::transactions::settle::note_look::{Found, NoteLook, NoteLookOutcome};
-use shared::transactions::settle::note_progress::waits_for_people;
-
-use super::waiting::{PIPELINE_ABSENT, PIPELINE_UNDERWAY};
 
 /// Most steps end within this time after their usual end. A step that takes longer usually waits for people.
 const OFTEN_FOR_S: i64 = 180;
@@ -61,7 +59,7 @@ pub async fn take_look(store: &Store, batch: BatchId, timer: Timer) -> Result<bo
 
 /// The decision of [`take_look`].
 pub fn is_due(timer: Timer, batch: &Timing, experience: Experience) -> bool {
-    let is_being_opened = batch.step == "claimed" || batch.step == "rendered";
+    let is_being_opened = matches!(batch.step, BatchStep::Claimed | BatchStep::Rendered);
     if is_being_opened && batch.age_s < OPENED_WITHIN_S {
         return false;
     }
@@ -90,12 +88,12 @@ fn is_news_near(batch: &Timing, shortest_s: Option<i64>, has_webhooks: bool) -> 
     if batch.merge_attempt_age_s.is_some_and(|age_s| age_s < OFTEN_FOR_S) {
         return true;
     }
-    if has_webhooks && (batch.step == PIPELINE_UNDERWAY || waits_for_people(&batch.step)) {
+    if has_webhooks && (batch.step == BatchStep::PipelineUnderway || batch.step.waits_for_people()) {
         return false;
     }
 
     let is_step_young = batch.step_age_s < OFTEN_FOR_S;
-    let waits_for_pipeline = batch.step == PIPELINE_UNDERWAY || batch.step == PIPELINE_ABSENT;
+    let waits_for_pipeline = matches!(batch.step, BatchStep::PipelineUnderway | BatchStep::PipelineAbsent);
     match shortest_s {
         // If this batch has waited for people, the time of the earlier ones probably contains such a wait too.
         Some(shortest_s) if waits_for_pipeline && !batch.has_waited => {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::batch_step::BatchStep;
 use model::decide::fit::is_untouched;
 use model::decide::render::{Members, RenderedFile, render_with_places};
 use model::decide::settlement::Head;
@@ -21,11 +22,7 @@ use crate::difference::{self, Differing};
 use crate::forge::{At, ForgeResult, Kind, MrFacts, PathQuery, Update};
 use crate::relay::{EffectError, Relay, project_of};
 
-/// Step of a batch whose merge the forge has refused, because its branch is not up to date.
-pub(crate) const OUTDATED: &str = "branch_outdated";
-/// Step of a batch while the forge updates its branch.
-const UPDATING: &str = "updating_branch";
-/// After this time in that step, the update has failed.
+/// After this time in the step `UpdatingBranch`, the update has failed.
 const UPDATE_S: i64 = 120;
 /// Most files that a message names.
 const NAMED_MAX: usize = 10;
@@ -156,14 +153,14 @@ pub(super) async fn accept(store: &Store, batch: &Batch, observed: &Observed, st
 /// Orders the update once, and then waits for the new head. If the forge cannot update the branch, the batch is made again.
 pub(super) async fn update(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Step, StoreError> {
     let Some(MrFacts { iid, head_sha: Some(head_sha), .. }) = &observed.facts else { return Ok(Step::Wait(None)) };
-    let update = match batch.step.as_str() {
-        UPDATING if batch.step_age_s < UPDATE_S => return Ok(Step::Wait(Some(UPDATING))),
-        UPDATING => Ok(Update::Refused { reason: "there is no new head after two minutes".to_owned() }),
+    let update = match batch.step {
+        BatchStep::UpdatingBranch if batch.step_age_s < UPDATE_S => return Ok(Step::Wait(Some(BatchStep::UpdatingBranch))),
+        BatchStep::UpdatingBranch => Ok(Update::Refused { reason: "there is no new head after two minutes".to_owned() }),
         _ => relay.forge.update_branch(&project_of(batch), *iid, head_sha).await,
     };
     match update {
         Ok(Update::Started) => {
-            let _ = relay.store.run(&NoteProgress { batch: batch.id, step: UPDATING }).await?;
+            let _ = relay.store.run(&NoteProgress { batch: batch.id, step: BatchStep::UpdatingBranch }).await?;
             relay.outbound.remind(batch.project_id, &batch.branch()).await;
         }
         Ok(Update::Refused { reason }) => {

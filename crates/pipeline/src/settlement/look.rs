@@ -1,5 +1,6 @@
 //! Reads what forge and Git say about a batch, in the terms of the decision. Changes nothing.
 
+use model::batch_step::BatchStep;
 use model::decide::landed::Judged;
 use model::decide::render::{Members, expected_blobs};
 use model::decide::settlement::{MergeRequestState, OnTarget, Pipeline, Stuck};
@@ -9,14 +10,12 @@ use shared::read::settle::batch::{self, Batch};
 use shared::store::Store;
 use shared::transactions::settle::record_render::Expelled;
 
-use super::head::OUTDATED;
 use super::moved_files::{self, Checked, Moves};
 use crate::forge::{Carried, Containment, Forge, ForgeError, Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{EffectError, Relay, project_of};
 
-/// Step of a batch while the forge does not say whether it checks the merge request or has found a conflict.
-pub(super) const CONFLICT_SUSPECTED: &str = "conflict_suspected";
-/// After this time in that step, it is a conflict. Gitea's check took up to 6 s on a busy server. A reminder comes after 25 s.
+/// After this time in the step `ConflictSuspected`, it is a conflict.
+/// Gitea's check took up to 6 s on a busy server. A reminder comes after 25 s.
 const CONFLICT_CERTAIN_S: i64 = 20;
 
 /// The merge request as the decision reads it, with the facts behind it.
@@ -40,7 +39,7 @@ impl Observed {
     /// If it refuses, the next look finds the batch in another step, and asks.
     pub fn orders_first_merge(&self, forge: &dyn Forge, batch: &Batch) -> bool {
         let is_ready = |facts: &MrFacts| facts.pipeline == PipelineState::Passed && facts.mergeability == Mergeability::Ready;
-        let is_first = ["merge_request_opened", "pipeline_absent", "pipeline_underway"].contains(&batch.step.as_str());
+        let is_first = matches!(batch.step, BatchStep::MergeRequestOpened | BatchStep::PipelineAbsent | BatchStep::PipelineUnderway);
         !forge.has_auto_merge() && is_first && self.facts.as_ref().is_some_and(is_ready)
     }
 }
@@ -77,11 +76,11 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
             stuck: match facts.mergeability {
                 _ if facts.target_branch != batch.target_branch => Some(Stuck::OtherTarget),
                 Mergeability::Conflict => Some(Stuck::Conflict),
-                Mergeability::MaybeConflict if batch.step == CONFLICT_SUSPECTED && batch.step_age_s >= CONFLICT_CERTAIN_S => {
+                Mergeability::MaybeConflict if batch.step == BatchStep::ConflictSuspected && batch.step_age_s >= CONFLICT_CERTAIN_S => {
                     Some(Stuck::Conflict)
                 }
                 // Gitea shows only in its answer to a merge that the branch must be up to date.
-                _ if facts.mergeability == Mergeability::NeedsRebase || batch.step == OUTDATED => {
+                _ if facts.mergeability == Mergeability::NeedsRebase || batch.step == BatchStep::BranchOutdated => {
                     Some(if facts.is_reviewed { Stuck::ReviewedNeedsRebase } else { Stuck::NeedsRebase })
                 }
                 Mergeability::Blocked => Some(Stuck::Unexplained),

@@ -1,5 +1,6 @@
 //! A batch that failed on a red target branch keeps its slot only while there is nothing else to try: any other request may be the repair.
 
+use model::batch_step::BatchStep;
 use model::decide::job_output::Findings;
 use model::decide::order::Stage;
 use model::decide::order::replacing::{self, Marked, by_change, would_replace};
@@ -12,8 +13,8 @@ use shared::read::settle::red_target::{self, Queued};
 use shared::store::Store;
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw};
 
+use super::job_output;
 use super::look::Observed;
-use super::{WAITS_FOR_TARGET, job_output};
 use crate::relay::Relay;
 
 /// `Some`: the batch gives up its slot, with these findings. Each reason needs a request that has not failed on the red branch yet, so
@@ -23,7 +24,7 @@ pub(super) async fn gives_way(relay: &Relay, batch: &Batch, observed: &Observed)
     let waiting = red_target::waiting(&relay.store, batch).await?;
     let has_withdrawn = withdraw_replaced(&relay.store, &waiting).await?;
     let untried: Vec<&Queued> = members.iter().filter(|one| !one.failed_on_red).collect();
-    if members.len() > 1 && !untried.is_empty() && batch.step != WAITS_FOR_TARGET {
+    if members.len() > 1 && !untried.is_empty() && batch.step != BatchStep::WaitsForTarget {
         // The repair may have shared the batch with a bad request.
         let findings = job_output::read(relay, batch, observed).await?;
         if !findings.named.is_empty() && untried.iter().any(|one| !findings.named.contains(&one.operation_id)) {

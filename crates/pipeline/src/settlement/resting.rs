@@ -2,12 +2,12 @@
 
 use std::time::{Duration, Instant};
 
+use model::batch_step::BatchStep;
 use model::ids::BatchId;
 use model::request::blob_id;
 use serde_json::json;
 use shared::read::settle::batch::{self, Batch};
 use shared::transactions::settle::note_look::{Found, NoteLook};
-use shared::transactions::settle::note_progress::{self, WAITS_FOR_APPROVAL};
 use shared::{BoxFuture, StoreError};
 
 use super::{Progress, newer_values, settle};
@@ -42,11 +42,11 @@ pub fn settle_if_changed(relay: &Relay, id: BatchId, deadline: Instant) -> BoxFu
 /// `None`: the batch needs a full look. That look also reports an error of the forge.
 async fn digest_if_resting(relay: &Relay, batch: &Batch) -> Result<Option<String>, StoreError> {
     let Some(iid) = batch.mr_iid else { return Ok(None) };
-    let waits_for_people = note_progress::waits_for_people(&batch.step);
+    let waits_for_people = batch.step.waits_for_people();
     if !batch.may_proceed() || !waits_for_people || batch.step_age_s < RESTS_AFTER_S || batch.merge_attempt_age_s.is_some() {
         return Ok(None);
     }
-    if batch.step == WAITS_FOR_APPROVAL && newer_values::are_due(&relay.store, batch).await? {
+    if batch.step == BatchStep::WaitsForApproval && newer_values::are_due(&relay.store, batch).await? {
         return Ok(None);
     }
     // Only a full look compares the batch with a new head of the target branch.

@@ -2,31 +2,25 @@
 
 use std::time::{Duration, Instant};
 
+use model::batch_step::BatchStep;
 use model::state::BatchStatus;
 use shared::StoreError;
 use shared::read::settle::batch::Batch;
 use shared::transactions::deliveries::clip;
 use shared::transactions::settle::note_look::{Found, NoteLook};
-use shared::transactions::settle::note_progress::{
-    NoteProgress, NoteProgressOutcome, WAITS_FOR_APPROVAL, WAITS_FOR_PEOPLE, waits_for_people,
-};
+use shared::transactions::settle::note_progress::{NoteProgress, NoteProgressOutcome};
 use shared::transactions::settle::rearm::{Rearm, RepeatedEffect};
 
-use super::head::OUTDATED;
-use super::look::{CONFLICT_SUSPECTED, Observed, report};
+use super::look::{Observed, report};
 use crate::forge::{Mergeability, MrFacts, MrState, PipelineState};
 use crate::relay::{Relay, RelayReport, project_of};
-
-pub(super) const PIPELINE_ABSENT: &str = "pipeline_absent";
-pub(super) const PIPELINE_UNDERWAY: &str = "pipeline_underway";
-pub(crate) const PIPELINE_PASSED: &str = "pipeline_passed";
 
 /// The batch cannot be settled yet: records new progress, repeats effects that were undone on the forge, and performs due effects.
 pub(super) async fn wait(
     relay: &Relay,
     batch: &Batch,
     observed: &Observed,
-    step: Option<&'static str>,
+    step: Option<BatchStep>,
     patience: Duration,
     deadline: Instant,
 ) -> Result<RelayReport, StoreError> {
@@ -40,9 +34,10 @@ pub(super) async fn wait(
         }
         let step = step.unwrap_or_else(|| step_of(batch, facts, relay.forge.has_auto_merge()));
         // The event of such a step links to the merge request, so the relay must have recorded that first.
-        let is_early = waits_for_people(step) && batch.mr_iid.is_none();
-        let is_new = !is_early && relay.store.run(&NoteProgress { batch: batch.id, step }).await? == NoteProgressOutcome::Moved;
-        if is_new && step == CONFLICT_SUSPECTED {
+        let is_early = step.waits_for_people() && batch.mr_iid.is_none();
+        let is_new =
+            !is_early && relay.store.run(&NoteProgress { batch: batch.id, step: step.clone() }).await? == NoteProgressOutcome::Moved;
+        if is_new && step == BatchStep::ConflictSuspected {
             // No webhook reports the end of the forge's check.
             relay.outbound.remind(batch.project_id, &batch.branch()).await;
         }
@@ -84,35 +79,37 @@ fn repeated_effect(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> Opti
     }
 }
 
-/// While a step `waits_…` lasts, no limit runs.
-fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> &'static str {
+/// The step that the merge request shows.
+fn step_of(batch: &Batch, facts: &MrFacts, has_auto_merge: bool) -> BatchStep {
     match (facts.state, facts.pipeline) {
-        (MrState::Locked, _) => "merging",
-        (MrState::Merged, _) => "merged",
-        _ if batch.state().is_merge_uncertain() => "merging",
-        (MrState::Closed, _) => "closed",
+        (MrState::Locked, _) => BatchStep::Merging,
+        (MrState::Merged, _) => BatchStep::Merged,
+        _ if batch.state().is_merge_uncertain() => BatchStep::Merging,
+        (MrState::Closed, _) => BatchStep::Closed,
         // The step stays until the settlement has ordered the update.
-        _ if batch.step == OUTDATED => OUTDATED,
-        (_, PipelineState::Failed) => "pipeline_failed",
-        (_, PipelineState::FailedOnTrain) => "pipeline_failed_on_train",
-        (_, PipelineState::Canceled) => "pipeline_canceled",
-        (_, PipelineState::Skipped) => "pipeline_skipped",
-        _ if facts.mergeability == Mergeability::MaybeConflict => CONFLICT_SUSPECTED,
-        _ if facts.mergeability == Mergeability::Blocked => "held_by_forge",
+        _ if batch.step == BatchStep::BranchOutdated => BatchStep::BranchOutdated,
+        (_, PipelineState::Failed) => BatchStep::PipelineFailed,
+        (_, PipelineState::FailedOnTrain) => BatchStep::PipelineFailedOnTrain,
+        (_, PipelineState::Canceled) => BatchStep::PipelineCanceled,
+        (_, PipelineState::Skipped) => BatchStep::PipelineSkipped,
+        _ if facts.mergeability == Mergeability::MaybeConflict => BatchStep::ConflictSuspected,
+        _ if facts.mergeability == Mergeability::Blocked => BatchStep::HeldByForge,
         _ if facts.mergeability.lacks_approval() => match facts.approvals.as_ref().map_or(0, |approvals| approvals.given) {
-            0 => WAITS_FOR_APPROVAL,
-            1 => "waits_for_approval_after_1",
-            2 => "waits_for_approval_after_2",
-            _ => "waits_for_approval_after_3_or_more",
+            0 => BatchStep::WaitsForApproval,
+            1 => BatchStep::WaitsForApprovalAfter1,
+            2 => BatchStep::WaitsForApprovalAfter2,
+            _ => BatchStep::WaitsForApprovalAfter3OrMore,
         },
-        _ if facts.mergeability.awaited().is_some() => WAITS_FOR_PEOPLE,
+        _ if facts.mergeability.awaited().is_some() => BatchStep::WaitsForPeople,
         // Only the answer to the next merge call shows whether some rules are met.
-        (_, PipelineState::Passed) if !has_auto_merge && batch.step == WAITS_FOR_PEOPLE && facts.mergeability == Mergeability::Ready => {
-            WAITS_FOR_PEOPLE
+        (_, PipelineState::Passed)
+            if !has_auto_merge && batch.step == BatchStep::WaitsForPeople && facts.mergeability == Mergeability::Ready =>
+        {
+            BatchStep::WaitsForPeople
         }
-        (_, PipelineState::Absent) => PIPELINE_ABSENT,
-        (_, PipelineState::Underway) => PIPELINE_UNDERWAY,
-        (_, PipelineState::Passed) => PIPELINE_PASSED,
-        (_, PipelineState::Manual) => "pipeline_manual",
+        (_, PipelineState::Absent) => BatchStep::PipelineAbsent,
+        (_, PipelineState::Underway) => BatchStep::PipelineUnderway,
+        (_, PipelineState::Passed) => BatchStep::PipelinePassed,
+        (_, PipelineState::Manual) => BatchStep::PipelineManual,
     }
 }

@@ -5,6 +5,7 @@ use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::named::Named;
 use api::requests::RequestAnswer;
+use model::batch_step::BatchStep;
 use model::codes;
 use model::decide::route::is_no_target;
 use model::decide::settlement::{TARGET_RED, VALUE_REPLACED};
@@ -152,29 +153,29 @@ pub fn forge(url: Option<&str>) -> ForgeWords {
 }
 
 /// Explains the step of a batch, in the words of the page.
-pub fn step(step: &str, forge: ForgeWords) -> String {
+pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
     let words = match step {
-        "claimed" => "its changes are being prepared",
-        "rendered" => "its commit is being made",
-        "merge_request_opened" => &format!("its {} is open", forge.merge_request),
-        "armed" => "it merges when its pipeline passes",
-        "branch_outdated" | "updating_branch" => "its branch is being brought up to date",
-        "head_accepted" => "its branch has a new commit, which needs a pipeline",
-        "failing" => "it is being withdrawn",
-        "unblocked" => "an operator has unblocked it",
-        "merging" => &format!("Muster waits for the result of a merge on {}", forge.name),
-        "held_by_forge" => "its checks have passed, but the forge does not allow the merge",
-        "conflict_suspected" => "it may conflict with the target branch",
-        "merged" => "it is merged",
-        "closed" => &format!("its {} is closed", forge.merge_request),
-        "pipeline_absent" => "its pipeline has not started",
-        "pipeline_underway" => "its pipeline is running",
-        "pipeline_passed" => "its pipeline passed",
-        "pipeline_failed" => "its pipeline failed",
-        "pipeline_canceled" => "its pipeline was cancelled",
-        "pipeline_skipped" => "its pipeline was skipped",
-        "pipeline_manual" => "its pipeline waits for a manual job",
-        other => return other.replace('_', " "),
+        BatchStep::Claimed => "its changes are being prepared",
+        BatchStep::Rendered => "its commit is being made",
+        BatchStep::MergeRequestOpened => &format!("its {} is open", forge.merge_request),
+        BatchStep::Armed => "it merges when its pipeline passes",
+        BatchStep::BranchOutdated | BatchStep::UpdatingBranch => "its branch is being brought up to date",
+        BatchStep::HeadAccepted => "its branch has a new commit, which needs a pipeline",
+        BatchStep::Failing => "it is being withdrawn",
+        BatchStep::Unblocked => "an operator has unblocked it",
+        BatchStep::Merging => &format!("Muster waits for the result of a merge on {}", forge.name),
+        BatchStep::HeldByForge => "its checks have passed, but the forge does not allow the merge",
+        BatchStep::ConflictSuspected => "it may conflict with the target branch",
+        BatchStep::Merged => "it is merged",
+        BatchStep::Closed => &format!("its {} is closed", forge.merge_request),
+        BatchStep::PipelineAbsent => "its pipeline has not started",
+        BatchStep::PipelineUnderway => "its pipeline is running",
+        BatchStep::PipelinePassed => "its pipeline passed",
+        BatchStep::PipelineFailed => "its pipeline failed",
+        BatchStep::PipelineCanceled => "its pipeline was cancelled",
+        BatchStep::PipelineSkipped => "its pipeline was skipped",
+        BatchStep::PipelineManual => "its pipeline waits for a manual job",
+        other => return other.name().replace('_', " "),
     };
     words.to_owned()
 }
@@ -200,9 +201,9 @@ mod tests {
 
     #[test]
     fn a_step_is_explained_in_the_words_of_its_forge() {
-        let said = |name: &str, url: &str| step(name, forge(Some(url)));
-        assert_eq!(said("closed", "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
-        assert_eq!(said("closed", "http://forge/a/b/pulls/1"), "its pull request is closed");
-        assert_eq!(said("merging", "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
+        let said = |present: BatchStep, url: &str| step(&present, forge(Some(url)));
+        assert_eq!(said(BatchStep::Closed, "http://forge/a/b/-/merge_requests/1"), "its merge request is closed");
+        assert_eq!(said(BatchStep::Closed, "http://forge/a/b/pulls/1"), "its pull request is closed");
+        assert_eq!(said(BatchStep::Merging, "http://forge/a/b/pulls/1"), "Muster waits for the result of a merge on Gitea");
     }
 }

@@ -32,7 +32,7 @@ pub async fn batches(client: &Client, batches: Batches, screen: &Screen) -> Resu
     label_all(client, &mut found).await;
     screen.answer(&Answer::array(&found), |screen| {
         let row = |one: &Answer<BatchAnswer>| {
-            let step = if screen.is_terminal() { present_step(one).unwrap_or_default() } else { one.step.clone() };
+            let step = if screen.is_terminal() { present_step(one).unwrap_or_default() } else { one.step.to_string() };
             let url = one.merge_request_url().unwrap_or_default().to_owned();
             [
                 one.batch_id.clone(),

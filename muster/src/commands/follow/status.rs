@@ -60,7 +60,7 @@ fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {
         one.waiting.to_string(),
         one.oldest_waiting_age_s.map(ago).unwrap_or_default(),
         of_batch(|batch| format!("{} {}", batch.status, batch.batch_id)),
-        if screen.is_terminal() { of_batch(step_in_words) } else { of_batch(|batch| batch.step.clone()) },
+        if screen.is_terminal() { of_batch(step_in_words) } else { of_batch(|batch| batch.step.to_string()) },
         of_batch(|batch| ago(batch.progress_age_s)),
         format!("{} {}", one.project, one.target_branch),
         notes(one),

@@ -18,7 +18,7 @@ const LATE_COMMITS_MAX: usize = 3;
 /// A batch does not keep the turn while it waits for a repair of the branch, because a sibling may bring that repair.
 const READ_NEWEST_BATCHES: &str = sql!(
     "/* turns.read_newest_batches */ \
-    SELECT b.id, b.status, b.code, b.mr_iid, b.status = {BatchStatus::Running} AND b.step <> 'waits_for_target' \
+    SELECT b.id, b.status, b.code, b.mr_iid, b.status = {BatchStatus::Running} AND b.step <> '{BatchStep::WaitsForTarget}' \
         AND b.progress_at > CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND AS proceeds \
     FROM merge_partition p STRAIGHT_JOIN merge_batch b FORCE INDEX (idx_partition_created) ON b.partition_key = p.partition_key \
     WHERE p.partition_key = ? ORDER BY b.created_at DESC, b.id DESC LIMIT 10"

@@ -1,5 +1,6 @@
 //! A batch as the relay and the settlement read it.
 
+use model::batch_step::BatchStep;
 use model::decide::render::Members;
 use model::decide::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
@@ -35,7 +36,7 @@ pub struct Batch {
     pub head_sha: Option<String>,
     /// The last head of the target branch that the batch was found to fit.
     pub fits_sha: Option<String>,
-    pub step: String,
+    pub step: BatchStep,
     /// Seconds since the step began.
     pub step_age_s: i64,
     /// As in [`Found`](crate::transactions::settle::note_look::Found).
@@ -80,9 +81,6 @@ pub struct Batch {
     overdue: usize,
 }
 
-/// Step of a batch after an operator has unblocked it.
-pub const UNBLOCKED: &str = "unblocked";
-
 impl Batch {
     pub fn branch(&self) -> String {
         branch_name(&self.partition, self.token)
@@ -100,7 +98,7 @@ impl Batch {
 
     /// Whether an operator has unblocked it and nothing has happened since. Its pipeline then runs again before it is judged.
     pub fn is_unblocked(&self) -> bool {
-        self.may_proceed() && self.step == UNBLOCKED
+        self.may_proceed() && self.step == BatchStep::Unblocked
     }
 
     pub fn state(&self) -> BatchState {
@@ -125,7 +123,7 @@ const READ_BATCH: &str = sql!(
     "/* batch.read_batch */ \
     SELECT b.id, b.partition_key, b.claim_token AS token, b.status, b.fail_code, b.fail_cause, b.code, b.message, \
            b.mr_iid, b.mr_url, b.start_sha, b.head_sha, b.fits_sha, b.step, \
-           CASE WHEN LEFT(b.step, 6) = 'waits_' THEN 0 \
+           CASE WHEN b.step IN ({BatchStep::WITHOUT_TIME_LIMITS}) THEN 0 \
                 WHEN b.mr_iid IS NULL AND b.runs_since < CURRENT_TIMESTAMP(6) - INTERVAL p.not_started_s SECOND \
                     THEN {Overdue::NotStarted} \
                 WHEN b.progress_at < CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND THEN {Overdue::NoProgress} \

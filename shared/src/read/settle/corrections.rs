@@ -1,5 +1,6 @@
 //! What Muster must know to make a batch again: whether it has a withdrawn member, and which batch came before it.
 
+use model::batch_step::BatchStep;
 use model::decide::settlement::VALUE_REPLACED;
 use model::ids::{BatchId, PartitionKey};
 use model::rows::FromRow;
@@ -29,7 +30,7 @@ const READ_EARLIER_BATCHES: &str = "/* corrections.read_earlier_batches */ \
 #[derive(Debug, FromRow)]
 pub struct Active {
     pub id: BatchId,
-    pub step: String,
+    pub step: BatchStep,
     pub has_withdrawn_member: bool,
 }
 

@@ -1,5 +1,6 @@
 //! The facts that decide whether a look at an active batch is due.
 
+use model::batch_step::BatchStep;
 use model::ids::{BatchId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;
@@ -12,7 +13,7 @@ use crate::store::Store;
 #[derive(Debug, Clone, FromRow)]
 pub struct Timing {
     pub partition_key: PartitionKey,
-    pub step: String,
+    pub step: BatchStep,
     /// Seconds since its claim.
     pub age_s: i64,
     pub step_age_s: i64,

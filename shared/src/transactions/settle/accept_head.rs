@@ -24,11 +24,11 @@ outcomes! {
     }
 }
 
-/// The limits start again after a step `waits_…`, as in `note_progress`.
+/// The limits start again after a wait, as in `note_progress`.
 const REPLACE_READ_HEAD: &str = sql!(
     "/* accept_head.replace_read_head */ \
-    UPDATE merge_batch SET runs_since = IF(LEFT(step, 6) = 'waits_', CURRENT_TIMESTAMP(6), runs_since), step = 'head_accepted', \
-        head_sha = ?, start_sha = ?, fits_sha = NULL, \
+    UPDATE merge_batch SET runs_since = IF(step IN ({BatchStep::WITHOUT_TIME_LIMITS}), CURRENT_TIMESTAMP(6), runs_since), \
+        step = '{BatchStep::HeadAccepted}', head_sha = ?, start_sha = ?, fits_sha = NULL, \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND head_sha = ?"
 );

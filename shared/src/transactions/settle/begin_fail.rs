@@ -30,7 +30,7 @@ pub struct BeginFail {
 const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
     "/* begin_fail.mark_active_unfailing_batch */ \
     UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, named_requests = ?, failed_job = ?, fail_at = CURRENT_TIMESTAMP(6), \
-        step = 'failing', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        step = '{BatchStep::Failing}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NULL"
 );
 

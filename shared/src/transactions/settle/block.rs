@@ -21,7 +21,7 @@ pub struct Block {
 
 const BLOCK_RUNNING_BATCH: &str = sql!(
     "/* block.block_running_unfailing_batch */ \
-    UPDATE merge_batch SET status = {BatchStatus::Blocked}, code = ?, message = ?, step = 'blocked', \
+    UPDATE merge_batch SET status = {BatchStatus::Blocked}, code = ?, message = ?, step = '{BatchStep::Blocked}', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL"
 );

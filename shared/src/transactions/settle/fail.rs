@@ -33,7 +33,7 @@ pub struct Fail {
 const FAIL_FAILING_BATCH: &str = sql!(
     "/* fail.fail_failing_batch */ \
     UPDATE merge_batch SET status = {BatchStatus::Failed}, code = fail_code, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
-        step = 'failed', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        step = '{BatchStep::Failed}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NOT NULL \
       AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"
 );

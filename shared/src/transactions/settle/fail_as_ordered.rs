@@ -36,7 +36,8 @@ pub struct FailAsOrdered {
 const FAIL_ACTIVE_BATCH_OF_VERSION: &str = sql!(
     "/* fail_as_ordered.fail_active_batch_of_version */ \
     UPDATE merge_batch SET status = {BatchStatus::Failed}, code = ?, fail_code = ?, fail_cause = ?, message = ?, \
-        fail_at = COALESCE(fail_at, CURRENT_TIMESTAMP(6)), settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, step = 'failed', \
+        fail_at = COALESCE(fail_at, CURRENT_TIMESTAMP(6)), settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
+        step = '{BatchStep::Failed}', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND version = ? \
       AND (merge_attempt_at IS NULL OR merge_attempt_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND)"

@@ -3,26 +3,17 @@
 //!
 //! Guard: the batch is RUNNING and its step differs. Refusal: `Unchanged`. Locks: batch, outbox.
 
+use model::batch_step::BatchStep;
 use model::ids::{BatchId, ClaimToken, PartitionKey};
 
 use crate::outbox::{CausingBatch, Effect};
 use crate::sql::sql;
 use crate::tx::{Guarded, Tx, TxResult, commit, outcomes, refuse};
 
-/// Step of a batch that needs an approval, and has none. The steps after the first approvals begin with it.
-pub const WAITS_FOR_APPROVAL: &str = "waits_for_approval";
-/// Step of a batch that needs something other than an approval from people.
-pub const WAITS_FOR_PEOPLE: &str = "waits_for_people";
-
-pub fn waits_for_people(step: &str) -> bool {
-    step == WAITS_FOR_PEOPLE || step.starts_with(WAITS_FOR_APPROVAL)
-}
-
 #[derive(Debug, Clone)]
 pub struct NoteProgress {
     pub batch: BatchId,
-    /// At most 64 ASCII characters, such as `pipeline_underway`.
-    pub step: &'static str,
+    pub step: BatchStep,
 }
 
 outcomes! {
@@ -33,10 +24,11 @@ outcomes! {
     }
 }
 
-/// In a step `waits_…` the batch waits for people or for the target branch. The limits start again after such a step.
+/// The limits start again after a wait for people or for the target branch.
 const NOTE_NEW_STEP: &str = sql!(
     "/* note_progress.note_new_step_of_running_batch */ \
-    UPDATE merge_batch SET runs_since = IF(LEFT(step, 6) = 'waits_', CURRENT_TIMESTAMP(6), runs_since), step = ?, updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+    UPDATE merge_batch SET runs_since = IF(step IN ({BatchStep::WITHOUT_TIME_LIMITS}), CURRENT_TIMESTAMP(6), runs_since), step = ?, \
+        updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND step <> ?"
 );
 
@@ -47,10 +39,10 @@ impl Guarded for NoteProgress {
     type Outcome = NoteProgressOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<NoteProgressOutcome> {
-        if tx.write(NOTE_NEW_STEP, (self.step, self.batch, self.step)).await? == 0 {
+        if tx.write(NOTE_NEW_STEP, (self.step.name(), self.batch, self.step.name())).await? == 0 {
             return refuse(NoteProgressOutcome::Unchanged);
         }
-        if waits_for_people(self.step)
+        if self.step.waits_for_people()
             && let Some((partition, token, version)) = tx.first::<(PartitionKey, ClaimToken, u64)>(READ_WRITTEN, (self.batch,)).await?
         {
             let event = Effect::publish_review_needed(&CausingBatch { id: self.batch, partition, token, version });

@@ -37,7 +37,7 @@ outcomes! {
 
 const STORE_FIRST_MERGE_REQUEST: &str = sql!(
     "/* record_merge_request.store_first_of_running_batch */ \
-    UPDATE merge_batch SET mr_iid = ?, mr_url = ?, head_sha = ?, step = 'merge_request_opened', \
+    UPDATE merge_batch SET mr_iid = ?, mr_url = ?, head_sha = ?, step = '{BatchStep::MergeRequestOpened}', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND mr_iid IS NULL"
 );

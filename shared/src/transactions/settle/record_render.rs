@@ -53,7 +53,7 @@ outcomes! {
 }
 
 const STORE_START_OF_UNRENDERED_BATCH: &str = sql!(
-    "/* record_render.start_running_unrendered_batch */ UPDATE merge_batch SET start_sha = ?, step = 'rendered', \
+    "/* record_render.start_running_unrendered_batch */ UPDATE merge_batch SET start_sha = ?, step = '{BatchStep::Rendered}', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND fail_code IS NULL AND start_sha IS NULL"
 );
@@ -94,7 +94,7 @@ const LEARNT_AT_ONCE: usize = 50;
 const FAIL_EMPTY_BATCH: &str = sql!(
     "/* record_render.fail_running_empty_batch */ \
     UPDATE merge_batch SET status = {BatchStatus::Failed}, code = 'empty', settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
-        step = 'failed', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        step = '{BatchStep::Failed}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Running} AND version = ?"
 );
 

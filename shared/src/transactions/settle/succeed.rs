@@ -37,7 +37,7 @@ pub struct Missing {
 const SUCCEED_ACTIVE_BATCH: &str = sql!(
     "/* succeed.succeed_active_batch */ \
     UPDATE merge_batch SET status = {BatchStatus::Succeeded}, merge_sha = ?, code = ?, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
-        step = 'succeeded', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        step = '{BatchStep::Succeeded}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
 );
 

@@ -17,7 +17,7 @@ pub struct Unblock {
 
 const UNBLOCK_BLOCKED_BATCH: &str = sql!(
     "/* unblock.run_blocked_unfailing_batch */ \
-    UPDATE merge_batch SET status = {BatchStatus::Running}, code = NULL, message = NULL, step = 'unblocked', \
+    UPDATE merge_batch SET status = {BatchStatus::Running}, code = NULL, message = NULL, step = '{BatchStep::Unblocked}', \
         updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), runs_since = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status = {BatchStatus::Blocked} AND fail_code IS NULL"
 );

@@ -1,6 +1,7 @@
 //! The events that tell people to act: each comes once, and mentions the groups of its rules.
 
 use api::{AUDIT_REASON, PauseCause};
+use model::batch_step::BatchStep;
 use model::ids::Principal;
 use model::rules::{FILE, Rules};
 use muster_tests::journey::{Journey, stop_at};
@@ -37,8 +38,13 @@ async fn a_batch_asks_for_its_review_once() {
     let _ = world.ask(&person("ann"), grant("ann", "wiki")).await;
     let batch = world.claimed("first").await;
     let once = json!([["acme/access", ["writers"]]]);
-    for (step, wanted) in [("waits_for_target", &json!([])), ("waits_for_people", &once), ("armed", &once), ("waits_for_approval", &once)] {
-        let note = NoteProgress { batch, step };
+    for (step, wanted) in [
+        (BatchStep::WaitsForTarget, &json!([])),
+        (BatchStep::WaitsForPeople, &once),
+        (BatchStep::Armed, &once),
+        (BatchStep::WaitsForApproval, &once),
+    ] {
+        let note = NoteProgress { batch, step: step.clone() };
         let _ = tokio::join!(world.run(&note), world.run(&note));
         assert_eq!(&told(&journey, "batch.review_needed", &["repository", "mention"]).await, wanted, "{step}");
     }

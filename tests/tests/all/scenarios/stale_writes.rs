@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::batch_step::BatchStep;
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
 use muster_tests::deadline::within;
@@ -72,7 +73,7 @@ async fn preempted(world: &World, command: &str, batch: BatchId) -> Option<Optio
             };
         }
         "note_progress" => {
-            return match world.run(&NoteProgress { batch, step: "pipeline_running" }).await {
+            return match world.run(&NoteProgress { batch, step: BatchStep::PipelineUnderway }).await {
                 NoteProgressOutcome::Unchanged => Some(None),
                 NoteProgressOutcome::Moved => None,
             };
@@ -130,7 +131,7 @@ async fn a_command_for_an_unknown_batch_changes_nothing() {
     assert_eq!(world.run(&Unblock { batch: unknown }).await, SettleOutcome::UnknownBatch);
     assert_eq!(world.run(&record_render(unknown)).await, RecordRenderOutcome::UnknownBatch);
     assert_eq!(world.run(&record_merge_request(unknown, 7)).await, RecordMergeRequestOutcome::UnknownBatch);
-    assert_eq!(world.run(&NoteProgress { batch: unknown, step: "pipeline_running" }).await, NoteProgressOutcome::Unchanged);
+    assert_eq!(world.run(&NoteProgress { batch: unknown, step: BatchStep::PipelineUnderway }).await, NoteProgressOutcome::Unchanged);
     assert_eq!(world.snapshot().await, before);
 }
 

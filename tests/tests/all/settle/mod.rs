@@ -1,6 +1,7 @@
 //! Results for a batch's members, for each way in which the batch can end.
 
 mod already_recorded;
+mod batch_steps;
 mod bisect;
 mod counts;
 mod late_merge;

@@ -1,5 +1,6 @@
 //! Records of a runner while its batch runs: the start and the expelled members, the merge request, its progress.
 
+use model::batch_step::BatchStep;
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
 use muster_tests::*;
@@ -165,13 +166,13 @@ async fn only_a_new_step_counts_as_progress() {
     let batch = world.claimed("round-1").await;
     let moved = "SELECT CAST(progress_at AS CHAR) FROM merge_batch";
     let claimed_at: String = world.scalar(moved, ()).await;
-    assert_eq!(world.run(&NoteProgress { batch, step: "pipeline_running" }).await, NoteProgressOutcome::Moved);
+    assert_eq!(world.run(&NoteProgress { batch, step: BatchStep::PipelineUnderway }).await, NoteProgressOutcome::Moved);
     let first: String = world.scalar(moved, ()).await;
     assert!(first > claimed_at);
     let before = world.snapshot().await;
-    assert_eq!(world.run(&NoteProgress { batch, step: "pipeline_running" }).await, NoteProgressOutcome::Unchanged);
+    assert_eq!(world.run(&NoteProgress { batch, step: BatchStep::PipelineUnderway }).await, NoteProgressOutcome::Unchanged);
     assert_eq!(world.snapshot().await, before);
-    assert_eq!(world.run(&NoteProgress { batch, step: "pipeline_success" }).await, NoteProgressOutcome::Moved);
+    assert_eq!(world.run(&NoteProgress { batch, step: BatchStep::PipelinePassed }).await, NoteProgressOutcome::Moved);
     assert!(world.scalar::<String>(moved, ()).await > first);
     assert_eq!(BatchStatus::Running.code(), world.scalar::<i64>("SELECT status FROM merge_batch", ()).await);
 }

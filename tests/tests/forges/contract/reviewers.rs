@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use adapters::forge::{ForgeKind, Update};
+use model::batch_step::BatchStep;
 use model::ids::OperationId;
 use model::state::BatchStatus;
 use muster_tests::deadline::until;
@@ -202,7 +203,7 @@ pub async fn an_approved_batch_keeps_its_merge_request_when_it_is_outdated(kind:
     let team = Team::new(kind).await;
     team.tested.require_review().await;
     team.deploy("shop", "v2").await;
-    let batch = team.batch_when("the wait for a review", |now| now.step == "waits_for_approval").await;
+    let batch = team.batch_when("the wait for a review", |now| now.step == BatchStep::WaitsForApproval).await;
     team.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
     let pushed = team.tested.push("main", &[(CART, Some("tag: v9\n"))]).await;
     team.tested.approve(iid(&batch)).await;
@@ -228,7 +229,7 @@ pub async fn a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_s
     team.muster.set_partition(json!({ "infra_attempts": 1 })).await;
     team.deploy("shop", "v2").await;
     let unwanted = team.deploy("cart", "v2").await;
-    let first = team.batch_when("the wait for a review", |now| now.step == "waits_for_approval").await;
+    let first = team.batch_when("the wait for a review", |now| now.step == BatchStep::WaitsForApproval).await;
     team.muster.order("withdraw", json!({ "operation_id": unwanted })).await;
     let second = team.opened_after(Some(&first)).await;
     let comment = team.comment(&first).await;
@@ -243,7 +244,7 @@ pub async fn a_withdrawn_request_leaves_the_merge_request_and_one_comment_says_s
 pub async fn a_newer_value_replaces_an_older_one_before_the_review(kind: ForgeKind) {
     let team = Team::new(kind).await;
     team.tested.require_review().await;
-    let waits = async || team.batch_when("the wait for a review", |now| now.step == "waits_for_approval").await;
+    let waits = async || team.batch_when("the wait for a review", |now| now.step == BatchStep::WaitsForApproval).await;
     let older = team.deploy("shop", "v2").await;
     team.deploy("cart", "v2").await;
     let first = waits().await;

@@ -2,6 +2,7 @@
 
 use adapters::forge::{ArmAnswer, ForgeKind, MergeAnswer};
 use api::waits::tell_requester;
+use model::batch_step::BatchStep;
 use model::ids::OperationId;
 use model::state::BatchStatus;
 use muster_tests::deadline::until;
@@ -31,7 +32,7 @@ pub async fn an_objection_stops_the_merge_and_why_names_the_reviewer(kind: Forge
         until("auto-merge", async || (order().await == ArmAnswer::Armed).then_some(())).await;
     }
     tested.request_changes(iid(&batch)).await;
-    team.batch_when("the wait for people", |now| now.step == "waits_for_people").await;
+    team.batch_when("the wait for people", |now| now.step == BatchStep::WaitsForPeople).await;
     tested.let_pipeline_pass(head).await;
     assert_eq!(order().await, ArmAnswer::Waits);
     if kind != ForgeKind::GitLab {
@@ -56,7 +57,7 @@ async fn gitlab_gets_no_auto_merge_while_a_reviewer_can_object() {
     let team = Team::new(ForgeKind::GitLab).await;
     team.muster.set_partition(json!({ "reviewers": ["alice"] })).await;
     team.deploy("shop", "v2").await;
-    let batch = team.batch_when("the pipeline", |now| now.step == "pipeline_underway").await;
+    let batch = team.batch_when("the pipeline", |now| now.step == BatchStep::PipelineUnderway).await;
     let head = batch.head_sha.as_deref().expect("a head");
     assert_eq!(team.tested.forge.arm_or_merge(&team.tested.project, iid(&batch), head, "Merge").await, Ok(ArmAnswer::Waits));
     team.tested.let_pipeline_pass(head).await;
@@ -68,7 +69,7 @@ async fn resting(kind: ForgeKind) -> (Team, Batch) {
     let team = Team::new(kind).await;
     team.tested.require_review().await;
     team.deploy("shop", "v2").await;
-    let batch = team.batch_when("the wait for an approval", |now| now.step == "waits_for_approval").await;
+    let batch = team.batch_when("the wait for an approval", |now| now.step == BatchStep::WaitsForApproval).await;
     team.tested.let_pipeline_pass(batch.head_sha.as_deref().expect("a head")).await;
     team.muster.world.age_seconds(3_600).await;
     until("a look with one call", async || (calls_of_look(&team, &batch).await == 1).then_some(())).await;

@@ -3,6 +3,7 @@
 use adapters::forge::SpareCalls;
 use adapters::rounds::follow_up_event;
 use local::github::World;
+use model::batch_step::BatchStep;
 use model::ids::PartitionKey;
 use muster_tests::deadline::until;
 use muster_tests::revoke;
@@ -138,7 +139,7 @@ async fn a_batch_that_stays_blocked_without_a_reason_is_left_to_an_operator() {
         handlers.round().await;
         tested.let_pipeline_pass(&handlers.active().await?.head_sha?).await;
         handlers.sweep().await;
-        handlers.active().await.filter(|batch| batch.step == "held_by_forge")
+        handlers.active().await.filter(|batch| batch.step == BatchStep::HeldByForge)
     })
     .await;
     handlers.world.age_seconds(3_601).await;

@@ -3,6 +3,7 @@
 use api::batches::BatchAnswer;
 use api::waits::{BatchDetails, Wait};
 use api::{ActiveBatch, PendingEffect, Why, WhyFacts};
+use model::batch_step::BatchStep;
 use model::forge_words::ForgeWords;
 use model::ids::BatchId;
 use model::state::BatchStatus;
@@ -145,17 +146,19 @@ fn opening(effect: Option<&PendingEffect>) -> (String, Value) {
 }
 
 /// What happens next to an open merge request.
-fn after_step(step: &str, has_auto_merge: bool, merger: &str) -> String {
+fn after_step(step: &BatchStep, has_auto_merge: bool, merger: &str) -> String {
     let next = match step {
-        "pipeline_manual" => "a person starts the manual job of its pipeline",
-        "pipeline_absent" if has_auto_merge => "the forge starts a pipeline, or merges without one",
-        "pipeline_absent" => "your CI reports the required status checks; Muster never merges without them",
-        "pipeline_passed" => &format!("{merger} merges it"),
-        "merging" if has_auto_merge => "the forge finishes the merge",
-        "merging" => "Muster waits up to 2 minutes for the result of a merge, and the batch succeeds if Git shows it",
-        "held_by_forge" => "a person meets the rule that the forge shows on its page; if it stays held, the batch is BLOCKED",
-        "conflict_suspected" => "the forge finishes its check for conflicts; if the conflict stays, a new batch takes the requests",
-        "merged" | "closed" | "pipeline_failed" | "pipeline_canceled" | "pipeline_skipped" => "the next sweep settles it",
+        BatchStep::PipelineManual => "a person starts the manual job of its pipeline",
+        BatchStep::PipelineAbsent if has_auto_merge => "the forge starts a pipeline, or merges without one",
+        BatchStep::PipelineAbsent => "your CI reports the required status checks; Muster never merges without them",
+        BatchStep::PipelinePassed => &format!("{merger} merges it"),
+        BatchStep::Merging if has_auto_merge => "the forge finishes the merge",
+        BatchStep::Merging => "Muster waits up to 2 minutes for the result of a merge, and the batch succeeds if Git shows it",
+        BatchStep::HeldByForge => "a person meets the rule that the forge shows on its page; if it stays held, the batch is BLOCKED",
+        BatchStep::ConflictSuspected => "the forge finishes its check for conflicts; if the conflict stays, a new batch takes the requests",
+        BatchStep::Merged | BatchStep::Closed | BatchStep::PipelineFailed | BatchStep::PipelineCanceled | BatchStep::PipelineSkipped => {
+            "the next sweep settles it"
+        }
         _ => &format!("its pipeline passes, and {merger} merges it"),
     };
     next.to_owned()

@@ -16,7 +16,7 @@ macro_rules! target_columns {
             settings.version AS partition_version, settings.closed_at IS NOT NULL AS partition_is_closed, settings.path_template, \
             settings.entry_template, settings.priority_max, settings.waiting_max, settings.allowed_prefixes, settings.secret_patterns, \
             rule_set.partition_key IS NOT NULL AS has_rules, \
-            settings.pause_reason IS NULL AND (active_batch.id IS NULL OR active_batch.step = 'waits_for_target') \
+            settings.pause_reason IS NULL AND (active_batch.id IS NULL OR active_batch.step = '{BatchStep::WaitsForTarget}') \
                 AND asked_round.dedup_key IS NULL AS is_idle"
         )
     };

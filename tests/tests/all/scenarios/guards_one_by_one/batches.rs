@@ -1,5 +1,6 @@
 //! Guards of batches, their members, seats and effects.
 
+use model::batch_step::BatchStep;
 use model::ids::OperationId;
 use model::state::FailCause;
 use muster_tests::*;
@@ -133,7 +134,7 @@ async fn a_blocked_or_failing_batch_records_no_progress() {
             false => assert_eq!(outcome_of(world.store(), begin_fail(batch, FailCause::Infrastructure)).await, "begun"),
         }
         let before = world.snapshot().await;
-        let progress = NoteProgress { batch, step: "pipeline_underway" };
+        let progress = NoteProgress { batch, step: BatchStep::PipelineUnderway };
         assert_eq!(outcome_of(world.store(), progress).await, "unchanged");
         assert_eq!(world.snapshot().await, before);
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use model::batch_step::BatchStep;
 use model::ids::PartitionKey;
 use pipeline::settlement::due::{Timer, is_due};
 use shared::read::settle::looks::{Experience, Timing};
@@ -18,7 +19,7 @@ fn sweep(period_s: u64) -> Timer {
 fn running(age_s: i64, since_look_s: i64) -> Timing {
     Timing {
         partition_key: PartitionKey::default_partition(),
-        step: "pipeline_underway".to_owned(),
+        step: BatchStep::PipelineUnderway,
         age_s,
         step_age_s: age_s,
         merge_attempt_age_s: None,
@@ -81,13 +82,13 @@ fn a_round_or_a_reminder_relies_on_the_sweeps_unless_news_is_near() {
     assert!(is_taken(Timing { has_waited: true, ..running(90, 1) }, FIVE_MINUTES));
 
     // No webhook reports these.
-    assert!(is_taken(Timing { step: "failing".to_owned(), ..running(90, 1) }, WITH_WEBHOOKS));
+    assert!(is_taken(Timing { step: BatchStep::Failing, ..running(90, 1) }, WITH_WEBHOOKS));
     assert!(is_taken(Timing { merge_attempt_age_s: Some(10), ..running(90, 1) }, WITH_WEBHOOKS));
 }
 
 #[test]
 fn no_timer_searches_for_a_merge_request_that_is_just_being_opened() {
-    let rendered = |age_s| Timing { step: "rendered".to_owned(), look_age_ms: None, ..running(age_s, 0) };
+    let rendered = |age_s| Timing { step: BatchStep::Rendered, look_age_ms: None, ..running(age_s, 0) };
     assert_eq!([5, 30].map(|age_s| is_due(sweep(10), &rendered(age_s), NONE)), [false, true]);
 }
 
