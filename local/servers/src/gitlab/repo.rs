@@ -1,6 +1,6 @@
 //! The bare Git repository of the stand-in, used through the real `git` binary and its plumbing commands.
 //!
-//! There is no second copy of its data: every answer is read from the repository, so a push made directly with `git` also counts.
+//! Each ref is read from the repository, so a push made directly with `git` also counts.
 //! The exception is a stand-in with a stopped clock: see `remembered.rs`.
 
 use std::{

@@ -47,7 +47,7 @@ impl StandIn {
     /// pipelines. A pipeline that takes any time ends only in [`Self::step`]. Only the stand-in may write to the repository from now on.
     pub fn stop_clock(&self) {
         self.app.stepping.is_on.store(true, Ordering::SeqCst);
-        self.app.repo.remembered.begin();
+        self.app.repo.remembered.own_refs();
         self.set_knobs(|knobs| {
             knobs.check_step_ms = 0;
             knobs.pipeline_appears_ms = 0;
