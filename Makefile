@@ -44,9 +44,9 @@ test-one: ## After an edit of a transaction: run the tests of tests/tests/all wi
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --test all --ignore-default-filter --no-tests=fail $(ARGS)
 
-test-e2e: ## Run the end-to-end tests: commands, server and functions as processes, and upgrades of released databases
+test-e2e: ## Run the end-to-end tests: commands, server and functions as processes, upgrades, and costly special cases
 	@$(MUSTER) tools nextest
-	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile e2e --no-tests=fail $(ARGS)
+	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges) - test(/(^|::)slow::/)' --no-tests=fail $(ARGS)
 
 test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves out
 	@$(MUSTER) tools nextest

@@ -1,4 +1,4 @@
-//! The clients of the forges. The tests of GitLab and of its stand-in run in `make test`, those of the stand-in for GitHub in
+//! The clients of the forges. The tests of GitLab and of its stand-in run in `make test-gitlab`, those of the stand-in for GitHub in
 //! `make test-github`. The others need a real Gitea: `make test-gitea`.
 
 mod actions;

@@ -104,7 +104,7 @@ async fn refuses(prepared: &Prepared, one_of: usize) -> (u32, u32) {
     (count.statements(), faults)
 }
 
-/// `make test` causes one in this many faults. The choice differs between commands, so the sample contains every kind of fault.
+/// The sample causes one in this many faults. The choice differs between commands, so the sample contains every kind of fault.
 const ONE_OF: usize = 18;
 
 fn is_its_turn(command: Command, statement: u32, harm: usize, one_of: usize) -> bool {

@@ -2,7 +2,7 @@
 //! second runs, and the first continues.
 //!
 //! Both must have an outcome, and the invariants must hold. The interleavings are computed, so none can be forgotten.
-//! `make sweeps` runs all of them, and `make test` a fixed sample in which each command is the first and the second.
+//! `make sweeps` runs all of them, and `.ci/run all` a fixed sample in which each command is the first and the second.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -15,7 +15,7 @@ use muster_tests::probes::{At, Pause};
 use shared::tx::{Point, Probe};
 use shared::{BoxFuture, Store, StoreError};
 
-/// In `make test`, each command is the first in this many interleavings, and as often the second.
+/// In the sample, each command is the first in this many interleavings, and as often the second.
 const SAMPLES: usize = 4;
 /// Most commands end within this time. The look for a lock wait begins after it, because it needs its own connection.
 const LOOK_AFTER: Duration = Duration::from_millis(20);

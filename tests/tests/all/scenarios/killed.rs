@@ -54,7 +54,7 @@ async fn dies(prepared: &Prepared, at: At) {
     prepared.assert_done_once(&format!("{here} and given again")).await;
 }
 
-/// `make test` kills each command once. The point differs between commands.
+/// The sample kills each command once. The point differs between commands.
 async fn sweep(command: Command) {
     let prepared = Prepared::new(command).await;
     let at = [At::Statement(prepared.statements.div_ceil(2)), At::BeforeCommit, At::AfterCommit][command as usize % 3];
