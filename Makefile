@@ -56,14 +56,13 @@ test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves ou
 proof: ## Run all long checks that have not passed on this code, and record their counts in tests/proof.json; hours
 	@python3 local/python/proof.py $(ARGS)
 
-# The second run writes the guarantees from the points that the first run writes.
 accept: ## Write the reviewed output that tests compare with the code (plans, locks, tables in docs); ARGS=plans: only one
 	@$(MUSTER) tools nextest
 	@rm -f .muster/accepted.txt
-	@MUSTER_ACCEPT=1 INSTA_UPDATE=always $(MUSTER) with-mysql -- sh -c 'cargo nextest run --workspace --profile accept --no-tests=fail $(ARGS) && cargo nextest run --workspace --profile accept-guarantees'
+	@MUSTER_ACCEPT=1 INSTA_UPDATE=always $(MUSTER) with-mysql -- cargo nextest run --workspace --profile accept --no-tests=fail $(ARGS)
 	@cat .muster/accepted.txt 2>/dev/null || echo 'nothing differs'
 
-accept-guarantees:
+accept-guarantees: ## Write only the table of all guarantees; needs no database
 	@$(MUSTER) tools nextest
 	@MUSTER_ACCEPT=1 cargo nextest run --workspace --test all --profile accept-guarantees
 

@@ -24,43 +24,41 @@ RECORD = CHECKOUT / "tests/proof.json"
 CODE = [
     ".",
     ":!tests/proof.json",
-    ":!docs/internals/GUARANTEES.md",
-    ":!tests/tests/all/project/guarantees/TABLE.md",
     ":!tests/tests/crashes/CRASH_MATRIX.md",
     ":!docs/benchmarks",
     ":!docs/images",
 ]
 # `make proof ARGS=PART` would pass its ARGS on to the parts.
 MAKE = ["make", "--no-print-directory", "ARGS="]
-# The arguments of `make` for each part, the short parts first. tests/tests/all/project/guarantees/proof.rs describes each part.
+# The arguments of `make` for each part, and what it tries. The short parts come first.
 PARTS = {
-    "close-races": ["close-races"],
-    "tutorial": ["test-tutorial"],
-    "jobs": ["test-jobs"],
-    "oldest-mysql": ["test-oldest-mysql"],
-    "local": ["test-local"],
-    "stack-update": ["stack-install", "stack-update"],
-    "slow": ["test-slow"],
-    "storm": ["storm"],
-    "deaths": ["sweeps", "SWEEPS=killed"],
-    "faults": ["sweeps", "SWEEPS=fault_sweep"],
-    "soak": ["soak"],
-    "renames": ["renames"],
-    "histories": ["histories"],
-    "histories-gitea": ["histories", "FORGE=gitea", f"SEED={os.environ.get('SEED', '0..11')}"],
-    "growth": ["bench-growth", "ARGS=--counts"],
-    "crowd": ["crowd"],
-    "failover": ["failover"],
-    "release": ["test-release"],
-    "fuzz": ["fuzz"],
-    "mariadb": ["test-mariadb"],
-    "mutants": ["mutants"],
-    "package": ["package"],
-    "plans": ["plans"],
-    "review-races": ["review-races"],
-    "gitea-races": ["gitea-races"],
-    "interleavings": ["sweeps", "SWEEPS=interleavings"],
-    "crash-matrix": ["crash-matrix"],
+    "close-races": ["close-races"],  # a close during a merge, on the stand-in for GitLab
+    "tutorial": ["test-tutorial"],  # the tutorial on a real Gitea
+    "jobs": ["test-jobs"],  # the deploy jobs for GitHub Actions and GitLab CI
+    "oldest-mysql": ["test-oldest-mysql"],  # the main tests of the database on MySQL 8.0.19
+    "local": ["test-local"],  # the commands of the README, and the sample events
+    "stack-update": ["stack-install", "stack-update"],  # updates of stacks on a stand-in for AWS
+    "slow": ["test-slow"],  # the end-to-end tests and the slow tests
+    "storm": ["storm"],  # many rounds, admissions and settlements at once
+    "deaths": ["sweeps", "SWEEPS=killed"],  # a killed process at each statement
+    "faults": ["sweeps", "SWEEPS=fault_sweep"],  # a fault at each statement
+    "soak": ["soak"],  # random transactions, compared with a model
+    "renames": ["renames"],  # each kind of move in each state of an access or a key
+    "histories": ["histories"],  # a random team on the stand-in for GitLab
+    "histories-gitea": ["histories", "FORGE=gitea", f"SEED={os.environ.get('SEED', '0..11')}"],  # a random team on a real Gitea
+    "growth": ["bench-growth", "ARGS=--counts"],  # rows and calls with a longer history and a larger repository
+    "crowd": ["crowd"],  # thousands of requests for one file
+    "failover": ["failover"],  # the loss of the primary database server
+    "release": ["test-release"],  # the previous release beside the new binary
+    "fuzz": ["fuzz"],  # generated inputs for the readers of Git packs and of files
+    "mariadb": ["test-mariadb"],  # the tests of the database on MariaDB 10.11
+    "mutants": ["mutants"],  # the code without each of its guards
+    "package": ["package"],  # the build of the release archive
+    "plans": ["plans"],  # query plans and locks behind a long history
+    "review-races": ["review-races"],  # an objection of a code owner just before a merge
+    "gitea-races": ["gitea-races"],  # a close or a lost connection during a merge, on a real Gitea
+    "interleavings": ["sweeps", "SWEEPS=interleavings"],  # a second command at each statement
+    "crash-matrix": ["crash-matrix"],  # a killed function at each call of the forge or a queue
 }
 # A line with a result, such as `storm: 64 triggers, 500 rounds`, or the test runner's summary.
 COUNT = re.compile(
@@ -106,14 +104,14 @@ def main(wanted: list[str]) -> int:
         if since and part in CHOICES:
             choice = CHOICES[part](since)
             if not choice.values:
-                results[part] = f"not run: no change since {since}"
+                results[part] = [f"not run: no change since {since}"]
                 continue
             key = part + PARTLY
             arguments = [*arguments, f"{choice.variable}={' '.join(choice.values)}"]
             scope = choice.scope
         last = record.get(key)
         if not wanted and last and last["passed"] and last["scope"] == scope and is_present_code(last["commit"]):
-            results[key] = f"passed before, on {last['commit']}"
+            results[key] = [f"passed before, on {last['commit']}", *last["counts"]]
             continue
         print(f"\n=== {key}", flush=True)
         started = time.monotonic()
@@ -123,10 +121,10 @@ def main(wanted: list[str]) -> int:
         is_rerun = last is not None and not last["passed"] and last["scope"] == scope
         write(key, Run(commit=commit, passed=counts is not None, counts=counts or [], scope=scope, is_rerun=is_rerun))
         failures += counts is None
-        results[key] = f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s"
+        results[key] = [f"{'FAILED' if counts is None else 'passed'} in {time.monotonic() - started:.0f} s", *(counts or [])]
     print()
     for key, result in results.items():
-        print(f"{key:22} {result}")
+        print(f"{key:22} {'; '.join(result)}")
     return 1 if failures else 0
 
 
@@ -163,7 +161,7 @@ def read() -> dict[str, Run]:
 
 
 def write(key: str, result: Run) -> None:
-    """Writes the result into the record, and the pages that show the record. A test compares them."""
+    """Writes the result into the record. A whole run also replaces the last run with SINCE."""
     unfinished = CHECKOUT / ".muster/proof.json"
     unfinished.parent.mkdir(exist_ok=True)
     with unfinished.with_suffix(".lock").open("w") as lock:
@@ -172,7 +170,6 @@ def write(key: str, result: Run) -> None:
         record.pop(key + PARTLY, None)
         unfinished.write_text(json.dumps(record, indent=2, sort_keys=True) + "\n")
         unfinished.replace(RECORD)
-        subprocess.run([*MAKE, "accept-guarantees"], cwd=CHECKOUT, check=True)
 
 
 if __name__ == "__main__":

@@ -61,7 +61,6 @@ pub fn tell_verdict(name: &str, verdict: &str) {
 /// Number of tries at all points of some commands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Totals {
-    pub statements: u32,
     pub faults: u32,
     pub faults_of_refusals: u32,
     pub deaths: u32,
@@ -77,7 +76,6 @@ pub fn totals(chosen: &[Command]) -> Totals {
     let others = Command::ALL.iter().copied().filter(|one| !chosen.contains(one));
     let stops_of_others = others.filter_map(points).map(|one| one.statements + 1).sum::<u32>();
     Totals {
-        statements,
         faults: FAULTS_AT_A_STATEMENT * statements + FAULTS_BESIDES * commands,
         faults_of_refusals: FAULTS_AT_A_REFUSAL * refusals,
         deaths: statements + DEATHS_BESIDES * commands,

@@ -1,19 +1,15 @@
-//! `guarantees/TABLE.md`: what ensures each sentence, which test fails without it, and how much was tried.
+//! `guarantees/TABLE.md`: what ensures each sentence, and which test fails without it.
 //!
 //! The table is made from `tests/guarantees.yaml` and `tests/mutants.yaml`; every name in them must exist in the code.
 //! `docs/internals/GUARANTEES.md` has the main promises for users.
-
-mod proof;
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use local::mutants::{self, Mutant};
 use muster_tests::World;
-use muster_tests::catalog::Command;
 use muster_tests::existing::Existing;
-use muster_tests::points::{Totals, totals};
-use muster_tests::reviewed::{assert_reviewed, reviewed, with_section};
+use muster_tests::reviewed::{assert_reviewed, reviewed};
 use muster_tests::statements;
 use serde_json::Value;
 
@@ -99,35 +95,6 @@ async fn every_name_in_the_guarantees_exists() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-fn counts(mutants: &[Mutant]) -> String {
-    let equivalent = mutants.iter().filter(|one| one.equivalent.is_some()).count();
-    let of_rust = mutants.iter().filter(|one| one.id.starts_with('R')).count();
-    let commands = Command::ALL.len();
-    let Totals { statements, faults, faults_of_refusals, deaths, interleavings } = totals(Command::ALL);
-    let mut text = String::from("\n## How much is tried\n\n| what | count |\n|---|---|\n");
-    for (what, count) in [
-        ("commands, each tested in the state in which it does the most work", commands as u32),
-        ("SQL statements of these commands; the tests inject faults at each one", statements),
-        (
-            "faults at these statements and at COMMIT: a rollback by the server, a lock timeout, a read-only server, a lost statement, a lost answer, a reset connection, a paused process",
-            faults,
-        ),
-        ("faults in a command that is refused, because another caller has already run it", faults_of_refusals),
-        ("processes killed by SIGKILL: at each statement, before COMMIT and after COMMIT", deaths),
-        ("ordered pairs of commands", (commands * commands) as u32),
-        ("interleavings: the second command of a pair runs before each statement and before the COMMIT of the first", interleavings),
-    ] {
-        let _ = writeln!(text, "| {what} | {count} |");
-    }
-    let _ = writeln!(text, "| mutants of SQL and of Rust | {} and {of_rust} |", mutants.len() - of_rust);
-    let killed = mutants.len() - equivalent;
-    let _ = writeln!(text, "| mutants that must fail a test, and equivalent mutants | {killed} and {equivalent} |");
-    text += "\n`make test` runs a fixed sample of the faults, kills and interleavings. The sample covers each command. `make proof` runs all of them.\n";
-    text += &proof::table(&reviewed("tests/proof.json"));
-    text += "\nThe result of the last whole `make crash-matrix` is in [CRASH_MATRIX.md](../../../crashes/CRASH_MATRIX.md).\n";
-    text
-}
-
 fn table(mutants: &[Mutant]) -> String {
     let code = |names: &[String]| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join("<br>");
     let mut text = String::new();
@@ -150,11 +117,8 @@ fn table(mutants: &[Mutant]) -> String {
 #[test]
 fn the_document_lists_the_guarantees() {
     let mutants = mutants::all().expect("the list is of its form");
-    let made = format!("{HEAD}{}{}", table(&mutants), counts(&mutants));
+    let made = format!("{HEAD}{}", table(&mutants));
     assert_reviewed(TABLE, |_| made);
-
-    let runs = proof::main_parts(&reviewed("tests/proof.json"));
-    assert_reviewed(PAGE, |text| with_section(text, "<!-- runs -->\n", "<!-- end of runs -->", &runs));
 }
 
 #[test]
