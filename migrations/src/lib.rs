@@ -1,4 +1,6 @@
 //! Applies the schema of Muster: the versioned SQL files of this folder, forward only.
+//!
+//! Only a file with a name such as `V1__name.sql` is a migration. `schema.sql` shows their result.
 
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts, OptsBuilder, Pool, SslOpts};

@@ -87,6 +87,16 @@ pub async fn spare(purpose: &str) -> Lease {
 /// # Panics
 /// When a statement fails.
 pub async fn spare_with(purpose: &str, statements: &[&str]) -> Lease {
+    let spare = unmigrated(purpose, statements).await;
+    migrations::apply(&spare.url).await.expect("the migrations apply to a new database");
+    spare
+}
+
+/// As [`spare_with`], but without the migrations.
+///
+/// # Panics
+/// When a statement fails.
+pub async fn unmigrated(purpose: &str, statements: &[&str]) -> Lease {
     let Lease { _session: mut session, url } = lease().await;
     let server = Server::given();
     let leased = url.strip_prefix(&format!("{}/", server.address)).and_then(|rest| rest.split('?').next()).expect("the URL of a lease");
@@ -98,7 +108,6 @@ pub async fn spare_with(purpose: &str, statements: &[&str]) -> Lease {
     for statement in statements {
         loading.query_drop(*statement).await.unwrap_or_else(|why| panic!("{why}: {statement}"));
     }
-    migrations::apply(&url).await.expect("the migrations apply to a new database");
     Lease { _session: session, url }
 }
 

@@ -1,5 +1,7 @@
 //! The CHECKs refuse wrong rows without any help of the code.
 
+mod file;
+
 use std::collections::BTreeSet;
 
 use model::columns::Corrupt;

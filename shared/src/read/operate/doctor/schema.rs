@@ -1,10 +1,10 @@
-//! Compares the live tables with those that the migrations create.
+//! Compares the live tables with those of `migrations/schema.sql`.
 
 use std::collections::BTreeMap;
 
 use api::ops::checks::Check;
 
-use super::blueprint::{Blueprint, Column, Key, VERSION};
+use super::blueprint::{Blueprint, Column, Key};
 use crate::error::StoreError;
 use crate::store::Store;
 
@@ -76,7 +76,7 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
         true => store.first::<Option<i64>>(READ_SCHEMA_VERSION, ()).await?.flatten(),
         false => None,
     };
-    let mut all = vec![judge_version(version)];
+    let mut all = vec![judge_version(expected.version, version)];
     all.extend(Check::all("schema.tables", wrong_tables(&expected, &tables), MIGRATE));
     all.extend(Check::all("schema.columns", wrong_columns(&expected, &columns), MIGRATE));
     all.push(judge_slot(&columns));
@@ -105,8 +105,7 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     Ok(all)
 }
 
-fn judge_version(found: Option<i64>) -> Check {
-    let expected = VERSION;
+fn judge_version(expected: i64, found: Option<i64>) -> Check {
     let problem = match found {
         Some(version) if version == expected => return Check::passed("schema.version"),
         Some(version) => format!("the schema has version {version}, but this Muster needs version {expected}"),
