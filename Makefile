@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -47,6 +47,10 @@ test-one: ## After an edit of a transaction: run the tests of tests/tests/all wi
 test-e2e: ## Run the end-to-end tests: commands, server and functions as processes, upgrades, and costly special cases
 	@$(MUSTER) tools nextest
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --ignore-default-filter -E 'not default() - binary(=forges) - test(/(^|::)slow::/)' --no-tests=fail $(ARGS)
+
+test-main-cases: ## Run the main cases of each forge and of the command: a selection from test-e2e and the forges' targets
+	@$(MUSTER) tools nextest
+	@$(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo nextest run --workspace --profile main-cases --no-tests=fail $(ARGS)
 
 test-slow: ## Run the end-to-end and the slow tests, which `make test` leaves out
 	@$(MUSTER) tools nextest

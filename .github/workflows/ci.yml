@@ -4,18 +4,24 @@ on:
   pull_request:
   push:
     branches: [main]
+  workflow_call:
+    inputs:
+      all:
+        description: Run every check, not only those of a change
+        type: boolean
+        required: true
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   checks:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: ${{ inputs.all && 150 || 90 }}
     # The tests fetch MySQL and other programs from Debian. The runner's own MySQL would choose other statement plans.
     container:
       image: rust:1.95.0-bookworm
@@ -52,5 +58,5 @@ jobs:
           cache-on-failure: true
           save-if: ${{ github.event_name == 'push' }}
       # With these variables, `muster` would act like a deploy job of this repository.
-      - name: Run all checks
-        run: env -u GITHUB_SERVER_URL -u GITHUB_REPOSITORY -u GITHUB_REF -u GITHUB_SHA .ci/run
+      - name: Run the checks
+        run: env -u GITHUB_SERVER_URL -u GITHUB_REPOSITORY -u GITHUB_REF -u GITHUB_SHA .ci/run ${{ inputs.all && 'all' || '' }}

@@ -3,12 +3,19 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
-  # On a branch, this only builds the archive.
+  # On a branch, this only runs the checks and builds the archive.
   workflow_dispatch:
 
 permissions: {}
 
 jobs:
+  checks:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+    with:
+      all: true
+
   # This job runs the build scripts of other projects, so it cannot write. It uses no cache, so no other run can change its result.
   package:
     runs-on: ubuntu-24.04
@@ -47,7 +54,7 @@ jobs:
 
   attach:
     if: github.ref_type == 'tag'
-    needs: package
+    needs: [checks, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
