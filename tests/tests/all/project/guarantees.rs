@@ -131,6 +131,11 @@ fn each_promise_of_the_page_names_the_test_of_a_guarantee() {
     let is_shown = |row: &str| tests.iter().filter_map(|test| test.rsplit("::").next()).any(|name| row.ends_with(&format!("`{name}` |")));
     let wrong: Vec<&&str> = rows.iter().filter(|row| !is_shown(row)).collect();
     assert!(rows.len() > 15 && wrong.is_empty(), "{wrong:#?}");
+
+    let filters = reviewed(".config/nextest.toml");
+    for name in rows.iter().filter_map(|row| row.rsplit('`').nth(1)) {
+        assert!(filters.contains(&format!("+ test({name})")), "`make test` must run {name}: add it to .config/nextest.toml");
+    }
 }
 
 /// For each setting of a GitLab project, `docs/reference/FORGES.md` names the test that shows Muster's behaviour.
