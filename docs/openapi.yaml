@@ -167,8 +167,8 @@ paths:
           schema: { type: string, pattern: "^[0-9a-f-]{4,36}$" }
         - name: view
           in: query
-          description: "`mine`: only the requests that the caller sent, and those whose subject the caller is."
-          schema: { type: string, enum: [mine, all], default: all }
+          description: "`mine`: only the requests that the caller sent, and those whose subject the caller is. The default is `all`."
+          schema: { type: string, enum: [mine, all] }
         - name: search
           in: query
           description: >-
@@ -191,11 +191,11 @@ paths:
         - name: adopted
           in: query
           description: Leaves out the grants that stand for adopted accesses, and the records of edits by hand.
-          schema: { const: "false" }
+          schema: { type: string, enum: ["false"] }
         - name: break_glass
           in: query
           description: Only break-glass requests, of the newest 1,000. An owner needs no `target`.
-          schema: { const: "true" }
+          schema: { type: string, enum: ["true"] }
         - name: cursor
           in: query
           description: "`next_cursor` of the previous page."
@@ -245,30 +245,7 @@ paths:
                   type: array
                   minItems: 1
                   maxItems: 1000
-                  items:
-                    type: object
-                    additionalProperties: false
-                    required: [idempotency_key, subject_id, target_key, action]
-                    properties:
-                      idempotency_key: { type: string, minLength: 1, maxLength: 255, pattern: "^[!-~]([ -~]*[!-~])?$" }
-                      subject_id: { $ref: "#/components/schemas/NewRequest/properties/subject_id" }
-                      target_key: { $ref: "#/components/schemas/NewRequest/properties/target_key" }
-                      action: { $ref: "#/components/schemas/NewRequest/properties/action" }
-                      expires_at: { $ref: "#/components/schemas/NewRequest/properties/expires_at" }
-                      attributes: { $ref: "#/components/schemas/NewRequest/properties/attributes" }
-                      approval_ref: { $ref: "#/components/schemas/NewRequest/properties/approval_ref" }
-                      temporary: { $ref: "#/components/schemas/NewRequest/properties/temporary" }
-                      duration_s: { $ref: "#/components/schemas/NewRequest/properties/duration_s" }
-                      reason: { $ref: "#/components/schemas/NewRequest/properties/reason" }
-                      break_glass: { $ref: "#/components/schemas/NewRequest/properties/break_glass" }
-                      sequence: { $ref: "#/components/schemas/NewRequest/properties/sequence" }
-                      sequence_of_place: { $ref: "#/components/schemas/NewRequest/properties/sequence_of_place" }
-                      hold: { $ref: "#/components/schemas/NewRequest/properties/hold" }
-                      overwrite: { $ref: "#/components/schemas/NewRequest/properties/overwrite" }
-                      partition: { $ref: "#/components/schemas/NewRequest/properties/partition" }
-                      wait_in_turn: { $ref: "#/components/schemas/NewRequest/properties/wait_in_turn" }
-                      change: { $ref: "#/components/schemas/NewRequest/properties/change" }
-                      priority: { $ref: "#/components/schemas/NewRequest/properties/priority" }
+                  items: { $ref: "#/components/schemas/NewBatchItem" }
             examples:
               two:
                 value:
@@ -389,8 +366,8 @@ paths:
           in: query
           description: >-
             `mine`: the caller sent the proposal, or is its subject. `inbox`: the caller may decide it now. `all`: the caller may
-            see it.
-          schema: { enum: [mine, inbox, all], default: all }
+            see it. The default is `all`.
+          schema: { enum: [mine, inbox, all] }
         - name: status
           in: query
           schema: { $ref: "#/components/schemas/ProposalStatus" }
@@ -593,7 +570,7 @@ paths:
         - { name: path, in: query, required: true, schema: { type: string, minLength: 1 } }
         - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
         - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
-        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/TargetKey" } }
+        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/RelationshipId" } }
         - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
       responses:
@@ -617,7 +594,7 @@ paths:
         - { name: path, in: query, schema: { type: string, minLength: 1 } }
         - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
         - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
-        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/TargetKey" } }
+        - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/RelationshipId" } }
         - { name: to, in: query, description: "With `path`: a value of the history, or `commit:` and the id of one of its commits.", schema: { type: string } }
         - { name: idempotency_key, in: query, description: "If the caller has sent this rollback with this key, the answer has that change again.", schema: { type: string } }
         - { name: request, in: query, schema: { $ref: "#/components/schemas/OperationId" } }
@@ -1045,6 +1022,7 @@ paths:
           application/json:
             schema:
               type: object
+              additionalProperties: true
               required: [action]
               properties:
                 action:
@@ -1065,31 +1043,21 @@ paths:
                 message_template: { type: [string, "null"], description: "For `set_partition`: the commit message. Null restores Muster's own." }
                 labels:
                   description: "For `set_partition`: the labels of each merge request. Null removes all."
-                  type: [array, string, "null"]
-                  maxItems: 20
-                  items: { type: string, minLength: 1, maxLength: 50 }
+                  anyOf: [{ type: array, maxItems: 20, items: { type: string, minLength: 1, maxLength: 50 } }, { type: string }, { type: "null" }]
                 reviewers:
                   description: "For `set_partition`: the accounts, or teams as `acme/platform`, that are asked for a review. Null removes all."
-                  type: [array, string, "null"]
-                  maxItems: 15
-                  items: { type: string, minLength: 1, maxLength: 255 }
+                  anyOf: [{ type: array, maxItems: 15, items: { type: string, minLength: 1, maxLength: 255 } }, { type: string }, { type: "null" }]
                 no_access:
                   description: >-
                     For `set_partition`: the folders (with `/` at the end) and files that give no access, and that `offboard` does not
                     search. Null removes all.
-                  type: [array, string, "null"]
-                  maxItems: 200
-                  items: { type: string, minLength: 1 }
+                  anyOf: [{ type: array, maxItems: 200, items: { type: string, minLength: 1 } }, { type: string }, { type: "null" }]
                 secret_values:
                   description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that Muster must not show. Null removes all."
-                  type: [array, string, "null"]
-                  maxItems: 100
-                  items: { type: string, minLength: 1, maxLength: 500 }
+                  anyOf: [{ type: array, maxItems: 100, items: { type: string, minLength: 1, maxLength: 500 } }, { type: string }, { type: "null" }]
                 plain_values:
                   description: "For `set_partition`: patterns `KEY` or `FILE:KEY` for the values that only look like secrets. Null removes all."
-                  type: [array, string, "null"]
-                  maxItems: 100
-                  items: { type: string, minLength: 1, maxLength: 500 }
+                  anyOf: [{ type: array, maxItems: 100, items: { type: string, minLength: 1, maxLength: 500 } }, { type: string }, { type: "null" }]
                 only_values: { type: [boolean, "null"], description: "For `adopt`: records image tags and chart versions, and no accesses." }
                 is_one_person: { type: [boolean, "null"], description: "For `link`: confirms names that look like two persons." }
                 other_persons:
@@ -1111,22 +1079,17 @@ paths:
                   description: >-
                     For `set_partition`: the folders (with `/` at the end) and files that others may change on the branch of a batch.
                     Null removes all.
-                  type: [array, string, "null"]
-                  maxItems: 30
-                  items: { type: string, minLength: 1 }
+                  anyOf: [{ type: array, maxItems: 30, items: { type: string, minLength: 1 } }, { type: string }, { type: "null" }]
                 apply_checks:
                   description: >-
                     For `set_partition`: the checks on the target branch that apply its files, each as `PATHS=CHECK`, such as
                     `apps/{app}/**=argocd/{app}`. Null removes all.
-                  type: [array, string, "null"]
-                  maxItems: 50
-                  items: { type: string, minLength: 3 }
+                  anyOf: [{ type: array, maxItems: 50, items: { type: string, minLength: 3 } }, { type: string }, { type: "null" }]
                 freeze_windows:
                   description: >-
                     For `set_partition`: the parts of each week in which rounds claim only revokes, returns to an earlier role and the holds of an incident, such as `Fri 16:00-Mon 08:00`,
                     `Sat-Sun` or `Mon-Fri 18:00-08:00`. They replace the present windows, and null removes them.
-                  type: [array, string, "null"]
-                  items: { type: string }
+                  anyOf: [{ type: array, items: { type: string } }, { type: string }, { type: "null" }]
                 freeze_time_zone: { type: [string, "null"], description: "For `set_partition`: the zone of the windows, such as `Europe/Berlin`." }
             examples:
               pause: { value: { action: pause, partition: default, reason: change freeze } }
@@ -1145,9 +1108,9 @@ paths:
           content:
             application/problem+json:
               schema:
-                allOf:
-                  - $ref: "#/components/schemas/Problem"
-                  - properties: { type: { oneOf: [{ const: /problems/not-an-operator }, { const: /problems/not-allowed }] } }
+                oneOf:
+                  - $ref: "#/components/schemas/NotAnOperator"
+                  - $ref: "#/components/schemas/NotAllowed"
         "413":
           description: The body is too large.
           content:
@@ -1167,6 +1130,7 @@ paths:
           application/json:
             schema:
               type: object
+              additionalProperties: true
               required: [action]
               properties:
                 action: { enum: [get, try_rollback, plan_promotion] }
@@ -1236,7 +1200,8 @@ paths:
         "200":
           description: "`muster serve` sends its own program, or one line for `sha256sum --check`, which expects the program in a file named `muster`."
           content:
-            application/octet-stream: {}
+            application/octet-stream:
+              schema: { type: string, format: binary }
             text/plain:
               schema: { type: string }
         "302":
@@ -1360,7 +1325,7 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: { type: object }
+            schema: { type: object, additionalProperties: true }
       responses:
         "200":
           description: Authentic, but the event does not concern a batch.
@@ -1370,7 +1335,7 @@ paths:
                 type: object
                 required: [outcome, reason]
                 properties:
-                  outcome: { const: ignored }
+                  outcome: { type: string, enum: [ignored] }
                   reason: { type: string }
         "202":
           description: >-
@@ -1387,10 +1352,7 @@ paths:
           description: The secret is missing or wrong.
           content:
             application/problem+json:
-              schema:
-                allOf:
-                  - $ref: "#/components/schemas/Problem"
-                  - properties: { type: { const: /problems/not-authentic } }
+              schema: { $ref: "#/components/schemas/NotAuthentic" }
   /webhooks/gitea:
     post:
       operationId: postGiteaWebhook
@@ -1403,7 +1365,7 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: { type: object }
+            schema: { type: object, additionalProperties: true }
       responses:
         "200":
           description: Authentic, but the event does not concern a batch.
@@ -1413,7 +1375,7 @@ paths:
                 type: object
                 required: [outcome, reason]
                 properties:
-                  outcome: { const: ignored }
+                  outcome: { type: string, enum: [ignored] }
                   reason: { type: string }
         "202":
           description: >-
@@ -1430,10 +1392,7 @@ paths:
           description: The signature is missing or wrong.
           content:
             application/problem+json:
-              schema:
-                allOf:
-                  - $ref: "#/components/schemas/Problem"
-                  - properties: { type: { const: /problems/not-authentic } }
+              schema: { $ref: "#/components/schemas/NotAuthentic" }
   /webhooks/github:
     post:
       operationId: postGithubWebhook
@@ -1446,7 +1405,7 @@ paths:
       requestBody:
         content:
           application/json:
-            schema: { type: object }
+            schema: { type: object, additionalProperties: true }
       responses:
         "200":
           description: Authentic, but the event does not concern a batch.
@@ -1456,7 +1415,7 @@ paths:
                 type: object
                 required: [outcome, reason]
                 properties:
-                  outcome: { const: ignored }
+                  outcome: { type: string, enum: [ignored] }
                   reason: { type: string }
         "202":
           description: >-
@@ -1473,10 +1432,7 @@ paths:
           description: The signature is missing or wrong.
           content:
             application/problem+json:
-              schema:
-                allOf:
-                  - $ref: "#/components/schemas/Problem"
-                  - properties: { type: { const: /problems/not-authentic } }
+              schema: { $ref: "#/components/schemas/NotAuthentic" }
 components:
   securitySchemes:
     token:
@@ -1524,61 +1480,29 @@ components:
       description: The request is not valid. Muster did nothing.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - required: [errors]
-                properties:
-                  type: { const: /problems/invalid-request }
-                  errors:
-                    description: One sentence for each error.
-                    type: array
-                    minItems: 1
-                    items: { type: string }
-                  mistakes:
-                    description: The same errors in parts, for a client that has its own names for the fields.
-                    type: array
-                    items:
-                      type: object
-                      required: [code, field, says]
-                      properties:
-                        code: { type: string, enum: [missing, unknown, not_stored, invalid] }
-                        field: { type: [string, "null"], description: "The member, header or query parameter that is wrong, if it is a single one." }
-                        says: { type: string, description: "The words after the field's name. If the sentence does not begin with that name, a colon and the whole sentence." }
+          schema: { $ref: "#/components/schemas/InvalidRequest" }
     NoPrincipal:
       description: The caller is not signed in. If API Gateway itself refuses a caller, its answer is not a problem.
       headers:
-        WWW-Authenticate: { schema: { const: Bearer } }
+        WWW-Authenticate: { schema: { type: string, enum: [Bearer] } }
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties: { type: { const: /problems/no-principal } }
+          schema: { $ref: "#/components/schemas/NoPrincipal" }
     NotAllowed:
       description: The caller may not do this. `detail` says why. Muster did nothing.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties: { type: { const: /problems/not-allowed } }
+          schema: { $ref: "#/components/schemas/NotAllowed" }
     NotFound:
       description: Not found, or the caller may not see it.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties: { type: { const: /problems/not-found } }
+          schema: { $ref: "#/components/schemas/NotFound" }
     InternalError:
       description: The stored data is inconsistent. An operator finds the reason in the log.
       content:
         application/problem+json:
-          schema:
-            allOf:
-              - $ref: "#/components/schemas/Problem"
-              - properties: { type: { const: /problems/internal-error } }
+          schema: { $ref: "#/components/schemas/InternalError" }
     Unavailable:
       description: The database cannot be reached.
       headers:
@@ -1657,7 +1581,8 @@ components:
       format: date-time
       examples: ["2027-01-31T09:00:00.000000Z"]
     TimeOrNull:
-      anyOf: [{ $ref: "#/components/schemas/Time" }, { type: "null" }]
+      type: [string, "null"]
+      format: date-time
     TextOrNull:
       type: [string, "null"]
     Explanation:
@@ -1698,28 +1623,13 @@ components:
           $ref: "#/components/schemas/RelationshipId"
           description: A grant and a revoke need it. A change without it has the target `default`, and finds its partition by its paths.
         action: { $ref: "#/components/schemas/Action" }
-        expires_at:
-          description: >-
-            When Muster revokes the grant: in the years 1970 to 9999, and not in the past. Muster must be able to undo the
-            `change`, if there is one. `never` removes the end of an existing access.
-          anyOf: [{ type: string, format: date-time }, { const: never }, { type: "null" }]
-        duration_s:
-          description: Instead of `expires_at`. Seconds from the admission, so from the last approval, until Muster revokes the grant.
-          type: [integer, "null"]
-          minimum: 1
-          maximum: 3153600000
-        reason:
-          description: Why the caller asks. Approvers read it.
-          type: [string, "null"]
-          maxLength: 1000
+        expires_at: { $ref: "#/components/schemas/Expiry" }
+        duration_s: { $ref: "#/components/schemas/DurationSeconds" }
+        reason: { $ref: "#/components/schemas/Reason" }
         break_glass:
           description: Asks by a rule for emergencies, which needs no approval. Needs `reason`. Muster tells the owners.
           type: [boolean, "null"]
-        attributes:
-          description: >-
-            Data for the file or entry that a grant without `change` writes, as the partition's layout defines. Muster refuses an
-            attribute that has no place in an entry.
-          type: [object, "null"]
+        attributes: { $ref: "#/components/schemas/Attributes" }
         temporary:
           type: [boolean, "null"]
           description: Needs an end. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
@@ -1738,62 +1648,110 @@ components:
         wait_in_turn:
           type: [boolean, "null"]
           description: Only for the action `change`. Muster admits it although a later change of its places has not landed yet. It lands only if that change does not.
-        sequence:
-          description: >-
-            Only for the action `change`: a build number. A lower number never replaces the value of a higher one
-            (docs/reference/ORDER.md).
-          type: [integer, "null"]
-          minimum: 0
-          maximum: 9007199254740991
-        approval_ref:
-          description: Reference to the approval. Muster stores it and does not check it.
-          type: [string, "null"]
-          maxLength: 255
-        priority:
-          description: Each step moves the request five minutes ahead. It never overtakes an older request for the same place.
-          type: integer
-          minimum: 0
-          maximum: 9
-          default: 0
+        sequence: { $ref: "#/components/schemas/SequenceNumber" }
+        approval_ref: { $ref: "#/components/schemas/ApprovalRef" }
+        priority: { $ref: "#/components/schemas/Priority" }
         change:
           description: >-
             The entries to change, and the files to write or delete. Muster does all of it or nothing. Without `change`, a grant
             adds an entry or a file of its own, as the partition's layout defines, and a revoke undoes its grant.
-          anyOf:
-            - type: object
-              additionalProperties: false
-              minProperties: 1
-              properties:
-                edits:
-                  description: Muster applies them in their order.
-                  type: array
-                  minItems: 1
-                  maxItems: 250
-                  items: { $ref: "#/components/schemas/EntryEdit" }
-                keep_type:
-                  description: >-
-                    Only for the action `change`. Positions in `edits`, from 0. The text of such an edit becomes a number or a boolean,
-                    if its key has that type and the text fits it.
-                  type: array
-                  items: { type: integer, minimum: 0 }
-                written_in:
-                  description: Only as `GET /values/rollback` gives it. For each edit, the commit from which its key gets its text.
-                  type: array
-                  items:
-                    type: object
-                    additionalProperties: false
-                    required: [path, key, commit]
-                    properties: { path: { type: string }, key: { type: string }, commit: { type: string } }
-                files:
-                  type: array
-                  minItems: 1
-                  maxItems: 50
-                  items: { $ref: "#/components/schemas/FileChange" }
-            - type: "null"
+          anyOf: [{ $ref: "#/components/schemas/NewChange" }, { type: "null" }]
+    NewBatchItem:
+      description: A `NewRequest` with its own key.
+      type: object
+      additionalProperties: false
+      required: [idempotency_key, subject_id, action]
+      properties:
+        idempotency_key: { type: string, minLength: 1, maxLength: 255, pattern: "^[!-~]([ -~]*[!-~])?$" }
+        subject_id: { $ref: "#/components/schemas/RelationshipId" }
+        target_key: { $ref: "#/components/schemas/RelationshipId" }
+        action: { $ref: "#/components/schemas/Action" }
+        expires_at: { $ref: "#/components/schemas/Expiry" }
+        attributes: { $ref: "#/components/schemas/Attributes" }
+        approval_ref: { $ref: "#/components/schemas/ApprovalRef" }
+        temporary: { type: [boolean, "null"] }
+        duration_s: { $ref: "#/components/schemas/DurationSeconds" }
+        reason: { $ref: "#/components/schemas/Reason" }
+        break_glass: { type: [boolean, "null"] }
+        sequence: { $ref: "#/components/schemas/SequenceNumber" }
+        sequence_of_place: { type: [boolean, "null"] }
+        hold: { type: [boolean, "null"] }
+        overwrite: { type: [boolean, "null"] }
+        partition: { type: [string, "null"] }
+        wait_in_turn: { type: [boolean, "null"] }
+        change: { anyOf: [{ $ref: "#/components/schemas/NewChange" }, { type: "null" }] }
+        priority: { $ref: "#/components/schemas/Priority" }
+    Expiry:
+      description: >-
+        When Muster revokes the grant: in the years 1970 to 9999, and not in the past. Muster must be able to undo the
+        `change`, if there is one. `never` removes the end of an existing access.
+      anyOf: [{ type: string, format: date-time }, { type: string, enum: [never] }, { type: "null" }]
+    DurationSeconds:
+      description: Instead of `expires_at`. Seconds from the admission, so from the last approval, until Muster revokes the grant.
+      type: [integer, "null"]
+      minimum: 1
+      maximum: 3153600000
+    Reason:
+      description: Why the caller asks. Approvers read it.
+      type: [string, "null"]
+      maxLength: 1000
+    Attributes:
+      description: >-
+        Data for the file or entry that a grant without `change` writes, as the partition's layout defines. Muster refuses an
+        attribute that has no place in an entry.
+      type: [object, "null"]
+      additionalProperties: true
+    SequenceNumber:
+      description: >-
+        Only for the action `change`: a build number. A lower number never replaces the value of a higher one
+        (docs/reference/ORDER.md).
+      type: [integer, "null"]
+      minimum: 0
+      maximum: 9007199254740991
+    ApprovalRef:
+      description: Reference to the approval. Muster stores it and does not check it.
+      type: [string, "null"]
+      maxLength: 255
+    Priority:
+      description: Each step moves the request five minutes ahead. It never overtakes an older request for the same place. The default is 0.
+      type: integer
+      minimum: 0
+      maximum: 9
+    NewChange:
+      type: object
+      additionalProperties: false
+      minProperties: 1
+      properties:
+        edits:
+          description: Muster applies them in their order.
+          type: array
+          minItems: 1
+          maxItems: 250
+          items: { $ref: "#/components/schemas/EntryEdit" }
+        keep_type:
+          description: >-
+            Only for the action `change`. Positions in `edits`, from 0. The text of such an edit becomes a number or a boolean,
+            if its key has that type and the text fits it.
+          type: array
+          items: { type: integer, minimum: 0 }
+        written_in:
+          description: Only as `GET /values/rollback` gives it. For each edit, the commit from which its key gets its text.
+          type: array
+          items:
+            type: object
+            additionalProperties: false
+            required: [path, key, commit]
+            properties: { path: { type: string }, key: { type: string }, commit: { type: string } }
+        files:
+          type: array
+          minItems: 1
+          maxItems: 50
+          items: { $ref: "#/components/schemas/FileChange" }
     EntryEdit:
       description: >-
         One change at one place in a file. Muster keeps every other byte. An edit whose result is already there succeeds. If
         Muster cannot apply an edit, it rejects only this request. The message names the file, the place and the cause.
+        An edit has exactly one of `add`, `remove`, `set` and `unset`.
       type: object
       additionalProperties: false
       required: [path]
@@ -1809,7 +1767,8 @@ components:
             In a change, a last step `|tag`, `|name` or `|ref` is that part of an image or an address, and `{"^": "git/base"}`
             selects the list item with this prefix.
           type: array
-          items: { type: [string, object] }
+          items:
+            anyOf: [{ type: string }, { type: object, additionalProperties: true }]
         add:
           description: Item to add to the list at `at`, unless the list already contains it.
         remove:
@@ -1817,8 +1776,8 @@ components:
         set:
           description: New value of the key that `at` ends with.
         unset:
-          description: Removes the key that `at` ends with.
-          const: true
+          description: Removes the key that `at` ends with. It can only be `true`.
+          type: boolean
         by:
           description: With `add` and `remove`, the key whose value identifies an object.
           type: string
@@ -1841,13 +1800,11 @@ components:
         create:
           description: Creates a missing file, list or parent.
           type: boolean
-          default: false
         any_case:
           description: >-
             With `add` and `remove`, also finds an item that differs only by letter case. For an object, this applies to the value
             of `by`.
           type: boolean
-          default: false
         order:
           description: >-
             Where a new item or key goes. `kept` keeps three or more sorted entries sorted, and otherwise appends. The default is
@@ -1858,12 +1815,13 @@ components:
             Allows changing a list or map with a YAML anchor, although aliases repeat it. In a change, `all` also allows a single value.
             An edit never goes through an alias.
           enum: [edit, all]
-      oneOf:
-        - required: [add]
-        - required: [remove]
-        - required: [set]
-        - required: [unset]
+      # Generators lose the properties beside a plain `oneOf`. They ignore `dependentSchemas`, and `path` is always there.
+      dependentSchemas:
+        path:
+          properties: { unset: { const: true } }
+          oneOf: [{ required: [add] }, { required: [remove] }, { required: [set] }, { required: [unset] }]
     FileChange:
+      description: "It has either `content` or `delete: true`."
       type: object
       additionalProperties: false
       required: [path]
@@ -1876,18 +1834,15 @@ components:
           type: string
         delete:
           type: boolean
-          default: false
         base:
           description: >-
             Expected content when Muster makes the commit: `absent`, or the SHA-256 of the file. If it differs, Muster rejects
             only this request. Without `base`, Muster writes a file only if there is none.
           type: string
           pattern: "^(absent|[0-9a-f]{64})$"
-      oneOf:
-        - required: [content]
-          properties: { delete: { const: false } }
-        - required: [delete]
-          properties: { delete: { const: true }, content: false }
+      dependentSchemas:
+        path:
+          oneOf: [{ required: [content] }, { required: [delete], properties: { delete: { const: true } } }]
     Admitted:
       type: object
       required: [operation_id, status, duplicate, created_at]
@@ -1912,7 +1867,7 @@ components:
       required: [proposal_id, status, duplicate, rule, approvers, needed, deadline]
       properties:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
-        status: { const: OPEN }
+        status: { type: string, enum: [OPEN] }
         duplicate: { type: boolean }
         subject_is_offboarded:
           description: An operator has asked for a grant to a person who is locked out. Omitted if false.
@@ -1926,7 +1881,7 @@ components:
       required: [proposal_id, status]
       properties:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
-        status: { const: REFUSED }
+        status: { type: string, enum: [REFUSED] }
     Names: { type: array, items: { type: string } }
     Proposal:
       type: object
@@ -1966,9 +1921,9 @@ components:
           type: object
           required: [for, reason, about_s]
           properties:
-            for: { const: approval }
+            for: { type: string, enum: [approval] }
             reason: { type: string }
-            about_s: { type: "null" }
+            about_s: { type: [integer, "null"], description: Always null. }
             paused_by: { type: string }
             pause_reason: { type: string }
             paused_until: { type: string, format: date-time }
@@ -2271,7 +2226,7 @@ components:
         reason: { type: string }
         rule: { type: string }
         approvers: { $ref: "#/components/schemas/Names" }
-        break_glass: { const: true }
+        break_glass: { type: boolean }
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
     MergeRequest:
       description: Number and URL on the forge.
@@ -2280,8 +2235,6 @@ components:
       properties:
         iid: { type: string, pattern: "^[0-9]+$" }
         url: { $ref: "#/components/schemas/TextOrNull" }
-    MergeRequestOrNull:
-      anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }]
     RequestState:
       type: object
       required: [operation_id, status]
@@ -2290,180 +2243,182 @@ components:
         status: { $ref: "#/components/schemas/RequestStatus" }
     Request:
       description: If Muster cannot read the request again after a DELETE, the answer has only `operation_id` and `status`.
-      type: object
-      allOf: [{ $ref: "#/components/schemas/Origin" }]
-      required:
-        [operation_id, status, action, subject_id, target_key, partition, requested_by, approval_ref, expires_at, batch_id, code,
-         withdraw_requested, withdraw_requested_at, created_at, settled_at, merge_request, binding]
-      properties:
-        operation_id: { $ref: "#/components/schemas/OperationId" }
-        status: { $ref: "#/components/schemas/RequestStatus" }
-        action: { $ref: "#/components/schemas/Action" }
-        subject_id: { $ref: "#/components/schemas/RelationshipId" }
-        target_key: { $ref: "#/components/schemas/RelationshipId" }
-        partition: { $ref: "#/components/schemas/PartitionKey" }
-        requested_by: { type: string }
-        approval_ref: { $ref: "#/components/schemas/TextOrNull" }
-        priority: { type: integer, minimum: 0, maximum: 9 }
-        expires_at: { $ref: "#/components/schemas/TimeOrNull" }
-        batch_id:
-          description: The current or last batch of the request.
-          anyOf: [{ $ref: "#/components/schemas/BatchId" }, { type: "null" }]
-        code:
-          description: Reason for the status, if it needs one.
-          $ref: "#/components/schemas/TextOrNull"
-        explanation: { $ref: "#/components/schemas/Explanation" }
-        message: { $ref: "#/components/schemas/TextOrNull" }
-        may_withdraw: { type: boolean, description: The request has not ended and this caller may withdraw it. }
-        withdraw_requested: { type: boolean }
-        withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
-        changes:
-          description: >-
-            What the request changes, one line for each file, such as `teams/core.yaml: members + ann@example.com`. Not in lists.
-            Empty when Muster no longer keeps the change.
-          type: array
-          items: { type: string }
-        left_out:
-          description: "The items that a merged change has not added, because their lists had them, such as `apps/shop.yaml: hosts[db]`. Not in lists."
-          type: array
-          items: { type: string }
-        added:
-          description: "The missing keys that a merged change has added, such as `apps/shop.yaml: image.tag`. Not in lists."
-          type: array
-          items: { type: string }
-        values: { $ref: "#/components/schemas/ChangedValues" }
-        summary: { $ref: "#/components/schemas/Summary" }
-        is_rollback: { type: boolean, description: "It was sent with a hold, by the plan of `GET /values/rollback`. Omitted after its content was purged." }
-        skipped:
-          description: "The places that a merged change has left as they were, because they had later values. Not in lists."
-          type: array
-          items: { type: string }
-        attributes:
-          description: Role and other data that a grant asks for. Not in lists. Omitted if there are none, or Muster no longer keeps them.
-          type: object
-          additionalProperties: true
-        waits:
-          description: Why a WAITING or IN_BATCH request waits. Not in lists.
-          type: object
-          required: [for, reason, about_s]
+      allOf:
+        - $ref: "#/components/schemas/Origin"
+        - type: object
+          required:
+            [operation_id, status, action, subject_id, target_key, partition, requested_by, approval_ref, expires_at, batch_id, code,
+             withdraw_requested, withdraw_requested_at, created_at, settled_at, merge_request, binding]
           properties:
-            for:
+            operation_id: { $ref: "#/components/schemas/OperationId" }
+            status: { $ref: "#/components/schemas/RequestStatus" }
+            action: { $ref: "#/components/schemas/Action" }
+            subject_id: { $ref: "#/components/schemas/RelationshipId" }
+            target_key: { $ref: "#/components/schemas/RelationshipId" }
+            partition: { $ref: "#/components/schemas/PartitionKey" }
+            requested_by: { type: string }
+            approval_ref: { $ref: "#/components/schemas/TextOrNull" }
+            priority: { type: integer, minimum: 0, maximum: 9 }
+            expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+            batch_id:
+              description: The current or last batch of the request.
+              anyOf: [{ $ref: "#/components/schemas/BatchId" }, { type: "null" }]
+            code:
+              description: Reason for the status, if it needs one.
+              $ref: "#/components/schemas/TextOrNull"
+            explanation: { $ref: "#/components/schemas/Explanation" }
+            message: { $ref: "#/components/schemas/TextOrNull" }
+            may_withdraw: { type: boolean, description: The request has not ended and this caller may withdraw it. }
+            withdraw_requested: { type: boolean }
+            withdraw_requested_at: { $ref: "#/components/schemas/TimeOrNull" }
+            changes:
               description: >-
-                `next_round`: the next round takes the request. `batch_before`: another batch is in progress, and the request goes
-                into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
-                `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
-                branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
-                Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, limits the calls, refuses
-                the commit, or does not give a file or a commit that the request needs.
-                `operator`: a batch is BLOCKED until an operator acts. `frozen`: the partition is in a freeze window.
-              enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
-            reason: { type: string }
-            about_s:
-              description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
-              type: [integer, "null"]
-            paused_by: { type: string, description: "Who has paused the partition, if the pause stops this request." }
-            pause_reason: { type: string }
-            paused_until: { type: string, format: date-time, description: Only if the pause ends by itself. }
-            position:
-              description: >-
-                Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition: 1 is the next.
-                Holds go first, from the newest to the oldest. The others follow by age and priority. A round can differ from this order,
-                for example because callers take turns. For a revoke that passes a freeze or a pause, only the requests that pass count.
-              type: integer
-            warning:
-              description: >-
-                Only of a WAITING request that Muster expects to reject: its key is held, a later change is merged or goes first, or it
-                has expired. `about_s` is then null. A commit that Muster did not make gives no warning, because only the round checks it.
-              type: string
-        apply:
-          description: Whether a MERGED request has taken effect. Not in lists. Omitted if no check of its partition applies its files.
-          $ref: "#/components/schemas/Apply"
-        failed_job:
-          description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
-          type: object
-          required: [name, url, lines]
-          properties:
-            name: { type: string }
-            url: { $ref: "#/components/schemas/TextOrNull" }
-            lines:
-              description: Its errors about the request's files, or else its last errors, as plain text. At most `log_lines` of the partition.
+                What the request changes, one line for each file, such as `teams/core.yaml: members + ann@example.com`. Not in lists.
+                Empty when Muster no longer keeps the change.
               type: array
               items: { type: string }
-        next:
-          description: What the requester of a FAILED or REJECTED request can do.
-          type: string
-        withdrawal:
-          description: Result of the wish to withdraw a grant, if its batch decides or has decided about it.
-          type: string
-        sequence:
-          description: As the request gave it. Otherwise omitted.
-          type: integer
-        superseded_by:
-          description: With the code `superseded`, the newer request for the same places, or the request that sets this value again. Otherwise omitted.
-          $ref: "#/components/schemas/OperationId"
-        may_return:
-          description: The request is superseded, and Muster sends its value again if no later change of its places lands. Otherwise omitted.
-          type: boolean
-        changes_access:
-          description: True for a grant that changes an existing access. Otherwise omitted.
-          type: boolean
-        created_at: { $ref: "#/components/schemas/Time" }
-        updated_at: { $ref: "#/components/schemas/Time" }
-        settled_at: { $ref: "#/components/schemas/TimeOrNull" }
-        merge_request:
-          description: Merge request of `batch_id`.
-          $ref: "#/components/schemas/MergeRequestOrNull"
-        binding:
-          description: The access now. `operation_id` is the request that led to this state.
-          anyOf:
-            - type: object
-              required: [status, operation_id, expires_at]
+            left_out:
+              description: "The items that a merged change has not added, because their lists had them, such as `apps/shop.yaml: hosts[db]`. Not in lists."
+              type: array
+              items: { type: string }
+            added:
+              description: "The missing keys that a merged change has added, such as `apps/shop.yaml: image.tag`. Not in lists."
+              type: array
+              items: { type: string }
+            values: { $ref: "#/components/schemas/ChangedValues" }
+            summary: { $ref: "#/components/schemas/Summary" }
+            is_rollback: { type: boolean, description: "It was sent with a hold, by the plan of `GET /values/rollback`. Omitted after its content was purged." }
+            skipped:
+              description: "The places that a merged change has left as they were, because they had later values. Not in lists."
+              type: array
+              items: { type: string }
+            attributes:
+              description: Role and other data that a grant asks for. Not in lists. Omitted if there are none, or Muster no longer keeps them.
+              type: object
+              additionalProperties: true
+            waits:
+              description: Why a WAITING or IN_BATCH request waits. Not in lists.
+              type: object
+              required: [for, reason, about_s]
               properties:
-                status: { $ref: "#/components/schemas/BindingStatus" }
-                operation_id: { $ref: "#/components/schemas/OperationId" }
-                expires_at: { $ref: "#/components/schemas/TimeOrNull" }
-            - type: "null"
+                for:
+                  description: >-
+                    `next_round`: the next round takes the request. `batch_before`: another batch is in progress, and the request goes
+                    into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
+                    `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
+                    branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:
+                    Muster is withdrawing the previous batch. `forge_away`: the forge does not answer, limits the calls, refuses
+                    the commit, or does not give a file or a commit that the request needs.
+                    `operator`: a batch is BLOCKED until an operator acts. `frozen`: the partition is in a freeze window.
+                  enum: [next_round, batch_before, pipeline, paused, people, target_red, division, failing_batch, forge_away, operator, frozen]
+                reason: { type: string }
+                about_s:
+                  description: Estimated seconds until the merge, from the last batches of the partition; null if there is no estimate.
+                  type: [integer, "null"]
+                paused_by: { type: string, description: "Who has paused the partition, if the pause stops this request." }
+                pause_reason: { type: string }
+                paused_until: { type: string, format: date-time, description: Only if the pause ends by itself. }
+                position:
+                  description: >-
+                    Only of a WAITING request, and up to 1,000. Its position among the waiting requests of the partition: 1 is the next.
+                    Holds go first, from the newest to the oldest. The others follow by age and priority. A round can differ from this order,
+                    for example because callers take turns. For a revoke that passes a freeze or a pause, only the requests that pass count.
+                  type: integer
+                warning:
+                  description: >-
+                    Only of a WAITING request that Muster expects to reject: its key is held, a later change is merged or goes first, or it
+                    has expired. `about_s` is then null. A commit that Muster did not make gives no warning, because only the round checks it.
+                  type: string
+            apply:
+              description: Whether a MERGED request has taken effect. Not in lists. Omitted if no check of its partition applies its files.
+              $ref: "#/components/schemas/Apply"
+            failed_job:
+              description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
+              type: object
+              required: [name, url, lines]
+              properties:
+                name: { type: string }
+                url: { $ref: "#/components/schemas/TextOrNull" }
+                lines:
+                  description: Its errors about the request's files, or else its last errors, as plain text. At most `log_lines` of the partition.
+                  type: array
+                  items: { type: string }
+            next:
+              description: What the requester of a FAILED or REJECTED request can do.
+              type: string
+            withdrawal:
+              description: Result of the wish to withdraw a grant, if its batch decides or has decided about it.
+              type: string
+            sequence:
+              description: As the request gave it. Otherwise omitted.
+              type: integer
+            superseded_by:
+              description: With the code `superseded`, the newer request for the same places, or the request that sets this value again. Otherwise omitted.
+              $ref: "#/components/schemas/OperationId"
+            may_return:
+              description: The request is superseded, and Muster sends its value again if no later change of its places lands. Otherwise omitted.
+              type: boolean
+            changes_access:
+              description: True for a grant that changes an existing access. Otherwise omitted.
+              type: boolean
+            created_at: { $ref: "#/components/schemas/Time" }
+            updated_at: { $ref: "#/components/schemas/Time" }
+            settled_at: { $ref: "#/components/schemas/TimeOrNull" }
+            merge_request:
+              description: Merge request of `batch_id`.
+              anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }]
+            binding:
+              description: The access now. `operation_id` is the request that led to this state.
+              anyOf:
+                - type: object
+                  required: [status, operation_id, expires_at]
+                  properties:
+                    status: { $ref: "#/components/schemas/BindingStatus" }
+                    operation_id: { $ref: "#/components/schemas/OperationId" }
+                    expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+                - type: "null"
     Access:
-      type: object
-      allOf: [{ $ref: "#/components/schemas/Origin" }]
-      required: [subject_id, target_key, partition, status, attributes, requested_by, approval_ref, since, first_since, expires_at, operation_id, merge_request]
-      properties:
-        subject_id: { $ref: "#/components/schemas/RelationshipId" }
-        target_key: { $ref: "#/components/schemas/RelationshipId" }
-        partition: { $ref: "#/components/schemas/PartitionKey" }
-        status: { $ref: "#/components/schemas/AccessStatus" }
-        attributes:
-          description: Role and other data of the grant; null if it has none, Muster no longer keeps them, or the caller may not see them.
-          type: [object, "null"]
-          additionalProperties: true
-        requested_by:
-          description: After a return to an earlier state, this, the approvers and the reason belong to the grant of that state.
-          type: string
-        approval_ref: { $ref: "#/components/schemas/TextOrNull" }
-        since:
-          description: Time of the last merge.
-          $ref: "#/components/schemas/Time"
-        first_since:
-          description: When the access began. A change of its role or end keeps this time.
-          $ref: "#/components/schemas/Time"
-        adopted: { const: true, description: The access was on the target branch before `first_since`. }
-        earlier_approvers: { type: array, items: { type: string }, description: Of the earlier grants that the present one has changed. }
-        earlier_reasons: { type: array, items: { type: string }, maxItems: 5, description: "Of these grants, the oldest first." }
-        by_hand:
-          description: The commit of a person that has given the access its present state.
-          type: object
-          required: [commit, author, confirmed]
-          additionalProperties: false
+      allOf:
+        - $ref: "#/components/schemas/Origin"
+        - type: object
+          required: [subject_id, target_key, partition, status, attributes, requested_by, approval_ref, since, first_since, expires_at, operation_id, merge_request]
           properties:
-            commit: { type: string }
-            author: { type: [string, "null"], description: "Its name in Git. Null: the commit has the edit, but an earlier one may have made it." }
-            confirmed: { type: boolean, description: An operator has confirmed the edit with `adopt`. }
-        earlier_break_glass: { const: true, description: One of these grants was a break-glass request. }
-        expires_at: { $ref: "#/components/schemas/TimeOrNull" }
-        operation_id:
-          description: The request that granted it.
-          $ref: "#/components/schemas/OperationId"
-        merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
+            subject_id: { $ref: "#/components/schemas/RelationshipId" }
+            target_key: { $ref: "#/components/schemas/RelationshipId" }
+            partition: { $ref: "#/components/schemas/PartitionKey" }
+            status: { $ref: "#/components/schemas/AccessStatus" }
+            attributes:
+              description: Role and other data of the grant; null if it has none, Muster no longer keeps them, or the caller may not see them.
+              type: [object, "null"]
+              additionalProperties: true
+            requested_by:
+              description: After a return to an earlier state, this, the approvers and the reason belong to the grant of that state.
+              type: string
+            approval_ref: { $ref: "#/components/schemas/TextOrNull" }
+            since:
+              description: Time of the last merge.
+              $ref: "#/components/schemas/Time"
+            first_since:
+              description: When the access began. A change of its role or end keeps this time.
+              $ref: "#/components/schemas/Time"
+            adopted: { type: boolean, description: The access was on the target branch before `first_since`. Omitted if false. }
+            earlier_approvers: { type: array, items: { type: string }, description: Of the earlier grants that the present one has changed. }
+            earlier_reasons: { type: array, items: { type: string }, maxItems: 5, description: "Of these grants, the oldest first." }
+            by_hand:
+              description: The commit of a person that has given the access its present state.
+              type: object
+              required: [commit, author, confirmed]
+              additionalProperties: false
+              properties:
+                commit: { type: string }
+                author: { type: [string, "null"], description: "Its name in Git. Null: the commit has the edit, but an earlier one may have made it." }
+                confirmed: { type: boolean, description: An operator has confirmed the edit with `adopt`. }
+            earlier_break_glass: { type: boolean, description: One of these grants was a break-glass request. Omitted if false. }
+            expires_at: { $ref: "#/components/schemas/TimeOrNull" }
+            operation_id:
+              description: The request that granted it.
+              $ref: "#/components/schemas/OperationId"
+            merge_request: { anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }] }
     DueReview:
       type: object
       required: [access, version, due_at, deadline, is_overdue, kept_at, may_decide]
@@ -2533,7 +2488,7 @@ components:
         member_count:
           description: Number of requests that the batch claimed.
           type: integer
-        merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
+        merge_request: { anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }] }
     Member:
       type: object
       required: [operation_id, position, outcome, evidence, status, action, subject_id, target_key]
@@ -2642,8 +2597,8 @@ components:
                       explanation: { $ref: "#/components/schemas/Explanation" }
                       cannot_open:
                         description: The last attempt to make its commit and open its merge request has failed. Otherwise omitted.
-                        const: true
-                      merge_request: { $ref: "#/components/schemas/MergeRequestOrNull" }
+                        type: boolean
+                      merge_request: { anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }] }
                   - type: "null"
               paused:
                 anyOf:
@@ -2653,7 +2608,7 @@ components:
                       reason: { type: string }
                       by: { type: string }
                       until: { $ref: "#/components/schemas/TimeOrNull" }
-                      except: { const: revokes, description: Rounds still claim revokes. }
+                      except: { type: string, enum: [revokes], description: Rounds still claim revokes. }
                       cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
                   - type: "null"
               frozen:
@@ -2734,6 +2689,51 @@ components:
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
+    InvalidRequest:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - required: [errors]
+          properties:
+            type: { type: string, enum: [/problems/invalid-request] }
+            errors:
+              description: One sentence for each error.
+              type: array
+              minItems: 1
+              items: { type: string }
+            mistakes:
+              description: The same errors in parts, for a client that has its own names for the fields.
+              type: array
+              items:
+                type: object
+                required: [code, field, says]
+                properties:
+                  code: { type: string, enum: [missing, unknown, not_stored, invalid] }
+                  field: { type: [string, "null"], description: "The member, header or query parameter that is wrong, if it is a single one." }
+                  says: { type: string, description: "The words after the field's name. If the sentence does not begin with that name, a colon and the whole sentence." }
+    NoPrincipal:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/no-principal] } }
+    NotAllowed:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/not-allowed] } }
+    NotFound:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/not-found] } }
+    InternalError:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/internal-error] } }
+    NotAuthentic:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/not-authentic] } }
+    NotAnOperator:
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties: { type: { type: string, enum: [/problems/not-an-operator] } }
     BindingHeld:
       description: >-
         The state of the access does not allow this action. You can grant REJECTED and CLOSED accesses again. You can change the
@@ -2742,7 +2742,7 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [binding]
           properties:
-            type: { const: /problems/binding-held }
+            type: { type: string, enum: [/problems/binding-held] }
             binding:
               description: >-
                 Status and last request of the access; null if there never was an access. The status is REVOKING also for an ACTIVE
@@ -2761,7 +2761,7 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [capacity, used]
           properties:
-            type: { const: /problems/seats-exhausted }
+            type: { type: string, enum: [/problems/seats-exhausted] }
             capacity: { type: integer }
             used: { type: integer }
     StaleSequence:
@@ -2769,7 +2769,7 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [sequence, operation_id]
           properties:
-            type: { const: /problems/stale-sequence }
+            type: { type: string, enum: [/problems/stale-sequence] }
             sequence: { type: integer, description: "The higher sequence, or the request's own if a later change has no number." }
             merged: { type: boolean, description: "Whether its request has landed. If not, it can still give its number back." }
             without_value: { type: array, items: { type: string }, description: The places that have no value of either change. Omitted if there are none. }
@@ -2779,41 +2779,44 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [operation_id]
           properties:
-            type: { const: /problems/place-held }
+            type: { type: string, enum: [/problems/place-held] }
             operation_id: { $ref: "#/components/schemas/OperationId" }
     TooManyWaiting:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [waiting_max]
           properties:
-            type: { const: /problems/too-many-waiting }
+            type: { type: string, enum: [/problems/too-many-waiting] }
             waiting_max: { type: integer }
-            needs_decisions: { const: true, description: "The limit is that of open proposals, so no round makes room." }
+            needs_decisions: { type: boolean, description: "The limit is that of open proposals, so no round makes room. Omitted if false." }
     TargetClosed:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/target-closed } }
+        - properties: { type: { type: string, enum: [/problems/target-closed] } }
     PartitionClosed:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [partition]
           properties:
-            type: { const: /problems/partition-closed }
+            type: { type: string, enum: [/problems/partition-closed] }
             partition: { $ref: "#/components/schemas/PartitionKey" }
     TooLarge:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [bytes, bytes_max]
           properties:
-            type: { const: /problems/too-large }
+            type: { type: string, enum: [/problems/too-large] }
             bytes: { type: integer }
             bytes_max: { enum: [262144, 4194304] }
     IdempotencyKeyReused:
+      description: It has either `operation_id` or `proposal_id`.
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - oneOf: [{ required: [operation_id] }, { required: [proposal_id] }]
+        - dependentSchemas:
+            type:
+              oneOf: [{ required: [operation_id] }, { required: [proposal_id] }]
           properties:
-            type: { const: /problems/idempotency-key-reused }
+            type: { type: string, enum: [/problems/idempotency-key-reused] }
             proposal_id: { $ref: "#/components/schemas/ProposalId" }
             operation_id:
               description: The request that the key belongs to.
@@ -2821,13 +2824,13 @@ components:
     UnknownTarget:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/unknown-target } }
+        - properties: { type: { type: string, enum: [/problems/unknown-target] } }
     TwoReadings:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [readings]
           properties:
-            type: { const: /problems/two-readings }
+            type: { type: string, enum: [/problems/two-readings] }
             readings:
               type: array
               items: { $ref: "#/components/schemas/Reading" }
@@ -2845,14 +2848,14 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [request]
           properties:
-            type: { const: /problems/request-ended }
+            type: { type: string, enum: [/problems/request-ended] }
             request: { $ref: "#/components/schemas/RequestState" }
     ProposalOpen:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [proposal_id]
           properties:
-            type: { const: /problems/proposal-open }
+            type: { type: string, enum: [/problems/proposal-open] }
             proposal_id:
               description: Null if the caller may not see this proposal.
               anyOf: [{ $ref: "#/components/schemas/ProposalId" }, { type: "null" }]
@@ -2861,31 +2864,31 @@ components:
         - $ref: "#/components/schemas/Problem"
         - required: [proposal_id, proposal_status]
           properties:
-            type: { const: /problems/proposal-ended }
+            type: { type: string, enum: [/problems/proposal-ended] }
             proposal_id: { $ref: "#/components/schemas/ProposalId" }
             proposal_status: { $ref: "#/components/schemas/ProposalStatus" }
     AlreadyDecided:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/already-decided } }
+        - properties: { type: { type: string, enum: [/problems/already-decided] } }
     OtherContent:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/other-content } }
+        - properties: { type: { type: string, enum: [/problems/other-content] } }
     RulesUnconfirmed:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/rules-unconfirmed } }
+        - properties: { type: { type: string, enum: [/problems/rules-unconfirmed] } }
     PartitionNotConfigured:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/partition-not-configured } }
+        - properties: { type: { type: string, enum: [/problems/partition-not-configured] } }
     TryAgain:
       description: Another request changed the state first.
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/try-again } }
+        - properties: { type: { type: string, enum: [/problems/try-again] } }
     Unavailable:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { const: /problems/unavailable } }
+        - properties: { type: { type: string, enum: [/problems/unavailable] } }

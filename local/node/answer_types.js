@@ -8,14 +8,12 @@ function declare(name, schema) {
 }
 
 function typeOf(schema) {
-  if (schema === false) return "never";
   if (schema.title) return declare(schema.title, schema);
   if (schema.$ref) return schema.$ref.split("/").pop();
   if ("const" in schema) return JSON.stringify(schema.const);
   if (schema.enum) return union(schema.enum.map((value) => JSON.stringify(value)));
   const kinds = [schema.type ?? (schema.properties ? "object" : [])].flat();
-  // Beside its own properties, the alternatives of an object only restrict them.
-  const alternatives = schema.properties ? [] : (schema.oneOf ?? schema.anyOf ?? []);
+  const alternatives = schema.oneOf ?? schema.anyOf ?? [];
   const parts = [union(kinds.map((kind) => ofKind(kind, schema))), union(alternatives.map(typeOf)), ...(schema.allOf ?? []).map(typeOf)];
   return parts.filter(Boolean).join(" & ") || "unknown";
 }
@@ -47,6 +45,5 @@ function declareAnswers(name, method) {
 
 console.log("// `make check-page` generates this file from docs/openapi.yaml.");
 for (const [name, schema] of Object.entries(api.components.schemas)) declare(name, schema);
-declare("InvalidRequest", api.components.responses.InvalidRequest.content["application/problem+json"].schema);
 declareAnswers("Reads", "get");
 declareAnswers("Writes", "post");

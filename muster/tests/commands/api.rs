@@ -220,7 +220,7 @@ async fn call_reviews(contract: &mut Contract, server: &Server, journey: &Journe
 #[test]
 fn every_problem_type_has_a_page() {
     let text = std::fs::read_to_string(local::places::checkout().join("docs/openapi.yaml")).expect("the description");
-    let named: BTreeSet<&str> = text.split("const: /problems/").skip(1).filter_map(|rest| rest.split([' ', '\n', '}']).next()).collect();
+    let named: BTreeSet<&str> = text.split("enum: [/problems/").skip(1).filter_map(|rest| rest.split(']').next()).collect();
     assert!(named.len() > 10, "{named:?}");
     let missing: Vec<&&str> = named.iter().filter(|name| admit::problem_pages::page(name).is_none()).collect();
     assert!(missing.is_empty(), "no page in docs/problems, or not in functions/admit/src/web/problem_pages.rs: {missing:?}");

@@ -210,7 +210,7 @@ mod tests {
     fn the_documented_problem_types_are_those_of_the_code() {
         let constants = HERE.lines().filter(|line| !line.starts_with(' ') && line.contains(": ProblemType = kind("));
         let answered: BTreeSet<&str> = constants.filter_map(|line| line.split('"').nth(1)).collect();
-        let mut documented = each(DOCUMENTED, "const: /problems/", &['\n', ' ', '}']);
+        let mut documented = each(DOCUMENTED, "enum: [/problems/", &[']']);
         assert!(documented.remove("not-authentic"), "the webhook's own");
         assert!(documented.remove("not-an-operator"), "of POST /ops, which `orders` answers");
         // On AWS, API Gateway answers unknown methods itself. Under `muster serve`, this code does.
