@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page check-openapi test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -242,6 +242,10 @@ check-python: ## Check the format and types of the scripts in local/python, and 
 
 check-page: ## Check the types of the page's scripts; needs Node.js 20 and npm
 	@local/node/check_page.sh
+
+check-openapi: ## Validate docs/openapi.yaml, and check the clients that two generators make of it; needs Python 3.11, Node.js 20 and npm
+	@$(MUSTER) tools python openapi
+	@.muster/venv/bin/python local/python/check_openapi.py
 
 # With --workspace, third-party crates keep their features. So only `muster` is compiled again.
 check-without-demo: ## Check that `muster` compiles without its feature `demo`, and then contains no local server
