@@ -13,8 +13,9 @@ info:
     In a partition without **rules**, Muster treats each request as approved. In a partition with rules, a rule must allow the
     request. If the rule needs approval, the request is a **proposal** until its last approval.
 
-    The authorizer names the **caller**: `sub` of a JWT, or the ARN of an IAM signature. A caller is an operator if the configured
-    claim holds the configured value. A caller sees the requests, proposals and accesses that it asked for. A signed-in person also
+    The **caller** is the name of an API token, `sub` of a JWT, or the ARN of an IAM signature. A caller is an operator if its API
+    token has `operator = true`, or if the configured claim holds the configured value.
+    A caller sees the requests, proposals and accesses that it asked for. A signed-in person also
     sees those whose subject they are. An owner sees those of the targets that they own, a reader those of the partition, and an
     operator all. For other callers they do not exist.
 
@@ -1135,7 +1136,7 @@ paths:
               properties:
                 action: { enum: [get, try_rollback, plan_promotion] }
             examples:
-              get: { value: { action: get, target_key: production, path: apps/shop.yaml, at: [image, tag] } }
+              get: { value: { action: get, target_key: default, path: apps/shop.yaml, at: [image, tag] } }
       responses:
         "200":
           description: The result of the action. Other members depend on the action.
@@ -1438,8 +1439,9 @@ components:
     token:
       type: http
       scheme: bearer
-      bearerFormat: JWT
-      description: With the template parameter CallersSignInWith=jwt.
+      description: >-
+        An API token from `muster token NAME`, or the JWT of a person or a CI job. `muster serve` accepts these, and so does a stack
+        with CallersSignInWith=tokens. With CallersSignInWith=jwt, a stack accepts only the JWTs of its JwtIssuer.
     signature:
       type: apiKey
       in: header
@@ -1703,7 +1705,8 @@ components:
       additionalProperties: true
     SequenceNumber:
       description: >-
-        Only for the action `change`: a build number. A lower number never replaces the value of a higher one
+        Only for the action `change`: a build number. A lower number does not replace the value of a higher one with the same
+        `subject_id` and `target_key`. To compare it with the numbers of `muster set`, also send `sequence_of_place`
         (docs/reference/ORDER.md).
       type: [integer, "null"]
       minimum: 0
