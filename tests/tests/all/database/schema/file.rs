@@ -31,12 +31,20 @@ async fn definitions(url: &str) -> BTreeSet<String> {
     for table in tables.iter().filter(|table| *table != "refinery_schema_history") {
         let row: Option<Row> = session.query_first(format!("SHOW CREATE TABLE `{table}`")).await.expect("a table can be shown");
         let text: String = row.and_then(|row| row.get(1)).expect("its definition");
-
-        // At an ALTER, MySQL writes the character sets of that moment into CHECKs and views.
-        let text = text.replace("_ascii'", "_utf8mb4'").replace("convert(`hot_row`.`row_key` using utf8mb4)", "`hot_row`.`row_key`");
-        lines.extend(text.lines().map(|line| format!("{table}: {}", without_comment(line.trim().trim_end_matches(',')))));
+        lines.extend(text.lines().map(|line| format!("{table}: {}", comparable(line))));
     }
     lines
+}
+
+/// Removes what only tells how a table was made, and by whom. At an ALTER, MySQL notes the tablespace and the character sets.
+fn comparable(line: &str) -> String {
+    let line = without_comment(line.trim().trim_end_matches(','))
+        .replace(" /*!50100 TABLESPACE `innodb_system` */", "")
+        .replace("_ascii'", "_utf8mb4'")
+        .replace("convert(`hot_row`.`row_key` using utf8mb4)", "`hot_row`.`row_key`");
+
+    let words: Vec<&str> = line.split(' ').filter(|word| !word.starts_with("DEFINER=")).collect();
+    words.join(" ")
 }
 
 /// The file has its own comments, so that a better one needs no migration.
