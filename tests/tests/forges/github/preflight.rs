@@ -52,7 +52,7 @@ async fn each_setting_that_prevents_a_merge_is_refused() {
         (|world| world.rules.clear(), "requires no status check"),
         (|world| world.rules.push(("main", rule("update"))), "restricts updates"),
         (|world| world.rules.push(("muster/", rule("creation"))), "forbids new branches"),
-        (|world| world.rules[0].0 = "", "requires checks for them"),
+        (|world| world.rules[0].0 = "", "requires checks for them; exclude `muster/**/*`"),
         (|world| world.rules.push(("muster/", rule("required_signatures"))), "signed commits"),
         (|world| world.rules.push(("main", reviews_rule(0, &["rebase"]))), "no merge method"),
         (|world| world.rules.extend([("main", reviews_rule(0, &["merge"])), ("main", rule("required_linear_history"))]), "no merge method"),
@@ -86,7 +86,7 @@ async fn each_setting_that_hinders_a_merge_is_a_problem() {
         (|world| protect(world, "viewerCanPush", false), "restricts who can push"),
         (|world| world.rules.push(("main", rule("workflows"))), "waits for people: workflows"),
         (|world| world.can_bypass = true, "may bypass"),
-        (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion"),
+        (|world| world.rules.push(("", rule("deletion"))), "forbids the deletion of Muster's branches; exclude `muster/**/*`"),
         (|world| world.rules.push(("", rule("commit_message_pattern"))), "commit_message_pattern"),
     ];
     assert_named(&as_user().await, NamedAs::Problem, cases).await;

@@ -59,6 +59,8 @@ impl Repository<'_> {
         };
         let of_batches = self.rules_of(&format!("{BRANCH_ROOT}default/{:032}", 0)).await?.unwrap_or_default();
         let batches_have = |kind: &str| of_batches.iter().any(|rule| rule.kind == kind);
+        // In a ruleset, `**` at the end matches no slash, and the branch of a batch has two.
+        let exclude_batches = format!("exclude `{BRANCH_ROOT}**/*` from it");
         let checks_new_branches =
             |rule: &Rule| rule.kind == "required_status_checks" && rule.parameters["do_not_enforce_on_create"] != true;
         let signatures = rules.needs_signatures || batches_have("required_signatures");
@@ -79,7 +81,7 @@ impl Repository<'_> {
             (rules.has("update"), format!("A ruleset restricts updates of {branch}, and Muster bypasses no rule; remove that rule")),
             (
                 batches_have("creation") || of_batches.iter().any(checks_new_branches),
-                format!("A ruleset forbids new branches {BRANCH_ROOT}**, or requires checks for them; exclude these branches from it"),
+                format!("A ruleset forbids new branches of Muster, or requires checks for them; {exclude_batches}"),
             ),
             (
                 signatures && !self.github.is_app(),
@@ -141,10 +143,7 @@ impl Repository<'_> {
                 can_bypass,
                 format!("Muster may bypass a ruleset of {branch}, and so may a thief of its token; remove it from the bypass list"),
             ),
-            (
-                batches_have("deletion"),
-                format!("A ruleset forbids the deletion of branches {BRANCH_ROOT}**; exclude these branches from it"),
-            ),
+            (batches_have("deletion"), format!("A ruleset forbids the deletion of Muster's branches; {exclude_batches}")),
             (
                 !patterns.is_empty(),
                 format!("These rules can refuse a batch, and Muster cannot check them in advance: {}", patterns.join(", ")),
