@@ -59,6 +59,7 @@ fn wish(plan: &Plan) -> SetPartition {
         ("path_template", path_template),
         ("required_checks", json!(plan.project.required_checks)),
         ("generated_paths", json!(plan.generated)),
+        ("message_template", json!(plan.message_template)),
     ];
     SetPartition {
         partition: plan.partition.clone(),

@@ -9,6 +9,7 @@ mod question;
 mod renamed;
 mod stack;
 mod team;
+mod titles;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;

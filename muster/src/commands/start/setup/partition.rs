@@ -13,7 +13,7 @@ use model::settings::apply_checks::ATLANTIS_APPLY;
 use serde_json::{Value, json};
 
 use super::forge::ChosenForge;
-use super::{generated, wrong};
+use super::{generated, titles, wrong};
 use crate::client::failure::Failure;
 use crate::commands::base::folders::Checkout;
 use crate::commands::base::places_file::PlacesFile;
@@ -80,6 +80,7 @@ pub struct Plan {
     pub layout: Layout,
     pub no_access: Vec<String>,
     pub generated: Vec<String>,
+    pub message_template: Option<&'static str>,
     /// For the places file, if the checkout has none yet.
     pub choice: Option<Choice>,
     /// A file and a key that a deploy could set.
@@ -163,6 +164,10 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
     if !generated.is_empty() {
         screen.say(&format!("  generated: {}; others, such as a bot, may change these files on Muster's branches", generated.join(", ")));
     }
+    let title_check = titles::checked_by(&remote.root, &checkout.ci_files);
+    if let Some(file) = &title_check {
+        screen.say(&format!("  titles: \"{}\", because {file} asks for Conventional Commits", titles::TEMPLATE));
+    }
     for warning in &warnings {
         screen.say(&format!("  Warning: {warning}"));
     }
@@ -175,6 +180,7 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
         layout,
         no_access,
         generated,
+        message_template: title_check.map(|_| titles::TEMPLATE),
         choice,
         example,
         warnings,
