@@ -5,7 +5,7 @@ mod quick;
 use std::process::Stdio;
 use std::time::Duration;
 
-use local::gitlab::PipelinePlan;
+use local::gitlab::{Fault, PipelinePlan};
 use muster_tests::deadline::within;
 use muster_tests::journey::Journey;
 use muster_tests::port::ClosedPort;
@@ -101,6 +101,24 @@ async fn ctrl_c_says_how_to_follow_again() {
         ended.status.code() == Some(130) && String::from_utf8_lossy(&ended.stderr).contains(&format!("muster watch {id}")),
         "{ended:?}"
     );
+}
+
+#[tokio::test]
+async fn ctrl_c_says_that_an_offboarding_is_not_complete() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    journey.forge.inject(Fault::rate_limited("GET", "/api/", Some(600)).times(1_000));
+    let mut command = muster(&["--url", &server.url, "offboard", "ann", "-m", "has left"]);
+    let mut job = command.stderr(Stdio::piped()).spawn().expect("muster starts");
+    let mut printed = BufReader::new(job.stderr.take().expect("a pipe")).lines();
+    while !within("the wait", printed.next_line()).await.expect("text").expect("the job runs").starts_with("Waiting") {}
+
+    let sent = tokio::process::Command::new("kill").args(["-INT", &job.id().expect("it runs").to_string()]).status().await;
+    assert!(sent.expect("kill starts").success());
+
+    let said = within("the message", printed.next_line()).await.expect("text").expect("a line");
+    assert!(said.contains("search is not complete"), "{said}");
+    assert_eq!(within("the job's end", job.wait()).await.expect("it is ours").code(), Some(130));
 }
 
 #[tokio::test]

@@ -1,7 +1,8 @@
 //! offboard: ends every access of one person in all partitions, also the accesses that Muster has not recorded.
 //!
-//! For each partition it reads the branch, adopts the person's entries, and admits all revokes in one transaction, so that one round takes
-//! them. Then it searches the whole branches for the name. The same order, or its dry run, later shows what is left.
+//! It first admits the revokes of all recorded accesses, which needs no forge. For each partition it then reads the branch, adopts and
+//! revokes the person's other entries, and starts one round for all revokes.
+//! At last it searches the whole branches for the name. The same order, or its dry run, later shows what is left.
 
 mod entries;
 mod revokes;
@@ -35,9 +36,9 @@ use crate::answer::{Answered, Halt, OpsAnswer, Shown};
 use crate::fields::Fields;
 use crate::settings::rules;
 use entries::read_branch;
-use revokes::revoke_all;
+use revokes::{revoke_all, revoke_recorded};
 
-/// An order waits for a rate limit that ends within this time. During a longer one, it first revokes the recorded accesses of all partitions.
+/// An order waits for a rate limit that ends within this time. During a longer one, it reports the branches as unread.
 const LIMIT_WAIT_MAX_S: u64 = 60;
 
 /// Where the next order continues.
@@ -128,6 +129,9 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let mut report = Report { planned_targets: from.planned_targets.clone(), similar: from.similar.clone(), ..Report::default() };
     let mut next = None;
     let open: Vec<Partition> = partitions(&relay.store).await?.into_iter().filter(|partition| partition.closed_at.is_none()).collect();
+    let is_first_part = from.partition.is_empty();
+    let mut first_revokes =
+        if is_first_part && !command.dry_run { revoke_recorded(relay, &open, &person.subjects, &command).await? } else { Vec::new() };
     for partition in open.iter().filter(|partition| from.search.is_none() && partition.key.as_str() >= from.partition.as_str()) {
         let cursor = if partition.key.as_str() == from.partition { from.branch.clone() } else { Cursor::default() };
         let scope = Scope { person: Some(likeness.clone()), ..Scope::of(partition.clone()) };
@@ -153,6 +157,10 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     let Report {
         mut requests, entries, mut probable, similar, mentions, unreadable, not_searched, refused, transient, retry_after_s, ..
     } = report;
+    // The others have ended meanwhile, or this order has not reached their partition.
+    let listed: BTreeSet<_> = requests.iter().map(|revoke| &revoke.operation_id).collect();
+    first_revokes.retain(|revoke| !listed.contains(&revoke.operation_id));
+    requests.append(&mut first_revokes);
     // A dry run lists the unrecorded accesses first.
     requests.sort_by_cached_key(|one| (one.partition.clone(), one.target_key.clone(), one.subject_id.clone()));
     let is_dismissed = |one: &mut ProbableEntry| other_persons.contains(&edits::folded(&one.name));

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::commands::base::orders::Signed;
+use crate::commands::base::outage::until_ctrl_c;
 use crate::commands::base::paged::{InParts, Retries, all_parts, join};
 use crate::commands::base::repository::Served;
 use crate::commands::base::waiting;
@@ -56,7 +57,9 @@ struct Ended {
 pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> Result<(), Failure> {
     let Offboard { subject, signed, other_persons, no_wait, timeout } = offboard;
     let wanted = orders::Offboard { subject_id: subject.clone(), other_persons, after: None };
-    let mut ordered = order(client, &wanted, &signed, screen).await?;
+    let stopped =
+        format!("the search is not complete, so {subject} may still have access. Accepted revokes continue. Run the command again");
+    let mut ordered = until_ctrl_c(&stopped, Box::pin(order(client, &wanted, &signed, screen))).await?;
     if let Ok(Some(stack)) = client.profile().stack().await {
         let policy = format!("the OperatorPolicy of the stack {}", stack.name);
         screen.progress(&format!("If {subject} has {policy}, remove it in AWS. A lock-out does not stop direct invocations."));
@@ -82,8 +85,8 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
     }
     let OffboardAnswer { outcome, more: ordered, .. } = ordered.typed;
     let started = Instant::now();
-    let ended = wait(client, &ordered.requests, timeout, screen).await?;
-    let mut confirmed = order(client, &wanted, &Signed { dry_run: true, ..signed }, screen).await?;
+    let ended = until_ctrl_c(&stopped, Box::pin(wait(client, &ordered.requests, timeout, screen))).await?;
+    let mut confirmed = until_ctrl_c(&stopped, Box::pin(order(client, &wanted, &Signed { dry_run: true, ..signed }, screen))).await?;
     let time_left = timeout.map(|limit| limit.saturating_sub(started.elapsed()));
     let not_applied = unapplied::wait(client, &confirmed.typed.more.not_applied, time_left, screen).await?;
     confirmed.update(|answer| {

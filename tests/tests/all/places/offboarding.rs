@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use local::gitlab::{Fault, PipelinePlan};
-use muster_tests::journey::{self, stop_at};
-use muster_tests::{grant, request, revoke};
+use muster_tests::journey::{self, Journey, stop_at};
+use muster_tests::probes::{At, Pause};
+use muster_tests::{World, grant, request, revoke};
+use pipeline::relay::Relay;
 use serde_json::json;
 
 use super::{CORE, assert_agree, ended, file, finish, order, organization, teams, with_places};
@@ -103,4 +105,46 @@ async fn offboard_revokes_recorded_accesses_during_a_rate_limit_and_names_the_wa
     let answer = order(&team, "offboard", json!({ "subject_id": "kim" })).await;
     assert!(answer["requests"][0]["operation_id"].is_string() && answer["retry_after_s"].as_u64() > Some(60), "{answer}");
     assert_ne!(answer["transient"], json!([]));
+}
+
+#[tokio::test]
+async fn the_first_order_revokes_the_recorded_accesses_of_all_partitions() {
+    let world = World::new().await.with_partition("other").await.with_target("wiki", "other", None).await;
+    let team = Journey::with_world(world).await;
+    for target in ["db", "wiki"] {
+        team.world.admitted(grant("kim", target)).await;
+    }
+    team.forge.inject(Fault::rate_limited("GET", "/api/", Some(45)));
+    let pause = Pause::after(1, "admit", At::AfterCommit);
+    let relay = Relay { store: team.world.store_probed(pause.clone()), ..team.runner(|_| {}) };
+
+    let offboarding = ops::handle(&relay, journey::order("offboard", json!({ "subject_id": "kim" })), stop_at());
+    let (answer, ()) = tokio::join!(offboarding, async {
+        pause.reached().await;
+        assert_eq!((team.world.count("operation WHERE action = 2").await, relay.forge.calls()), (2, 0));
+        pause.release();
+    });
+
+    let answer = answer.expect("the database answers");
+    let targets: Vec<_> = answer["requests"].as_array().expect("a list").iter().map(|revoke| &revoke["target_key"]).collect();
+    assert_eq!(json!([targets, answer["complete"]]), json!([["db", "wiki"], false]), "{answer}");
+}
+
+#[tokio::test]
+async fn offboard_reads_an_access_again_after_a_lost_race() {
+    // The entry is not recorded, so its revoke comes after the branch is read.
+    let team = with_places(teams(), &[(CORE, "reader: [ben, kim]\n")]).await;
+    let pause = Pause::new("admit", At::Statement(1));
+    let relay = Relay { store: team.world.store_probed(pause.clone()), ..team.runner(|_| {}) };
+
+    let offboarding = ops::handle(&relay, journey::order("offboard", json!({ "subject_id": "kim" })), stop_at());
+    let (answer, winner) = tokio::join!(offboarding, async {
+        pause.reached().await;
+        let winner = team.world.admitted(revoke("kim", "core")).await;
+        pause.release();
+        winner
+    });
+
+    let answer = answer.expect("the database answers");
+    assert_eq!(json!([answer["refused"], answer["requests"][0]["operation_id"]]), json!([[], winner]), "{answer}");
 }

@@ -1,4 +1,4 @@
-//! The first step of `offboard` in a partition: finds the person's entries on the target branch, and adopts them.
+//! A step of `offboard` in a partition: finds the person's entries on the target branch, and adopts them.
 
 use std::time::Instant;
 

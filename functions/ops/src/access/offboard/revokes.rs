@@ -1,18 +1,39 @@
-//! The second step of `offboard` in a partition: admits a revoke for each recorded access of the person.
+//! Admits a revoke for each recorded access of the person. It calls no forge.
 
+use api::ops::persons::Revoke;
 use model::ids::{OperationId, PartitionKey, RequestKey, SubjectId};
 use model::request::Request;
 use model::state::{Action, OperationStatus};
 use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::read::access::accesses::{Unended, unended};
+use shared::read::partitions::Partition;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_or_rehearse};
 use shared::transactions::command::Command;
 use shared::transactions::settle::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use super::{Report, listed_revoke};
 
-/// Makes sure that each recorded access of the person in this partition has a revoke under way.
+/// How often an access is read and revoked, if other requests or rounds change it at the same time.
+const TRIES_MAX: u32 = 4;
+
+/// Admits the revokes in all partitions, so that they land even if the caller stops, or the forge does not answer now.
+///
+/// It starts no round and reports no refusal: [`revoke_all`] does both when the branch is read. Without that, the schedule starts the round.
+pub(super) async fn revoke_recorded(
+    relay: &Relay,
+    open: &[Partition],
+    subjects: &[SubjectId],
+    command: &Command,
+) -> Result<Vec<Revoke>, StoreError> {
+    let mut report = Report::default();
+    for partition in open {
+        admit_revokes(relay, &partition.key, subjects, command, &mut report).await?;
+    }
+    Ok(report.requests)
+}
+
+/// Makes sure that each recorded access of the person in this partition has a revoke under way, and starts a round.
 pub(super) async fn revoke_all(
     relay: &Relay,
     partition: &PartitionKey,
@@ -20,6 +41,58 @@ pub(super) async fn revoke_all(
     command: &Command,
     report: &mut Report,
 ) -> Result<(), StoreError> {
+    let known = report.requests.len();
+    admit_revokes(relay, partition, subjects, command, report).await?;
+
+    // If this call fails, the schedule starts the round.
+    if report.requests.len() > known
+        && !command.dry_run
+        && let Err(error) = relay.outbound.start_round(partition).await
+    {
+        tracing::warn!(event = "round_not_started", %partition, error);
+    }
+    Ok(())
+}
+
+/// A refusal whose cause can be a change of the access after it was read.
+struct LostRace {
+    access: Unended,
+    why: String,
+    is_transient: bool,
+}
+
+async fn admit_revokes(
+    relay: &Relay,
+    partition: &PartitionKey,
+    subjects: &[SubjectId],
+    command: &Command,
+    report: &mut Report,
+) -> Result<(), StoreError> {
+    let mut lost: Vec<LostRace> = Vec::new();
+    for _ in 0..TRIES_MAX {
+        for LostRace { access, .. } in lost {
+            report.seen.remove(&(access.subject, access.target));
+        }
+        lost = Box::pin(try_revokes(relay, partition, subjects, command, report)).await?;
+        if lost.is_empty() {
+            break;
+        }
+    }
+
+    for LostRace { access, why, is_transient } in lost {
+        report.refuse(format!("{}: {why}", access.target), is_transient);
+    }
+    Ok(())
+}
+
+/// Reads and revokes the accesses that the report has not seen yet.
+async fn try_revokes(
+    relay: &Relay,
+    partition: &PartitionKey,
+    subjects: &[SubjectId],
+    command: &Command,
+    report: &mut Report,
+) -> Result<Vec<LostRace>, StoreError> {
     let mut accesses = Vec::new();
     for subject in subjects {
         accesses.extend(unended(&relay.store, subject).await?);
@@ -31,7 +104,7 @@ pub(super) async fn revoke_all(
     };
     let (revoked, others): (Vec<Unended>, Vec<Unended>) = accesses.into_iter().partition(has_revoke);
     let shown = |access: &Unended, operation: Option<&OperationId>| listed_revoke(partition, &access.subject, &access.target, operation);
-    let known = report.requests.len();
+    let mut lost = Vec::new();
     for access in &revoked {
         if access.status == OperationStatus::Failed {
             let again = Recover {
@@ -41,11 +114,8 @@ pub(super) async fn revoke_all(
                 actor: command.actor.clone(),
             };
             if relay.store.run_or_rehearse(&again, command.dry_run).await? != RecoverOutcome::Recovered {
-                let target = &access.target;
-                let revoke = &access.operation;
-                report
-                    .refused
-                    .push(format!("{target}: its revoke has failed, and Muster cannot send it again now; see `muster why {revoke}`"));
+                let why = format!("its revoke has failed, and Muster cannot send it again now; see `muster why {}`", access.operation);
+                lost.push(LostRace { access: access.clone(), why, is_transient: false });
                 continue;
             }
         }
@@ -68,20 +138,13 @@ pub(super) async fn revoke_all(
             Ok(AdmitOutcome::Admitted(admission)) => report.requests.push(shown(access, Some(&admission.operation))),
             Ok(AdmitOutcome::PathRefused { problems }) => report.refused.push(format!("{}: {}", access.target, problems.join("; "))),
             Ok(other) => {
-                let why = format!("{}: {}; run `muster offboard` again", access.target, why_refused(&other));
-                report.refuse(why, matches!(other, AdmitOutcome::Preempted));
+                let why = format!("{}; run `muster offboard` again", why_refused(&other));
+                lost.push(LostRace { access: access.clone(), why, is_transient: matches!(other, AdmitOutcome::Preempted) });
             }
             Err(error) => report.refuse(format!("{}: {error}; run `muster offboard` again", access.target), error.is_fault()),
         }
     }
-    // If this call fails, the schedule starts the round.
-    if report.requests.len() > known
-        && !command.dry_run
-        && let Err(error) = relay.outbound.start_round(partition).await
-    {
-        tracing::warn!(event = "round_not_started", %partition, error);
-    }
-    Ok(())
+    Ok(lost)
 }
 
 fn why_refused(outcome: &AdmitOutcome) -> &'static str {

@@ -67,15 +67,13 @@ async fn incident(number: u64, tally: &mut Tally) {
     });
     let rounds = (0..ROUNDS).map(|actor| staggered(number, 20 + actor, claim_round::handle(&relay, json!({}), stop_at())));
     let split = || order(&journey, "split_partition", json!({ "partition": "apps", "folders": [FOLDER] }));
-    let offboard = || order(&journey, "offboard", json!({ "subject_id": LEAVER }));
-    let (admissions, rounds, split_answer, mut offboarded) =
-        tokio::join!(join_all(admissions), join_all(rounds), staggered(number, 30, split()), staggered(number, 31, offboard()),);
+    let (admissions, rounds, split_answer, offboarded) = tokio::join!(
+        join_all(admissions),
+        join_all(rounds),
+        staggered(number, 30, split()),
+        staggered(number, 31, order(&journey, "offboard", json!({ "subject_id": LEAVER }))),
+    );
     assert!(rounds.iter().all(Result::is_ok), "incident {number}: {rounds:?}");
-    // An offboarding that loses a race must say that it is not complete. The operator then repeats it.
-    if offboarded["refused"].to_string().contains("run `muster offboard` again") {
-        assert_eq!(offboarded["complete"], false, "incident {number}: {offboarded}");
-        offboarded = offboard().await;
-    }
     assert_eq!((&offboarded["outcome"], &offboarded["refused"]), (&json!("done"), &json!([])), "incident {number}: {offboarded}");
     world.assert_invariants().await;
     finish(&journey).await;
