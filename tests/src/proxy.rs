@@ -31,6 +31,8 @@ pub enum Moment {
     /// At the n-th statement of a transaction, counted from 1.
     Statement(u32),
     Commit,
+    /// At a query with `ROW_COUNT()`.
+    RowCount,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,6 +47,8 @@ pub enum Harm {
     Refused(u16),
     /// The client asks for the number of matched rows instead of changed ones.
     FoundRows,
+    /// `ROW_COUNT()` gives 0.
+    NoRowCount,
 }
 
 impl Harm {
@@ -81,6 +85,7 @@ const COM_QUERY: u8 = 3;
 const BEGIN: &[u8] = b"START TRANSACTION";
 const COMMIT: &[u8] = b"COMMIT";
 const END: &[u8] = b"ROLLBACK";
+const ROW_COUNT: &[u8] = b"ROW_COUNT()";
 /// Start of each of our statements.
 const NAMED: &[u8] = b"/* ";
 const COM_STMT_PREPARE: u8 = 0x16;
@@ -168,6 +173,7 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
                 }
                 let is_here = match &packet[HEADER..] {
                     _ if is_first => plan.moment == Moment::Handshake,
+                    command if plan.moment == Moment::RowCount => find_row_count(command).is_some(),
                     // The end of a transaction, alone or after other statements. The next statement belongs to another transaction.
                     [COM_QUERY, text @ ..] if text.ends_with(COMMIT) || text == END => {
                         statements = 0;
@@ -210,6 +216,12 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
                         packet[HEADER] |= CLIENT_FOUND_ROWS;
                         to_server.write_all(&packet).await?;
                     }
+                    Harm::NoRowCount => {
+                        while let Some(start) = find_row_count(&packet) {
+                            packet[start..start + ROW_COUNT.len()].fill(b'0');
+                        }
+                        to_server.write_all(&packet).await?;
+                    }
                     Harm::Refused(code) => {
                         if plan.harm.undoes() {
                             // Nothing else is under way, so the next packet answers this one.
@@ -222,6 +234,10 @@ async fn carry(client: TcpStream, server: &str, plan: &Plan, line: &Line) -> io:
             }
         }
     }
+}
+
+fn find_row_count(packet: &[u8]) -> Option<usize> {
+    packet.windows(ROW_COUNT.len()).position(|bytes| bytes == ROW_COUNT)
 }
 
 /// The server's error packet in answer to the packet with this number.

@@ -7,9 +7,10 @@ mod schema;
 mod server;
 
 use crate::error::StoreError;
+use crate::packet::COUNT_CHANGED;
 use crate::sql::sql;
 use crate::store::Store;
-use crate::tx::{Decision, Guarded, Tx, refuse};
+use crate::tx::{Begin, Decision, Guarded, Outcome, Tx, refuse, typed};
 #[doc(hidden)]
 pub use api::ops::checks::Check;
 
@@ -21,7 +22,7 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     checks.extend(server::examine(store).await?);
     let probe = ProbeAffectedRows { key: format!("doctor:{:032x}", rand::random::<u128>()) };
     checks.push(match store.run(&probe).await {
-        Ok(changed) => judge_affected_rows(changed),
+        Ok(check) => check,
         // The server accepts no writes, which a check above reports, or it has just become unavailable.
         Err(error) if error.is_fault() => Check::unseen(
             "session.affected_rows",
@@ -60,18 +61,29 @@ const INSERT_PROBE: &str = "/* doctor.insert_probe */ INSERT INTO forge_circuit 
 
 const CHANGE_NOTHING: &str = sql!("/* doctor.change_nothing */ UPDATE forge_circuit SET state = {ForgeState::Closed} WHERE forge_key = ?");
 
+impl Outcome for Check {}
+
 impl Guarded for ProbeAffectedRows {
     const NAME: &'static str = "doctor";
-    /// Number of rows that the UPDATE returned.
-    type Outcome = u64;
+    const BEGIN: Begin = Begin::WithFirst;
+    type Outcome = Check;
 
-    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<u64>, StoreError> {
-        tx.write_exactly(1, INSERT_PROBE, (&self.key,)).await?;
+    async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Check>, StoreError> {
+        // As in a guarded write, one packet has BEGIN, the write, and the read of its count.
+        let mut answers = tx.together(vec![(INSERT_PROBE, (&self.key,).into()), (COUNT_CHANGED, ().into())]).await?;
+        if typed::<i64>(COUNT_CHANGED, answers.pop().unwrap_or_default())? != [1] {
+            return refuse(Check::failed(
+                "session.affected_rows",
+                "ROW_COUNT() is wrong in a query of several statements, so the guards of Muster's writes fail, and requests do not land",
+                "connect Muster to the database itself, without a proxy such as RDS Proxy",
+            ));
+        }
+
         let changed = tx.write(CHANGE_NOTHING, (&self.key,)).await?;
-        refuse(changed)
+        refuse(judge_affected_rows(changed))
     }
 
-    fn outcome_name(_: &u64) -> &'static str {
+    fn outcome_name(_: &Check) -> &'static str {
         "probed"
     }
 }

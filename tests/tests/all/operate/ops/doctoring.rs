@@ -17,6 +17,7 @@ use local::migrations;
 use muster_tests::World;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::lease::connect_without_database;
+use muster_tests::proxy::{Harm, Moment};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
 use pipeline::relay::Relay;
@@ -322,6 +323,15 @@ async fn the_doctor_can_check_a_read_only_server() {
     let checks = doctor::examine(&world.store_with(|options| options.session = vec![read_only])).await.expect("the other checks are made");
     let probed = checks.iter().find(|check| check.name == "session.affected_rows").expect("a check");
     assert!(probed.ok.is_none() && probed.problem.is_some(), "{probed:?}");
+}
+
+#[tokio::test]
+async fn the_doctor_finds_a_proxy_that_loses_the_count_of_changed_rows() {
+    let world = World::new().await;
+    let (store, _proxy) = world.store_harmed(Moment::RowCount, Harm::NoRowCount, u32::MAX, |_| {}).await;
+    let checks = doctor::examine(&store).await.expect("the database answers");
+    let probed = checks.iter().find(|check| check.name == "session.affected_rows").expect("a check");
+    assert!(probed.is_wrong() && probed.todo.as_ref().is_some_and(|todo| todo.contains("RDS Proxy")), "{probed:?}");
 }
 
 /// A change of the forge, and a word that its problem must contain.
