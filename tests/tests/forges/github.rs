@@ -4,6 +4,7 @@ mod access;
 mod deleted_branches;
 mod jobs;
 mod journeys;
+mod lag;
 mod merging;
 mod preflight;
 mod repositories;

@@ -44,7 +44,7 @@ pub struct MergeRequestPlan {
     pub labels: Vec<String>,
     /// Accounts, or teams as `organization/team`.
     pub reviewers: Vec<String>,
-    /// If a call for a label or a reviewer gets a server error or no answer, the attempt fails, so that the caller repeats it.
+    /// If a call for a label or a reviewer fails for a cause that may pass, the attempt fails, so that the caller repeats it.
     pub repeats_faults: bool,
 }
 

@@ -211,6 +211,7 @@ impl World {
                 return Ok(Err("A pull request already exists for this branch."));
             }
             self.pulls.push(Pull { branch, base, head, ..Pull::default() });
+            self.unseen.pull_misses = self.lag_calls;
             return Ok(Ok(json!({ "pullRequest": self.listed(self.pulls.len() - 1) })));
         }
         let at = index(input["pullRequestId"].as_str().unwrap_or(text(&input["id"])));

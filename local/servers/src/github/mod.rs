@@ -7,6 +7,7 @@ mod comments;
 mod git_data;
 mod graphql;
 mod labels_and_reviewers;
+mod lag;
 mod pulls;
 mod rest;
 mod server;

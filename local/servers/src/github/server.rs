@@ -121,7 +121,7 @@ impl World {
         let route = roots.iter().find_map(|root| call.path.strip_prefix(root.as_str()));
         let name = if call.is_graphql() { call.operation().to_owned() } else { format!("{} {}", call.method, route.unwrap_or(&call.path)) };
         let planned = self.refusals.iter().position(|refusal| name.contains(refusal.call));
-        self.calls.push(name);
+        self.calls.push(name.clone());
         if let Some(at) = planned {
             let refusal = self.refusals.remove(at);
             return Ok(refused(refusal.status, refusal.message));
@@ -146,6 +146,9 @@ impl World {
         // GitHub does not count a read of the rate limit.
         self.calls_left = if call.path == "rate_limit" { left + 1 } else { left };
         self.follow_branches().await?;
+        if let Some(answer) = self.outdated_answer(call, &name).await? {
+            return Ok(answer);
+        }
         match route {
             _ if call.is_graphql() => Ok((200, self.graphql(call).await?)),
             Some(route) if !self.is_hidden => self.rest(call, route).await,

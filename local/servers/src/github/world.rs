@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
+use super::lag::Unseen;
 use crate::gitlab::repo::{NewCommit, Repo, Signature};
 use crate::gitlab::tree::{Entry, Files};
 
@@ -109,6 +110,9 @@ pub struct World {
     pub is_hidden: bool,
     /// The timeline does not show closes yet.
     pub hides_closes: bool,
+    /// So many calls miss a new pull request, and so many reads still show a deleted branch.
+    pub lag_calls: usize,
+    pub(super) unseen: Unseen,
     /// A recursive list with more entries is cut.
     pub tree_entries_max: usize,
     pub permissions: BTreeMap<&'static str, &'static str>,
@@ -160,6 +164,8 @@ impl World {
             ignores_sha: false,
             is_hidden: false,
             hides_closes: false,
+            lag_calls: 0,
+            unseen: Unseen::default(),
             tree_entries_max: 100_000,
             permissions: [
                 ("contents", "write"),

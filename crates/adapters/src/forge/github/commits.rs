@@ -110,8 +110,8 @@ impl Repository<'_> {
 
     pub async fn delete_branch(&self, branch: &str) -> ForgeResult<()> {
         let reply = self.call("delete the branch", Method::DELETE, &format!("git/refs/heads/{}", encoded_path(branch)), None).await?;
-        // A branch that is gone gives 422, like a refusal.
-        if reply.is_success() || self.branch_head(branch).await?.is_none() {
+        // A branch that is gone gives 422, like a refusal. A read can still show it for a moment.
+        if reply.is_success() || says(&reply.text(), &["reference does not exist"]) || self.branch_head(branch).await?.is_none() {
             return Ok(());
         }
         Err(ForgeError::Refused { detail: format!("the branch {branch} cannot be deleted: {}", reply.text()) })

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::calls::{PAGES_MAX, Page, says, too_many_pages};
 use super::facts::Pull;
 use super::repository::Repository;
+use crate::forge::http::reply::Reply;
 use crate::forge::optional::{accepted, optional, review_request};
 use crate::forge::{ForgeError, ForgeResult, MergeRequestPlan, MergeRequestRef, MrState, OpenMergeRequest};
 
@@ -34,17 +35,28 @@ impl From<Listed> for MergeRequestRef {
     }
 }
 
+/// Reads the answer to a call for a label or a reviewer. For a moment, these routes may not know a new pull request.
+fn added(plan: &MergeRequestPlan, reply: Reply) -> ForgeResult<Reply> {
+    let detail = reply.text();
+    // A team that Muster may not see gets the same words, with an id that begins with `T_`.
+    let misses_pull = says(&detail, &["could not resolve to a node"]) && !detail.contains("'T_");
+    if plan.repeats_faults && (reply.status == 404 || (reply.status == 422 && misses_pull)) {
+        return Err(ForgeError::Busy { detail });
+    }
+    accepted(reply)
+}
+
 impl Repository<'_> {
     /// A new pull request takes no labels and reviewers. The calls that add them can be repeated.
     pub async fn ensure_pull(&self, plan: &MergeRequestPlan) -> ForgeResult<MergeRequestRef> {
         let pull = self.find_or_open(plan).await?;
         if !plan.labels.is_empty() {
             let answer = self.post("add labels", &format!("issues/{}/labels", pull.iid), json!({ "labels": plan.labels })).await;
-            optional(plan, &plan.labels.join(", "), answer.and_then(accepted))?;
+            optional(plan, &plan.labels.join(", "), answer.and_then(|reply| added(plan, reply)))?;
         }
         for reviewer in &plan.reviewers {
             let answer = self.post("ask for a review", &format!("pulls/{}/requested_reviewers", pull.iid), review_request(reviewer)).await;
-            optional(plan, reviewer, answer.and_then(accepted))?;
+            optional(plan, reviewer, answer.and_then(|reply| added(plan, reply)))?;
         }
         Ok(pull)
     }

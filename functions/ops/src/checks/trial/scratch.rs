@@ -6,7 +6,7 @@ use api::ops::checks::Check;
 use model::decide::message::{Message, Values, message};
 use model::ids::ClaimToken;
 use pipeline::forge::trailer::TRAILER;
-use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, MrState, ProjectRef};
+use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, ForgeResult, MrState, ProjectRef};
 use shared::read::partitions::Partition;
 
 use super::steps::Merging;
@@ -15,6 +15,8 @@ use super::steps::Merging;
 pub const SCRATCH_ROOT: &str = "muster-trial/";
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(3);
+/// GitHub can show a write late. So many pauses take three seconds.
+const PAUSES_FOR_LAG: u32 = 4;
 const TODO: &str = "check Muster's rights, and the project's rules for all branches. If they are right, report this to Muster's authors";
 
 /// Why a trial cannot go on.
@@ -163,12 +165,24 @@ impl<'t> Trial<'t> {
         for branch in [&self.branch, &self.project.target_branch, &self.branch] {
             self.forge.delete_branch(&self.real, branch).await?;
         }
-        match self.forge.target_head(&self.project).await {
+        match read_until(|| self.forge.target_head(&self.project), |_| false).await {
             Err(ForgeError::NotFound { .. }) => Ok(()),
             Err(error) => Err(error.into()),
             Ok(_) => Err(Stop("a deleted branch is still there".to_owned())),
         }
     }
+}
+
+/// Repeats a read a few times, until it fails or shows the last write. Returns the last answer.
+pub async fn read_until<T, F: Future<Output = ForgeResult<T>>>(read: impl Fn() -> F, shows_write: impl Fn(&T) -> bool) -> ForgeResult<T> {
+    for doublings in 0..PAUSES_FOR_LAG {
+        let answer = read().await?;
+        if shows_write(&answer) {
+            return Ok(answer);
+        }
+        tokio::time::sleep(FIRST_PAUSE * 2_u32.pow(doublings)).await;
+    }
+    read().await
 }
 
 fn head_of(answer: CommitAnswer) -> Result<String, Stop> {

@@ -8,7 +8,7 @@ use pipeline::forge::{
     MrState, PathQuery,
 };
 
-use super::scratch::{Stop, Trial};
+use super::scratch::{Stop, Trial, read_until};
 
 /// Valid as JSON and as YAML, with bytes that a forge could change.
 const OLD: &str = "{\"trial\": \"ö\"} \n";
@@ -69,7 +69,7 @@ impl Trial<'_> {
     }
 
     async fn facts(&self, iid: Option<u64>) -> Result<MrFacts, Stop> {
-        let found = self.forge.observe(&self.project, &self.branch, iid).await?;
+        let found = read_until(|| self.forge.observe(&self.project, &self.branch, iid), Option::is_some).await?;
         found.ok_or_else(|| Stop(format!("the forge does not show the {} that it has opened", self.forge.words().merge_request)))
     }
 
@@ -92,7 +92,7 @@ impl Trial<'_> {
         let proposal = self.propose().await?;
         let Proposal { plan, request, iid } = &proposal;
         let facts = self.facts(Some(*iid)).await?;
-        let listed = forge.open_with_prefix(project, &plan.branch).await?;
+        let listed = read_until(|| forge.open_with_prefix(project, &plan.branch), |open| !open.is_empty()).await?;
         self.judge([
             (facts.state == MrState::Opened, "it is not open after Muster has opened it"),
             (facts.head_sha.is_none_or(|head| head == request.head_sha), "its head is not Muster's commit"),
