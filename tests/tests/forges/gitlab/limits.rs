@@ -17,7 +17,7 @@ async fn answer_to(world: &World, fault: Fault) -> ForgeError {
 #[tokio::test]
 async fn a_rate_limit_has_a_wait_time_with_and_without_headers() {
     let limited = |seconds| Fault::rate_limited("GET", BRANCHES, seconds);
-    for (seconds, wait) in [(Some(17), 17), (None, 30)] {
+    for (seconds, wait) in [(Some(17), 17), (None, 30), (Some(3_500), 600)] {
         let world = World::new().await;
         assert_eq!(answer_to(&world, limited(seconds)).await, ForgeError::RateLimited { retry_after_s: wait });
         // The other calls share the budget, so none of them is sent.

@@ -105,6 +105,8 @@ impl Budgets {
         let plan = HOURLY_LIMITS.iter().find(|(burst_limit, _)| *burst_limit == name);
         if let (Some((_, hourly_limit)), Some(reset)) = (plan, reset) {
             state.hourly_limit = Some(*hourly_limit);
+            // An answer reports the limit with the smallest rest. So an hour with a smaller one has ended, even before its named end.
+            state.reported.retain(|_, window| window.budget.left >= budget.left);
             state.minutes.retain(|_, minute| now < minute.counts_until);
             let minute = state.minutes.entry(reset).or_insert(UsedMinute { calls: 0, counts_until: now + HOUR });
             minute.calls = minute.calls.max(budget.limit.saturating_sub(budget.left));
@@ -211,6 +213,14 @@ mod tests {
         assert!(answers.budgets.has_hourly_limit());
         assert_eq!((answers.left(2_400), answers.spare(2_400)), (Some(1_200), SpareCalls::NoneFor { wait_s: 1_200 }));
         assert_eq!((answers.left(3_600), answers.spare(3_600)), (Some(1_295), SpareCalls::Available));
+    }
+
+    #[test]
+    fn a_minute_with_more_calls_left_shows_that_the_hour_has_ended() {
+        let answers = Answers::new();
+        answers.note(0, FREE_HOUR, 0, 3_500);
+        answers.note(600, FREE_MINUTE, 99, 660);
+        assert_eq!((answers.left(600), answers.spare(600)), (Some(4_999), SpareCalls::Available));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::forge::{ForgeCondition, ForgeError};
 /// After this many consecutive calls with an unknown effect, the forge counts as down.
 const FAILURES_MAX: u32 = 8;
 /// Longest hold. After it, one call finds out whether the forge still asks us to wait; its limits count by the minute.
-const HOLD_MAX: Duration = Duration::from_secs(600);
+pub(super) const HOLD_MAX: Duration = Duration::from_secs(600);
 /// While the forge is down, one call in this time finds out whether it is back.
 const PAUSE: Duration = Duration::from_secs(10);
 

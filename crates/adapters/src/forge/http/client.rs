@@ -15,7 +15,7 @@ use tokio::sync::OnceCell;
 
 use super::address::{BadForgeOptions, base_url};
 use super::budget::{Budgets, Window, spare_calls};
-use super::circuit::Circuit;
+use super::circuit::{Circuit, HOLD_MAX};
 use super::probe::{CallProbe, Moment};
 use super::rate_limit::{clock, retry_after_s};
 use super::reply::{Reply, is_html, words};
@@ -217,7 +217,8 @@ fn judge(call: &'static str, needs: &'static str, status: u16, headers: &HeaderM
         format!("{status} {}", reply.text()).trim_end().to_owned()
     };
     match status {
-        429 => Err(ForgeError::RateLimited { retry_after_s: retry_after_s(headers) }),
+        // GitLab.com names the end of the clock's hour, although its count can end much earlier.
+        429 => Err(ForgeError::RateLimited { retry_after_s: retry_after_s(headers).min(HOLD_MAX.as_secs()) }),
         408 | 500.. => Err(ForgeError::Unreachable { symptom: Symptom::Status(status), detail: said() }),
         301 | 307 | 308 => {
             let to = headers.get(LOCATION).and_then(|value| value.to_str().ok()).unwrap_or("an unnamed place");
