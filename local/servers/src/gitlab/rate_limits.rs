@@ -51,16 +51,17 @@ impl Usage {
 
         let left_of_minute = i64::from(limits.calls_a_minute) - i64::from(minute.calls);
         let left_of_hour = i64::from(limits.calls_an_hour) - i64::from(hour.calls);
-        let (kind, limit, window) = if left_of_hour < 0 || left_of_hour < left_of_minute {
-            ("sustained", limits.calls_an_hour, hour)
+        let (kind, limit, minutes, window) = if left_of_hour < 0 || left_of_hour < left_of_minute {
+            ("sustained", limits.calls_an_hour, 60, hour)
         } else {
-            ("burst", limits.calls_a_minute, minute)
+            ("burst", limits.calls_a_minute, 1, minute)
         };
 
         let plan = if limits == RateLimits::FREE_PLAN { "free" } else { "test" };
         let mut headers = vec![
             ("RateLimit-Name".to_owned(), format!("{kind}_traffic_per_user_{plan}_plan")),
-            ("RateLimit-Limit".to_owned(), limit.to_string()),
+            // GitLab scales only this number to one minute.
+            ("RateLimit-Limit".to_owned(), limit.div_ceil(minutes).to_string()),
             ("RateLimit-Observed".to_owned(), window.calls.to_string()),
             ("RateLimit-Remaining".to_owned(), limit.saturating_sub(window.calls).to_string()),
             ("RateLimit-Reset".to_owned(), window.ends_epoch_s.to_string()),

@@ -9,14 +9,20 @@ use std::time::{Duration, Instant, SystemTime};
 
 use reqwest::header::HeaderMap;
 
-use super::rate_limit::{budget, clock};
+use super::rate_limit::{budget, calls_a_minute, clock};
 use crate::forge::{Budget, SpareCalls};
 
 const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(3_600);
 
 /// Calls in an hour, by the name of the same plan's limit for the minute.
-const HOURLY_LIMITS: [(&str, u32); 2] = [("burst_traffic_per_user_free_plan", 5_000), ("burst_traffic_per_user_premium_plan", 15_000)];
+const HOURLY_LIMITS: [(&str, u32); 3] = [
+    ("burst_traffic_per_user_free_plan", 5_000),
+    ("burst_traffic_per_user_premium_plan", 15_000),
+    ("burst_traffic_per_user_ultimate_plan", 25_000),
+];
+/// An administrator can choose any period. From this length on, Muster treats it as an hour.
+const LONG_PERIOD_MINUTES: u32 = 30;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Period {
@@ -92,7 +98,8 @@ impl Budgets {
     pub fn note(&self, now: Instant, headers: &HeaderMap) {
         let Some(budget) = budget(headers) else { return };
         let name = headers.get("ratelimit-name").and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let period = if name.starts_with("sustained_") { Period::Hour } else { Period::Minute };
+        let is_long = calls_a_minute(headers).is_some_and(|calls| budget.limit / LONG_PERIOD_MINUTES >= calls);
+        let period = if is_long || name.starts_with("sustained_") { Period::Hour } else { Period::Minute };
         let reset = reset(headers);
         let lasts = match (reset, clock(headers)) {
             (Some(reset), Some(clock)) => reset.duration_since(clock).unwrap_or_default().min(period.length()),
@@ -154,9 +161,15 @@ fn reset(headers: &HeaderMap) -> Option<SystemTime> {
 mod tests {
     use super::*;
 
-    const FREE_MINUTE: (&str, u32) = ("burst_traffic_per_user_free_plan", 100);
-    const FREE_HOUR: (&str, u32) = ("sustained_traffic_per_user_free_plan", 5_000);
-    const OWN_SERVER: (&str, u32) = ("throttle_authenticated_api", 2_000);
+    struct Limit {
+        name: &'static str,
+        calls: u32,
+        minutes: u32,
+    }
+
+    const FREE_MINUTE: Limit = Limit { name: "burst_traffic_per_user_free_plan", calls: 100, minutes: 1 };
+    const FREE_HOUR: Limit = Limit { name: "sustained_traffic_per_user_free_plan", calls: 5_000, minutes: 60 };
+    const OWN_SERVER: Limit = Limit { name: "throttle_authenticated_api", calls: 2_000, minutes: 1 };
 
     struct Answers {
         budgets: Budgets,
@@ -169,13 +182,14 @@ mod tests {
         }
 
         /// Both times are seconds since the start.
-        fn note(&self, at_s: u64, (name, limit): (&str, u32), left: u32, reset_s: u64) {
+        fn note(&self, at_s: u64, Limit { name, calls, minutes }: Limit, left: u32, reset_s: u64) {
             let epoch_s = 1_800_000_000;
             let mut headers = HeaderMap::new();
             let date = httpdate::fmt_http_date(SystemTime::UNIX_EPOCH + Duration::from_secs(epoch_s + at_s));
             headers.insert("date", date.parse().expect("a date"));
             headers.insert("ratelimit-name", name.parse().expect("a name"));
-            headers.insert("ratelimit-limit", limit.into());
+            headers.insert("ratelimit-limit", calls.div_ceil(minutes).into());
+            headers.insert("ratelimit-observed", (calls - left).into());
             headers.insert("ratelimit-remaining", left.into());
             headers.insert("ratelimit-reset", (epoch_s + reset_s).into());
             self.budgets.note(self.start + Duration::from_secs(at_s), &headers);
@@ -200,6 +214,14 @@ mod tests {
         answers.note(15, OWN_SERVER, 999, 60);
         assert_eq!([answers.spare(20), answers.spare(60)], [SpareCalls::NoneFor { wait_s: 40 }, SpareCalls::Available]);
         assert_eq!((answers.budgets.has_hourly_limit(), answers.left(20)), (false, Some(999)));
+    }
+
+    #[test]
+    fn the_hour_of_an_own_server_is_known_by_its_scaled_limit() {
+        let answers = Answers::new();
+        answers.note(0, Limit { calls: 7_200, minutes: 60, ..OWN_SERVER }, 300, 900);
+        assert!(answers.budgets.has_hourly_limit());
+        assert_eq!(answers.spare(100), SpareCalls::NoneFor { wait_s: 800 });
     }
 
     #[test]

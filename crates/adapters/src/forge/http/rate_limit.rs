@@ -35,10 +35,23 @@ pub(crate) fn clock(headers: &HeaderMap) -> Option<SystemTime> {
     headers.get(DATE)?.to_str().ok().and_then(|value| httpdate::parse_http_date(value.trim()).ok())
 }
 
-/// What is left of the rate limit; `None` unless the forge sends both numbers.
+fn number(headers: &HeaderMap, name: &str) -> Option<u32> {
+    headers.get(name)?.to_str().ok()?.trim().parse().ok()
+}
+
+/// GitLab scales this header to one minute, whatever the period of the limit is.
+pub(crate) fn calls_a_minute(headers: &HeaderMap) -> Option<u32> {
+    number(headers, "ratelimit-limit")
+}
+
+/// What is left of the rate limit in its own period; `None` unless the forge sends two numbers.
 pub(crate) fn budget(headers: &HeaderMap) -> Option<Budget> {
-    let number = |name: &str| headers.get(name)?.to_str().ok()?.trim().parse::<u32>().ok();
-    Some(Budget { left: number("ratelimit-remaining")?, limit: number("ratelimit-limit")? })
+    let left = number(headers, "ratelimit-remaining")?;
+    let limit = match number(headers, "ratelimit-observed") {
+        Some(used) => used.saturating_add(left),
+        None => calls_a_minute(headers)?,
+    };
+    Some(Budget { left, limit })
 }
 
 #[cfg(test)]
