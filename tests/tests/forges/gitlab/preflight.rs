@@ -43,6 +43,17 @@ async fn a_fine_grained_token_gets_only_a_warning() {
 }
 
 #[tokio::test]
+async fn a_fine_grained_token_need_not_read_itself() {
+    let world = World::new().await;
+    let refusal = FaultEffect::json(403, r#"{"error":"insufficient_granular_scope"}"#);
+    world.standin.inject(Fault::new("GET", "/personal_access_tokens/self", refusal).times(3));
+    assert_eq!(problems(&world).await, Vec::<String>::new());
+    let warnings = world.gitlab.preflight(&world.project).await.unwrap().warnings;
+    assert!(warnings.iter().any(|warning| warning.contains("cannot warn before it expires")), "{warnings:?}");
+    assert_eq!(world.gitlab.token_term().await, Ok(TokenTerm::default()));
+}
+
+#[tokio::test]
 async fn each_setting_that_prevents_merging_is_reported() {
     let world = World::new().await;
     let body = r#"{"id":7,"archived":true,"merge_requests_access_level":"disabled",

@@ -35,13 +35,16 @@ impl Token {
     }
 }
 
-/// Works for personal, project and group access tokens.
-async fn read(client: &Client) -> Result<Reply, ForgeError> {
-    client.get("read our token", "personal_access_tokens/self").await
+/// Works for personal, project and group access tokens. `None`: the token is fine-grained, and may not read itself.
+async fn read(client: &Client) -> Result<Option<Reply>, ForgeError> {
+    match client.get("read our token", "personal_access_tokens/self").await {
+        Err(ForgeError::Unauthorized { detail, .. }) if detail.contains("insufficient_granular_scope") => Ok(None),
+        reply => reply.map(Some),
+    }
 }
 
 pub(super) async fn term(client: &Client) -> Result<TokenTerm, ForgeError> {
-    let reply = read(client).await?;
+    let Some(reply) = read(client).await? else { return Ok(TokenTerm::default()) };
     let token: Option<Token> = (reply.status == 200).then(|| reply.parse()).transpose()?;
     let expires_at = token.and_then(|token| token.expires_at);
     let days_left = expires_at.as_deref().and_then(|date| days_left(date, reply.clock?));
@@ -62,7 +65,11 @@ pub(super) async fn examine(client: &Client) -> Result<Findings, ForgeError> {
         warning: None,
     };
     let reply = match read(client).await {
-        Ok(reply) => reply,
+        Ok(Some(reply)) => reply,
+        Ok(None) => {
+            let warning = format!("{FINE_GRAINED_NEEDS} The token may not read its own details, so Muster cannot warn before it expires.");
+            return Ok(Findings { problems: Vec::new(), warning: Some(warning) });
+        }
         Err(ForgeError::Unauthorized { detail, .. }) => return Ok(unreadable(detail)),
         Err(error) => return Err(error),
     };
