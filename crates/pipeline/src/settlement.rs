@@ -41,7 +41,7 @@ use shared::{BoxFuture, StoreError};
 use crate::forge::{Forge, ForgeWords, MrFacts, MrState, Rerun};
 use crate::relay::{Relay, begin_fail, project_of, signature};
 use deciding::{Decided, decide_fully};
-pub use look::{Held, Look, carried, held_now, look};
+pub use look::{Held, Look, carried, held_now, landed_as, look, merge_request_of};
 use look::{Observed, observe, report};
 use waiting::wait;
 

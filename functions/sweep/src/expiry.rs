@@ -9,7 +9,7 @@ use model::state::OperationStatus;
 use pipeline::accesses::rejected_end::edited_persons;
 use pipeline::forge::Containment;
 use pipeline::relay::{EffectError, Relay, project_of};
-use pipeline::settlement::{carried, reconcile};
+use pipeline::settlement::{carried, merge_request_of, reconcile};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
 use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess};
@@ -155,7 +155,14 @@ async fn close_withdrawn(
         report.problems.push(format!("the batch {id} of the FAILED request {operation} does not exist; run the audit"));
         return Ok(Handled::Left);
     };
-    if let Some(carried) = carried(&relay.store, &batch, None).await? {
+    let facts = match merge_request_of(&*relay.forge, &batch).await {
+        Ok(facts) => facts,
+        Err(error) => {
+            report.problems.push(format!("whether {operation} is on the target branch is not known: {error}"));
+            return Ok(Handled::Left);
+        }
+    };
+    if let Some(carried) = carried(&relay.store, &batch, facts.as_ref()).await? {
         match relay.forge.target_contains(&project_of(&batch), &carried).await {
             Ok(Containment::No) => {}
             Ok(Containment::Yes { commit }) => {

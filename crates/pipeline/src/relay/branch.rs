@@ -5,7 +5,7 @@ use shared::read::settle::batch::Batch;
 
 use super::{EffectError, Effected, Performed, Relay, project_of};
 use crate::forge::Containment;
-use crate::settlement::{carried, pause, reconcile};
+use crate::settlement::{carried, merge_request_of, pause, reconcile};
 
 impl Relay {
     pub(super) async fn delete_branch(&self, batch: Batch) -> Effected {
@@ -19,13 +19,10 @@ impl Relay {
         Ok(Performed::Done)
     }
 
-    /// Asks Git once more about a failed batch. After a squash without our trailer, only the merge request names the commit.
+    /// Asks Git once more about a failed batch.
     async fn look_for_late_merge(&self, batch: &Batch) -> Result<(), EffectError> {
         let project = project_of(batch);
-        let facts = match batch.mr_iid {
-            Some(iid) => self.forge.observe(&project, &batch.branch(), Some(iid)).await?,
-            None => None,
-        };
+        let facts = merge_request_of(&*self.forge, batch).await?;
         let Some(carried) = carried(&self.store, batch, facts.as_ref()).await? else { return Ok(()) };
 
         match self.forge.target_contains(&project, &carried).await? {

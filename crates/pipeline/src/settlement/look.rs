@@ -222,14 +222,37 @@ pub async fn carried(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> R
     Ok(Some(carried_by(batch, start_sha, facts, &members(store, batch).await?)))
 }
 
-fn carried_by(batch: &Batch, start_sha: &str, facts: Option<&MrFacts>, members: &Members) -> Carried {
-    let head_sha = batch.head_sha.clone();
+/// The merge request of a batch that has ended. After a squash without our trailer, only it names the commit.
+///
+/// # Errors
+/// If the forge did not answer.
+pub async fn merge_request_of(forge: &dyn Forge, batch: &Batch) -> Result<Option<MrFacts>, ForgeError> {
+    if batch.mr_iid.is_none() {
+        return Ok(None);
+    }
+
+    let branch = batch.branch();
+    match forge.observe(&project_of(batch), &branch, batch.mr_iid).await {
+        Err(ForgeError::NotFound { .. }) => Ok(None),
+        // If the partition has another repository now, the number is that of another merge request.
+        found => Ok(found?.filter(|facts| facts.source_branch == branch)),
+    }
+}
+
+/// The commits that the merge request names as its merge, the outermost first.
+pub fn landed_as(batch: &Batch, facts: Option<&MrFacts>) -> Vec<String> {
     let named = facts.into_iter().flat_map(|facts| [facts.merge_commit_sha.clone(), facts.squash_commit_sha.clone()]).flatten();
     let mut landed_as: Vec<String> = named.collect();
     // No merge or squash commit: after a fast-forward, our own commit is on the branch.
     if landed_as.is_empty() && facts.is_some_and(|facts| facts.state == MrState::Merged) {
-        landed_as.extend(head_sha.clone());
+        landed_as.extend(batch.head_sha.clone());
     }
+    landed_as
+}
+
+fn carried_by(batch: &Batch, start_sha: &str, facts: Option<&MrFacts>, members: &Members) -> Carried {
+    let head_sha = batch.head_sha.clone();
+    let landed_as = landed_as(batch, facts);
     let blobs = expected_blobs(members.iter().flat_map(|(_, change)| change.all_files()));
     Carried { token_hex: batch.token.hex(), start_sha: start_sha.to_owned(), head_sha, landed_as, blobs }
 }

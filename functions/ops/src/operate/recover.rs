@@ -9,7 +9,7 @@ use model::request::Change;
 use model::state::OperationStatus;
 use pipeline::forge::{Carried, Containment, ForgeError};
 use pipeline::relay::{EffectError, Relay, project_of};
-use pipeline::settlement::moved_files;
+use pipeline::settlement::{landed_as, merge_request_of, moved_files};
 use serde_json::Value;
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
@@ -99,7 +99,7 @@ async fn find_on_target(relay: &Relay, operation: &OperationId, known: &failed::
         // A batch without a start never had a commit.
         let Some(start_sha) = batch.start_sha.clone() else { continue };
         let head_sha = batch.head_sha.clone();
-        let landed_as = Vec::new();
+        let landed_as = landed_as(&batch, merge_request_of(&*relay.forge, &batch).await?.as_ref());
         let carried = Carried { token_hex: batch.token.hex(), start_sha, head_sha, landed_as, blobs: blobs.clone() };
         let project = project_of(&batch);
         let (Containment::Yes { commit } | Containment::OtherContent { commit, .. }) =

@@ -1,8 +1,12 @@
 //! A project that requires squashing.
 
+use std::time::Duration;
+
 use adapters::forge::ForgeKind;
-use local::gitlab::{MergeMethod, SquashOption};
+use local::gitlab::{MergeMethod, PipelinePlan, SquashOption};
+use model::ids::OperationId;
 use muster_tests::forge::TestForge;
+use muster_tests::withdraw;
 use serde_json::json;
 
 use crate::handlers::Handlers;
@@ -88,6 +92,67 @@ async fn a_close_after_a_squash_in_a_checkout_rejects_nothing() {
     handlers.sweep_until("the end of the request", has_ended).await;
     assert_eq!((handlers.status_of(&request).await, tested.head().await), ("MERGED", squash));
     assert_eq!(tested.gitlab().merge_requests().len(), 1);
+}
+
+/// A request fails its pipeline. Then a person reopens its merge request, and squashes it.
+async fn failed_and_squashed(tested: &TestForge, handlers: &Handlers) -> OperationId {
+    tested.gitlab().set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    let request = handlers.grant("ann").await;
+    let has_failed = async || {
+        handlers.round().await;
+        handlers.status_of(&request).await == "FAILED"
+    };
+    handlers.sweep_until("the failure", has_failed).await;
+
+    let iid = tested.gitlab().merge_requests().len() as u64;
+    tested.gitlab().reopen_as(iid, "paula").await.unwrap();
+    assert!(tested.gitlab().merge_as(iid, "paula").await.unwrap());
+    request
+}
+
+#[tokio::test]
+async fn a_withdrawal_does_not_close_a_failed_request_that_a_person_has_squashed() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let request = failed_and_squashed(&tested, &handlers).await;
+
+    let _ = handlers.world.run(&withdraw(&request)).await;
+    handlers.sweep().await;
+
+    assert_eq!(handlers.status_of(&request).await, "MERGED");
+}
+
+#[tokio::test]
+async fn recover_finds_a_persons_squash() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let request = failed_and_squashed(&tested, &handlers).await;
+
+    let closed = handlers.try_order("recover", json!({ "operation_id": request, "to": "closed" })).await;
+    assert_eq!(closed["outcome"], "refused", "{closed}");
+
+    handlers.order("recover", json!({ "operation_id": request, "to": "merged" })).await;
+    assert_eq!(handlers.status_of(&request).await, "MERGED");
+}
+
+#[tokio::test]
+async fn a_persons_squash_that_is_back_on_the_branch_is_not_lost() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let is_lost = async || handlers.try_order("doctor", json!({})).await.to_string().contains("rewrite.default");
+    let before = tested.head().await;
+    handlers.grant("ann").await;
+    handlers.round().await;
+    handlers.sweep_until_open().await;
+    assert!(tested.gitlab().merge_as(1, "paula").await.unwrap());
+    handlers.sweep_until_ended().await;
+    let merge = tested.head().await;
+    tested.force_push(&before).await;
+    handlers.sweep_until("the report of the loss", &is_lost).await;
+
+    tested.force_push(&merge).await;
+
+    assert!(!is_lost().await);
 }
 
 async fn opens_second_merge_request(call: &'static str, meanwhile: Meanwhile) -> bool {

@@ -6,7 +6,7 @@ use model::ids::{BatchId, PartitionKey};
 use pipeline::branch::rewrites::record;
 use pipeline::forge::Containment;
 use pipeline::relay::{Relay, project_of};
-use pipeline::settlement::carried;
+use pipeline::settlement::{carried, merge_request_of};
 use shared::StoreError;
 use shared::read::admit::rewritten::{ACCEPTED, unaccepted};
 use shared::read::settle::batch;
@@ -30,6 +30,7 @@ pub(crate) async fn accept(relay: &Relay, resume: &Command, partition: &Partitio
 /// Whether a person has put the batch back on the branch. Audits then continue to check it. Without an answer, the report counts.
 pub(crate) async fn is_restored(relay: &Relay, id: BatchId) -> Result<bool, StoreError> {
     let Some(batch) = batch::find(&relay.store, id).await? else { return Ok(false) };
-    let Some(carried) = carried(&relay.store, &batch, None).await? else { return Ok(false) };
+    let Ok(facts) = merge_request_of(&*relay.forge, &batch).await else { return Ok(false) };
+    let Some(carried) = carried(&relay.store, &batch, facts.as_ref()).await? else { return Ok(false) };
     Ok(matches!(relay.forge.target_contains(&project_of(&batch), &carried).await, Ok(Containment::Yes { .. })))
 }
