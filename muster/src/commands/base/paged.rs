@@ -58,6 +58,14 @@ impl Retries {
         true
     }
 
+    /// As [`Retries::after`], for an order that may be repeated only after a rate limit.
+    pub async fn after_limit(&mut self, failure: Failure, screen: &Screen) -> Result<(), Failure> {
+        match Refusal::deserialize(failure.to_json()).unwrap_or_default().retry_after_s {
+            Some(wait_s) if self.wait_for_limit(wait_s.max(1), screen).await => Ok(()),
+            _ => Err(failure),
+        }
+    }
+
     /// Waits for the next try, or returns the failure if it is final.
     pub async fn after(&mut self, failure: Failure, screen: &Screen) -> Result<(), Failure> {
         self.has_reached |= !failure.is_unsent;

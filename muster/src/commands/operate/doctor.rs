@@ -10,6 +10,7 @@ use crate::client::failure::{Failure, Kind};
 use crate::commands::base::checks::{examine, list_checks, show_problems};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::orders::Signed;
+use crate::commands::base::paged::Retries;
 use crate::commands::base::send::{Done, order};
 use crate::commands::base::words::counted;
 use crate::commands::base::{repository, sign_in};
@@ -48,8 +49,15 @@ async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -
         .await?;
     }
     let mut checks = Vec::new();
+    let mut retries = Retries::default();
     loop {
-        let part = order(client, &wanted, &signed).await?.typed.more;
+        let part = match order(client, &wanted, &signed).await {
+            Ok(answer) => answer.typed.more,
+            Err(failure) => {
+                retries.after_limit(failure, screen).await?;
+                continue;
+            }
+        };
         checks.extend(part.checks);
         wanted.part = part.next;
         if wanted.part.is_none() {

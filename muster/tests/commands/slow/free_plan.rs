@@ -1,6 +1,6 @@
 //! The commands under the rate limits of GitLab.com's free plan. These tests wait for real minutes.
 
-use local::gitlab::RateLimits;
+use local::gitlab::{Fault, RateLimits};
 use muster_tests::journey::{Journey, order, stop_at};
 use serde_json::json;
 
@@ -76,4 +76,17 @@ async fn adopt_and_offboard_wait_for_the_next_hour() {
 
     assert!(adopted.err.contains(WAITS) && offboarded.err.contains(WAITS), "{adopted:?} {offboarded:?}");
     assert_eq!(journey.file_on_main(TEAM).as_deref(), Some("members: [ann]"));
+}
+
+#[tokio::test]
+async fn the_trial_waits_for_the_limit_and_leaves_nothing() {
+    let journey = Journey::new().await;
+    let server = Server::start(&journey, &[]).await;
+    // The second refusal stops the clean-up, also if the first limit has ended by then.
+    journey.forge.inject(Fault::rate_limited("PUT", "/merge_requests/1", Some(1)).times(2));
+
+    let tried = succeed(&server, "doctor --trial --yes").await;
+
+    assert!(tried.err.contains(WAITS), "{tried:?}");
+    assert_eq!(journey.forge.git(&["branch", "--list", "muster-trial/*"]).expect("a list"), "");
 }

@@ -12,5 +12,6 @@ mod pipelines;
 mod preflight;
 mod squashing;
 mod tomorrow;
+mod trial;
 mod withdraw;
 mod world;

@@ -9,7 +9,7 @@ use pipeline::forge::trailer::TRAILER;
 use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, ForgeResult, MrState, ProjectRef};
 use shared::read::partitions::Partition;
 
-use super::steps::Merging;
+use super::part::{Merging, Part, Stage};
 
 /// It is outside the branches of batches, so neither the sweep nor a webhook takes a scratch branch for a lost batch.
 pub const SCRATCH_ROOT: &str = "muster-trial/";
@@ -20,11 +20,22 @@ const PAUSES_FOR_LAG: u32 = 4;
 const TODO: &str = "check Muster's rights, and the project's rules for all branches. If they are right, report this to Muster's authors";
 
 /// Why a trial cannot go on.
-pub struct Stop(pub String);
+pub enum Stop {
+    Wrong(String),
+    Limited(RateLimit),
+}
+
+#[derive(Clone, Copy)]
+pub struct RateLimit {
+    pub retry_after_s: u64,
+}
 
 impl From<ForgeError> for Stop {
     fn from(error: ForgeError) -> Self {
-        Self(error.to_string())
+        match error {
+            ForgeError::RateLimited { retry_after_s } => Self::Limited(RateLimit { retry_after_s }),
+            other => Self::Wrong(other.to_string()),
+        }
     }
 }
 
@@ -41,6 +52,8 @@ pub struct Trial<'t> {
     /// A call to open a merge request was sent.
     pub has_proposed: bool,
     pub has_committed: bool,
+    /// The forge has accepted the order to merge in this call.
+    pub has_ordered_merge: bool,
     /// The forge has not confirmed the close yet.
     pub awaits_close: bool,
     pub awaits_merge: Option<Merging>,
@@ -53,7 +66,9 @@ pub struct Trial<'t> {
 }
 
 impl<'t> Trial<'t> {
-    pub fn new(forge: &'t dyn Forge, partition: &Partition, token: ClaimToken) -> Self {
+    pub fn new(forge: &'t dyn Forge, partition: &Partition, part: &Part) -> Self {
+        let token = part.name;
+        let has_begun = !matches!(part.stage, Stage::Begin(_));
         let name = token.hex();
         let settings = &partition.settings;
         let real = ProjectRef::of(settings);
@@ -75,8 +90,9 @@ impl<'t> Trial<'t> {
             branch: format!("{SCRATCH_ROOT}{name}-batch"),
             folder: format!("{allowed}muster-trial-{name}"),
             text: message(settings.message_template.as_deref().unwrap_or("Muster: trial for {partition}"), &values),
-            has_proposed: false,
-            has_committed: false,
+            has_proposed: has_begun,
+            has_committed: has_begun,
+            has_ordered_merge: false,
             awaits_close: false,
             awaits_merge: None,
             token,
@@ -132,34 +148,47 @@ impl<'t> Trial<'t> {
         head_of(self.forge.ensure_commit(&self.project, plan).await?)
     }
 
-    /// Cleans up, and returns all results. `ended` is `None` if the time limit has ended the steps.
-    pub async fn end(mut self, ended: Option<Result<(), Stop>>) -> Vec<Check> {
+    /// Reports a step that has not ended. `ended` is `None` if the time limit has ended the steps.
+    pub fn end_steps(&mut self, ended: Option<Result<(), Stop>>) {
         match ended {
             Some(Ok(())) => {}
-            Some(Err(Stop(problem))) => self.checks.push(Check::failed(self.name(), problem, TODO)),
+            Some(Err(Stop::Wrong(problem))) => self.checks.push(Check::failed(self.name(), problem, TODO)),
+            Some(Err(Stop::Limited(_))) => {
+                let todo = "run the trial again when Muster and other programs make fewer calls as this user";
+                self.checks.push(Check::unseen(self.name(), "the forge's rate limit has stopped each attempt", todo));
+            }
             None => {
                 let why = format!("the time limit passed while Muster waited for {}", self.waits_for);
                 self.checks.push(Check::unseen(self.name(), why, "run the trial again when the forge and its pipelines are faster"));
             }
         }
-        if self.has_committed {
-            self.begin("clean_up");
-            let branch = &self.branch;
-            let target = &self.project.target_branch;
-            let word = self.forge.words().merge_request;
-            let todo = format!("close the {word} of {branch}, and delete that branch and {target}");
-            let problems = self.clean_up().await.err().map(|Stop(problem)| problem);
-            self.checks.extend(Check::all(&self.name(), problems.into_iter().collect(), &todo));
-        }
-        self.checks
     }
 
-    async fn clean_up(&self) -> Result<(), Stop> {
+    /// The step `clean_up`. After a rate limit, a later call must repeat it.
+    pub async fn clean_up(&mut self) -> Result<(), RateLimit> {
+        if !self.has_committed {
+            return Ok(());
+        }
+
+        self.begin("clean_up");
+        let problems = match self.remove_branches().await {
+            Ok(()) => Vec::new(),
+            Err(Stop::Wrong(problem)) => vec![problem],
+            Err(Stop::Limited(limit)) => return Err(limit),
+        };
+
+        let word = self.forge.words().merge_request;
+        let todo = format!("close the {word} of {}, and delete that branch and {}", self.branch, self.project.target_branch);
+        self.checks.extend(Check::all(&self.name(), problems, &todo));
+        Ok(())
+    }
+
+    async fn remove_branches(&self) -> Result<(), Stop> {
         let found = if self.has_proposed { self.forge.observe(&self.project, &self.branch, None).await? } else { None };
         if let Some(open) = found.filter(|facts| facts.state == MrState::Opened)
             && self.forge.withdraw(&self.project, open.iid).await?.state == MrState::Opened
         {
-            return Err(Stop(format!("{} stays open", open.url)));
+            return Err(Stop::Wrong(format!("{} stays open", open.url)));
         }
         // The second deletion of the first branch must succeed, too.
         for branch in [&self.branch, &self.project.target_branch, &self.branch] {
@@ -168,7 +197,7 @@ impl<'t> Trial<'t> {
         match read_until(|| self.forge.target_head(&self.project), |_| false).await {
             Err(ForgeError::NotFound { .. }) => Ok(()),
             Err(error) => Err(error.into()),
-            Ok(_) => Err(Stop("a deleted branch is still there".to_owned())),
+            Ok(_) => Err(Stop::Wrong("a deleted branch is still there".to_owned())),
         }
     }
 }
@@ -188,9 +217,9 @@ pub async fn read_until<T, F: Future<Output = ForgeResult<T>>>(read: impl Fn() -
 fn head_of(answer: CommitAnswer) -> Result<String, Stop> {
     match answer {
         CommitAnswer::Committed { head_sha } => Ok(head_sha),
-        CommitAnswer::Foreign { head_sha } => Err(Stop(format!("the commit {head_sha} is not the one that Muster ordered"))),
-        CommitAnswer::Refused { reason } => Err(Stop(format!("the forge refuses the commit: {reason}"))),
-        CommitAnswer::TooSlow | CommitAnswer::Unlisted => Err(Stop("the forge did not make a small commit in time".to_owned())),
-        CommitAnswer::TargetMoved => Err(Stop("another writer has pushed to a scratch branch".to_owned())),
+        CommitAnswer::Foreign { head_sha } => Err(Stop::Wrong(format!("the commit {head_sha} is not the one that Muster ordered"))),
+        CommitAnswer::Refused { reason } => Err(Stop::Wrong(format!("the forge refuses the commit: {reason}"))),
+        CommitAnswer::TooSlow | CommitAnswer::Unlisted => Err(Stop::Wrong("the forge did not make a small commit in time".to_owned())),
+        CommitAnswer::TargetMoved => Err(Stop::Wrong("another writer has pushed to a scratch branch".to_owned())),
     }
 }

@@ -8,6 +8,7 @@ use pipeline::forge::{
     MrState, PathQuery,
 };
 
+use super::part::Merging;
 use super::scratch::{Stop, Trial, read_until};
 
 /// Valid as JSON and as YAML, with bytes that a forge could change.
@@ -19,13 +20,6 @@ struct Proposal {
     plan: CommitPlan,
     request: MergeRequestPlan,
     iid: u64,
-}
-
-/// What the next call needs to continue the step `merge`.
-pub struct Merging {
-    pub start_sha: String,
-    pub head_sha: String,
-    pub is_ordered: bool,
 }
 
 fn create(path: String, content: &str) -> FileAction {
@@ -70,7 +64,7 @@ impl Trial<'_> {
 
     async fn facts(&self, iid: Option<u64>) -> Result<MrFacts, Stop> {
         let found = read_until(|| self.forge.observe(&self.project, &self.branch, iid), Option::is_some).await?;
-        found.ok_or_else(|| Stop(format!("the forge does not show the {} that it has opened", self.forge.words().merge_request)))
+        found.ok_or_else(|| Stop::Wrong(format!("the forge does not show the {} that it has opened", self.forge.words().merge_request)))
     }
 
     async fn contains(&self, plan: &CommitPlan, head: &str, landed_as: Vec<String>) -> Result<Containment, Stop> {
@@ -129,10 +123,10 @@ impl Trial<'_> {
         let again = forge.ensure_merge_request(project, request).await?;
         let contained = self.contains(plan, &request.head_sha, Vec::new()).await?;
         if again.iid != *iid {
-            return Err(Stop("Muster does not find the closed one, and opens a second one".to_owned()));
+            return Err(Stop::Wrong("Muster does not find the closed one, and opens a second one".to_owned()));
         }
         if contained != Containment::No {
-            return Err(Stop("Git shows a commit as merged that was not merged".to_owned()));
+            return Err(Stop::Wrong("Git shows a commit as merged that was not merged".to_owned()));
         }
         self.judge_close(&facts);
         Ok(())
@@ -141,13 +135,11 @@ impl Trial<'_> {
     /// Continues the step `close` of an earlier call.
     pub async fn confirm_close(&mut self) -> Result<(), Stop> {
         self.begin("close");
-        self.has_committed = true;
-        self.has_proposed = true;
         self.awaits_close = true;
         while self.awaits_close {
             self.wait_for("the forge to confirm the close").await;
             let found = self.forge.observe(&self.project, &self.branch, None).await?;
-            self.judge_close(&found.ok_or_else(|| Stop("Muster does not find the closed one".to_owned()))?);
+            self.judge_close(&found.ok_or_else(|| Stop::Wrong("Muster does not find the closed one".to_owned()))?);
         }
         Ok(())
     }
@@ -189,8 +181,6 @@ impl Trial<'_> {
     /// Continues the step `merge` of an earlier call. At `hand_over_at`, it leaves the rest to the next call.
     pub async fn merge(&mut self, mut merging: Merging, hand_over_at: Option<Instant>) -> Result<(), Stop> {
         self.begin("merge");
-        self.has_committed = true;
-        self.has_proposed = true;
         let plan = self.batch_plan(merging.start_sha.clone());
         let start = &plan.start_sha;
         let head = &merging.head_sha.clone();
@@ -206,13 +196,16 @@ impl Trial<'_> {
                 break facts;
             }
             if facts.target_branch != self.project.target_branch {
-                return Err(Stop(format!("its target branch has become {}, so the trial does not merge it", facts.target_branch)));
+                return Err(Stop::Wrong(format!("its target branch has become {}, so the trial does not merge it", facts.target_branch)));
             }
             // The wrong head comes directly before each real attempt, so that its refusal cannot have another cause.
             if !merging.is_ordered && self.order_merge(&plan, facts.iid, start).await?.is_none() {
-                return Err(Stop("the forge merges although the call names another head, so it could merge a foreign commit".to_owned()));
+                return Err(Stop::Wrong(
+                    "the forge merges although the call names another head, so it could merge a foreign commit".to_owned(),
+                ));
             }
             let refusal = if merging.is_ordered { None } else { self.order_merge(&plan, facts.iid, head).await? };
+            self.has_ordered_merge |= !merging.is_ordered && refusal.is_none();
             merging.is_ordered = refusal.is_none();
             self.wait_for(format!("the merge ({})", refusal.as_deref().unwrap_or("it is ordered, and may need a pipeline"))).await;
         };
