@@ -25,6 +25,9 @@ pub struct Situation {
     /// The forge limits the calls, or does not answer.
     #[serde(deserialize_with = "truth")]
     pub is_forge_away: bool,
+    /// Little is left of the forge's rate limit.
+    #[serde(deserialize_with = "truth")]
+    pub is_budget_low: bool,
     /// The batch that holds the partition's slot.
     pub batch: Option<(ActiveBatch, BatchDetails)>,
     /// This batch contains the request.
@@ -161,6 +164,14 @@ pub fn freeze_reason(situation: &Situation, frozen: &Frozen) -> String {
     }
 }
 
+/// Why the round of a waiting request may begin late. A hold never waits for the budget.
+pub fn budget_reason(situation: &Situation) -> Option<&'static str> {
+    if situation.is_budget_low && !situation.is_hold {
+        return Some("little is left of the forge's rate limit, so the next round may begin later");
+    }
+    None
+}
+
 /// Why a request waits for the reader of the branch.
 pub fn unread_reason(situation: &Situation, commit: &str) -> String {
     if situation.unread_file.is_some() {
@@ -201,7 +212,10 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             Waits::new(FORGE_AWAY, reason, None)
         }
         Wait::Round if situation.is_suspect => divided("the next round follows"),
-        Wait::Round => say("the next round takes the request".into(), usual_s),
+        Wait::Round => match budget_reason(situation) {
+            Some(reason) => say(reason.into(), None),
+            None => say("the next round takes the request".into(), usual_s),
+        },
         Wait::Operator { is_failing: false } => {
             let cause = codes::sentence(batch.and_then(|batch| batch.code.as_deref())).map(|sentence| format!(": {sentence}"));
             say(format!("{what} is blocked until an operator has checked it{}", cause.unwrap_or_default()), None)
@@ -238,8 +252,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{what} merges when its pipeline passes{note}"), left_s.filter(|left_s| *left_s > 0))
         }
         Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id} must end first")),
-        Wait::Opening { .. } | Wait::Pipeline => {
-            Waits::new("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s))
-        }
+        Wait::Opening { .. } | Wait::Pipeline => match budget_reason(situation) {
+            Some(reason) => Waits::new("batch_before", format!("batch {id} must end first; {reason}"), None),
+            None => Waits::new("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s)),
+        },
     }
 }

@@ -11,6 +11,11 @@ use crate::store::Store;
 pub use api::Budget;
 pub use api::ForgeView;
 
+/// Below this share of an hourly limit, only the schedule and people start rounds.
+pub const LOW_BUDGET_PERCENT: u64 = 25;
+/// An older stored budget does not count, in seconds. Otherwise a low one could stop the calls that would replace it.
+pub const BUDGET_AGE_MAX_S: u64 = 120;
+
 /// Stored state of a forge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ForgeCondition {

@@ -2,17 +2,13 @@
 
 use model::state::Trigger;
 use shared::StoreError;
-use shared::read::forge::forge;
+use shared::read::forge::{BUDGET_AGE_MAX_S, LOW_BUDGET_PERCENT, forge};
 
 use super::Relay;
 use crate::forge::Budget;
 
-/// Below this share of the limit, only the schedule and people start rounds.
-const LOW_PERCENT: u64 = 25;
 /// This share is kept for the batches that are active: only people start rounds.
 const RESERVE_PERCENT: u64 = 5;
-/// An older stored budget does not count, in seconds. Otherwise a low one could stop the calls that would replace it.
-const STORED_AGE_MAX_S: u64 = 120;
 
 impl Relay {
     /// Why a round with this trigger must not claim now; `None` if it may.
@@ -23,8 +19,8 @@ impl Relay {
         if !self.forge.features().has_hourly_budget || trigger == Trigger::Manual {
             return Ok(None);
         }
-        let stored = forge(&self.store, self.forge.place()).await?.filter(|known| known.noted_age_s <= STORED_AGE_MAX_S);
-        let percent = if trigger == Trigger::FollowUp { LOW_PERCENT } else { RESERVE_PERCENT };
+        let stored = forge(&self.store, self.forge.place()).await?.filter(|known| known.noted_age_s <= BUDGET_AGE_MAX_S);
+        let percent = if trigger == Trigger::FollowUp { LOW_BUDGET_PERCENT } else { RESERVE_PERCENT };
         let mut budgets = self.forge.condition().budget.into_iter().chain(stored.and_then(|known| known.condition.budget));
         let low = budgets.find(|budget| u64::from(budget.left) * 100 < u64::from(budget.limit) * percent);
         let name = self.forge.words().name;

@@ -9,6 +9,8 @@ use muster_tests::journey::{Journey, stop_at};
 use muster_tests::probes::{At, Pause};
 use pipeline::forge::ProjectRef;
 use serde_json::{Value, json};
+use shared::read::admit::requests::request;
+use shared::read::operate::waits::waits_for;
 use shared::transactions::sweep::note_forge::{Budget, ForgeCondition, NoteForge, NoteForgeOutcome};
 
 /// Every route of the stand-in.
@@ -81,6 +83,28 @@ async fn only_the_hourly_limit_of_gitlab_holds_rounds_back() {
     journey.forge.use_calls(4_850);
     let reason = reason_after(0).await;
     assert_eq!(reason.as_deref(), Some("GitLab's rate limit allows 50 more of 5000 calls, so a later round claims"));
+}
+
+#[tokio::test]
+async fn a_waiting_request_names_a_low_budget_and_promises_no_time() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    world.admitted(grant("ann", "db")).await;
+    crate::places::finish(&journey).await;
+    let id = world.admitted(grant("ben", "db")).await;
+    let waiting = request(&journey.relay.store, &id).await.expect("the database answers").expect("a request");
+
+    for (left, age_s, is_low) in [(1_250, 0, false), (1_249, 600, false), (1_249, 0, true)] {
+        let mut answered = note(ForgeState::Closed, 0);
+        answered.condition.budget = Some(Budget { left, limit: 5_000 });
+        assert_eq!(world.run(&answered).await, NoteForgeOutcome::Noted);
+
+        let waits = waits_for(&world.store_in(age_s).await, &waiting).await.expect("the database answers").expect("it waits");
+        assert_eq!((waits.reason.contains("rate limit"), waits.about_s.is_none()), (is_low, is_low), "{waits:?}");
+    }
+
+    let why = ops::handle(&journey.relay, json!({ "action": "why", "operation_id": id }), stop_at()).await.expect("the database answers");
+    assert!(why.to_string().contains("rate limit"), "{why}");
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Explains to an operator what a request waits for.
 
-use api::waits::{Situation, Wait, freeze_reason, unread_reason};
+use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
 use api::{Why, WhyFacts};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
@@ -124,12 +124,12 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             let missing = || StoreError::corrupt(format!("the partition {partition} of request {id} does not exist"));
             let plan = plan(store, &PartitionKey::parse(partition).map_err(|_| missing())?).await?.ok_or_else(missing)?;
             let is_taken = plan.seen.chosen.members.iter().any(|one| one.operation == *id);
-            if is_taken { next_round(store, request, &plan).await? } else { passed_over(request, &plan) }
+            if is_taken { next_round(store, request, situation, &plan).await? } else { passed_over(request, &plan) }
         }
     })
 }
 
-async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result<Why, StoreError> {
+async fn next_round(store: &Store, request: &RequestView, situation: &Situation, plan: &Plan) -> Result<Why, StoreError> {
     let limits = &plan.partition.settings.limits;
     let since = Some(request.created_at.as_str());
     let oldest_held_back = if plan.is_held_back() { plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s) } else { None };
@@ -140,7 +140,10 @@ async fn next_round(store: &Store, request: &RequestView, plan: &Plan) -> Result
         let taken = plan.seen.chosen.members.len();
         let requests = if taken == 1 { "request" } else { "requests" };
         let reason = format!("request {} waits for the next round, which takes {taken} {requests}{closed}", request.operation_id);
-        let next = "the schedule starts a round, or an operator invokes claim-round; if no round starts, check the schedule";
+        let next = match budget_reason(situation) {
+            Some(reason) => format!("{reason}; `muster round` starts it now"),
+            None => "the schedule starts a round, or an operator invokes claim-round; if no round starts, check the schedule".to_owned(),
+        };
         return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, reason, next));
     };
     let at = why::has_waited_at(store, oldest.row, limits.max_wait_s).await?;
