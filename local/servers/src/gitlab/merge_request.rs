@@ -121,6 +121,8 @@ pub(crate) struct MergeRequest {
     pub check: Check,
     pub check_at: Instant,
     pub auto_merge: Option<MergeParams>,
+    /// GitLab gives these to its worker when a merge begins, so a merge that wins against the cancel still has them.
+    pub cancelled_merge: Option<MergeParams>,
     pub merge_error: Option<String>,
     pub merge_commit_sha: Option<String>,
     pub squash_commit_sha: Option<String>,

@@ -133,7 +133,7 @@ pub(crate) async fn delete_branch(app: &Arc<App>, branch: &str, by: &Person) -> 
 /// A merge that was already running when the close came: it lands, but the merge request stays closed.
 async fn land_anyway(app: &App, seen: &MergeRequest) -> anyhow::Result<()> {
     let _gate = app.gate.lock().await;
-    let params = seen.auto_merge.clone().unwrap_or_default();
+    let params = seen.auto_merge.clone().or_else(|| seen.cancelled_merge.clone()).unwrap_or_default();
     app.land(seen, &params, &Person::bot()).await.map(drop)
 }
 

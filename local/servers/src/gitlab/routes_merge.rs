@@ -157,8 +157,8 @@ pub(crate) async fn cancel_auto_merge(call: Call) -> ApiResult {
     let found = find(&call).await?;
     let mut world = call.app.world();
     let armed = world.merge_requests.get_mut(&found.iid).filter(|found| found.state == MrState::Opened);
-    let cancelled = armed.and_then(|found| found.auto_merge.take()).is_some();
-    if cancelled {
+    if let Some(found) = armed.filter(|found| found.auto_merge.is_some()) {
+        found.cancelled_merge = found.auto_merge.take();
         return Ok(created(json!({ "status": "success" })));
     }
     Ok(created(json!({ "status": "error", "message": "Can't cancel the automatic merge", "http_status": 406 })))

@@ -66,6 +66,7 @@ pub(crate) async fn create(call: Call) -> ApiResult {
         check: Check::Preparing,
         check_at: Instant::now(),
         auto_merge: None,
+        cancelled_merge: None,
         merge_error: None,
         merge_commit_sha: None,
         squash_commit_sha: None,

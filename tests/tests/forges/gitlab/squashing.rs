@@ -57,6 +57,22 @@ async fn each_way_to_squash_lands_a_batch_once() {
 }
 
 #[tokio::test]
+async fn a_squash_that_wins_against_the_close_merges_the_withdrawn_request() {
+    let tested = squashing_project().await;
+    let handlers = Handlers::new(&tested).await;
+    let withdrawn = handlers.grant("ann").await;
+    let other = handlers.grant("ben").await;
+    handlers.round().await;
+    handlers.sweep_until("auto-merge", async || tested.gitlab().merge_requests().iter().any(|open| open.auto_merge)).await;
+    tested.gitlab().set_knobs(|knobs| knobs.closed_yet_merged = 1);
+
+    let _ = handlers.world.run(&muster_tests::withdraw(&withdrawn)).await;
+    handlers.sweep_until_ended().await;
+
+    assert_eq!([handlers.status_of(&withdrawn).await, handlers.status_of(&other).await], ["MERGED"; 2]);
+}
+
+#[tokio::test]
 async fn a_persons_squash_of_a_failed_batch_is_recorded_without_a_webhook() {
     let tested = squashing_project().await;
     let handlers = Handlers::new(&tested).await;
