@@ -458,7 +458,7 @@ CREATE TABLE rule_set (
   version         BIGINT UNSIGNED NOT NULL DEFAULT 1,
   targets         MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- the folded targets of the files, between line breaks; NULL: any
   targets_source  VARCHAR(128) COLLATE ascii_bin NULL,        -- the commit and the version of the partition
-  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON with all keys
+  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON with all keys; only releases up to 0.5.0 write it
   full_blob_id    VARCHAR(64) COLLATE ascii_bin NULL,         -- full_content counts while this equals blob_id
   checked_sha     VARCHAR(64) COLLATE ascii_bin NULL,         -- the commit at which the file was last compared
   checked_version BIGINT UNSIGNED NULL,                       -- checked_sha counts while this equals version

@@ -1322,13 +1322,6 @@
   replacement: "1"
   killers: [deliveries::notices::due_reviews_share_one_event_which_names_a_target_once_a_week]
 
-- id: R-notice-mention-release
-  what: "the rules for the last release have no mention"
-  file: shared/src/compat.rs
-  text: "rule.mention.clear()"
-  replacement: "()"
-  killers: [deliveries::notices::a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories]
-
 - id: S-review-names
   what: "the reviewer has got no other name since the read"
   statement: reviews.expect_read_names
@@ -1594,13 +1587,6 @@
   text: "group.is_among(&self.groups)"
   replacement: "true"
   killers: [access::lockouts::groups::only_a_person_with_exactly_this_group_sees_and_decides]
-
-- id: R-groups-last-release
-  what: "the last release still requires the approval"
-  file: shared/src/compat.rs
-  text: "Some(rule.needed())"
-  replacement: "rule.approvals"
-  killers: [access::lockouts::groups::the_last_release_reads_a_rule_without_groups_that_still_needs_approval]
 
 - id: R-groups-reviewer
   what: "only a member reviews"

@@ -1,27 +1,12 @@
 //! What releases before 0.3.0 have stored, printed or taken as settings. Each item names its release.
 //!
-//! **No release before 0.2.0 may run beside this one.** So this release writes nothing for them, but reads all that they wrote.
+//! **No release before 0.5.0 may run beside this one.** So this release writes nothing for them, but reads all that they wrote.
 //! A name can also have a second spelling (`spelling.twin`), because 858aef2 distinguished letter case.
 
 use model::rows::FromRow;
-use model::rules::Rules;
 use serde::Serialize;
 
 use crate::hot_row::{Merging, Mode};
-
-/// Release 0.2.0 fails on stored rules with a key that it does not know. So `rule_set.content` gets the rules without such keys.
-pub(crate) fn rules_for_0_2_0(rules: &Rules) -> Rules {
-    let mut known = rules.clone();
-    for rule in &mut known.rules {
-        rule.mention.clear();
-        if !rule.approver_groups.is_empty() {
-            // Without its approvers, the rule must still need their approvals.
-            rule.approvals = Some(rule.needed());
-            rule.approver_groups.clear();
-        }
-    }
-    known
-}
 
 /// Releases up to 2a794981 store a row of `request_path` with this path for each change with edits or entries. It names no file.
 pub const EDITS_MARKER: &str = "/an entry of a file, which this version of Muster cannot undo; send the request again later";

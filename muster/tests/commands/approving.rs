@@ -296,7 +296,7 @@ async fn a_mistyped_target_is_named_although_the_rules_refuse_it() {
     let other = "  - {name: bill, actions: grant, targets: billing, callers: everyone}\n  - {name: operators, actions: grant, targets: '*', callers: operators}\n";
     let rules = format!("{RULES}{other}");
     company.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Add two rules").await.expect("a push");
-    let stored = "rule_set WHERE full_content LIKE '%billing%'";
+    let stored = "rule_set WHERE content LIKE '%billing%'";
     until("the sweep that reads the rules", async || (company.journey.world.count(stored).await == 1).then_some(())).await;
     company.run("ann", "grant ann@x.org billing", 0).await;
     let refused = company.run("ann", "grant ann@x.org biling", 3).await.err;

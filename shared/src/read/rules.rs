@@ -13,6 +13,7 @@ use crate::store::Store;
 pub use model::rules::stored::RuleSet;
 
 /// The columns of a [`RuleSet`], from the table `rule_set`.
+/// Releases up to 0.5.0 leave keys out of `content`, and store the whole rules in `full_content`.
 macro_rules! rule_set_columns {
     () => {
         concat!(

@@ -135,7 +135,7 @@ impl Rule {
         Pattern::any_name(&self.targets, name)
     }
 
-    /// A rule for changes without `targets` is stored with the target of a change that names none. 0.4.0 reads this.
+    /// A rule for changes without `targets` is stored with the target of a change that names none.
     pub fn names_no_target(&self) -> bool {
         !self.is_for_accesses() && self.targets.iter().all(|target| target.as_str() == NO_TARGET)
     }

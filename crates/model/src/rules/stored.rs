@@ -46,20 +46,7 @@ impl RuleSet {
 }
 
 impl Rules {
-    /// The form in the database. 0.4.0 reads this, and does not know `except`. So it must allow no file by such a rule. The same holds for
-    /// each later rule, which could let a request pass without the approval of the earlier one.
-    #[must_use]
-    pub fn to_stored(&self) -> Self {
-        let mut stored = self.clone();
-        for rule in stored.rules.iter_mut().skip_while(|rule| rule.except.is_empty()) {
-            let paths = rule.paths.drain(..).map(|path| format!("{DISABLED_PATH}{path}"));
-            let exceptions = rule.except.drain(..).map(|path| format!("{EXCEPTION}{path}"));
-            rule.paths = paths.chain(exceptions).map(Pattern::new).collect();
-        }
-        stored
-    }
-
-    /// Undoes [`Self::to_stored`].
+    /// Release 0.5.0 stores `except` among the paths. It also puts a prefix before the paths of that rule and of each later one.
     fn from_stored(mut stored: Self) -> Self {
         for rule in &mut stored.rules {
             for path in std::mem::take(&mut rule.paths) {
@@ -88,18 +75,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_release_without_except_allows_no_file_by_that_rule_or_a_later_one() {
+    fn exceptions_are_read_in_both_stored_forms() {
         let file = "rules:
           - {name: dev, callers: everyone, paths: dev/}
           - {name: prod, callers: everyone, paths: [prod/, '!odd'], except: prod/pay/, approvers: bob}
           - {name: rest, callers: everyone, paths: '**'}";
         let rules = Rules::parse(file).expect("valid");
-        let stored = rules.to_stored();
+        let mut released = serde_json::json!(rules);
+        released["rules"][1].as_object_mut().expect("a rule").remove("except");
+        released["rules"][1]["paths"] = ["/needs a newer Muster:/prod/**", "/needs a newer Muster:/!odd", "/except:/prod/pay/**"].into();
+        released["rules"][2]["paths"] = ["/needs a newer Muster:/**"].into();
 
-        let allowing = |path: &str| Vec::from_iter(stored.rules.iter().filter(|rule| rule.has_path(path)).map(|rule| rule.name.clone()));
-        assert_eq!(allowing("dev/a.yaml"), ["dev"]);
-        assert!(allowing("prod/a.yaml").is_empty() && allowing("prod/pay/a.yaml").is_empty());
-        assert!(stored.rules.iter().all(|rule| rule.except.is_empty()));
-        assert_eq!(Rules::from_stored(stored), rules);
+        for stored in [released, serde_json::json!(rules)] {
+            assert_eq!(read_rules(stored.to_string().into()).expect("rules"), rules, "{stored}");
+        }
     }
 }

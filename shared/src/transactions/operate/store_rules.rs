@@ -9,7 +9,6 @@ use model::ids::{PartitionKey, Principal};
 use model::rules::Rules;
 use serde_json::{Value, json};
 
-use crate::compat::rules_for_0_2_0;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns};
@@ -62,10 +61,11 @@ const RAISE_READ_PARTITION: &str = "/* store_rules.raise_read_partition */ \
     UPDATE merge_partition SET updated_at = CURRENT_TIMESTAMP(6), version = version + 1 WHERE partition_key = ? AND version = ?";
 
 const INSERT_ABSENT_RULES: &str = "/* store_rules.insert_absent_rules */ \
-    INSERT INTO rule_set (commit_sha, blob_id, content, newer_blob_id, full_content, partition_key) VALUES (?, ?, ?, ?, ?, ?)";
+    INSERT INTO rule_set (commit_sha, blob_id, content, partition_key) VALUES (?, ?, ?, ?)";
 
+/// Releases up to 0.5.0 store a second copy in `full_content`. It names persons, so it must go with the rules that it copies.
 const REPLACE_READ_RULES: &str = "/* store_rules.replace_read_rules */ \
-    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, full_blob_id = NULL, newer_blob_id = ?, full_content = ?, \
+    UPDATE rule_set SET commit_sha = ?, blob_id = ?, content = ?, full_blob_id = NULL, newer_blob_id = NULL, full_content = NULL, \
         confirmed_at = CURRENT_TIMESTAMP(6), problem = NULL, version = version + 1 \
     WHERE partition_key = ? AND version = ?";
 
@@ -130,14 +130,10 @@ impl StoreRules {
             return tx.write_exactly(1, DELETE_READ_RULES, (partition, read_version)).await;
         };
         let Snapshot { commit_sha, blob_id, rules } = new;
-        let rules = rules.to_stored();
-        let content = serde_json::to_string(&rules_for_0_2_0(&rules))?;
-        let full = serde_json::to_string(&rules)?;
+        let content = serde_json::to_string(rules)?;
         match read_version {
-            Some(version) => {
-                tx.write_exactly(1, REPLACE_READ_RULES, (commit_sha, blob_id, content, blob_id, full, partition, version)).await
-            }
-            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (commit_sha, blob_id, content, blob_id, full, partition)).await,
+            Some(version) => tx.write_exactly(1, REPLACE_READ_RULES, (commit_sha, blob_id, content, partition, version)).await,
+            None => tx.write_exactly(1, INSERT_ABSENT_RULES, (commit_sha, blob_id, content, partition)).await,
         }
     }
 

@@ -103,7 +103,6 @@ async fn a_proposal_mentions_its_rules_group_and_names_one_of_two_repositories()
     assert_eq!(opened().await[1], json!(["acme/access", ["lab"]]));
     let _ = journey.world.approve(&proposal, "cy").await;
     assert_eq!(told(&journey, "proposal.approved", &["mention"]).await, json!([[null]]));
-    assert_eq!(journey.world.count("rule_set WHERE content LIKE '%mention%'").await, 0, "release 0.2.0 cannot read this key");
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The members of a group approve. Each is one person: for the count, for links and for a lock-out.
 
 use model::ids::ProposalId;
-use model::rules::{Identity, Kind, Rules};
+use model::rules::{Identity, Kind};
 use model::state::OwnerVerdict;
 use muster_tests::rules::person;
 use muster_tests::*;
@@ -157,13 +157,4 @@ async fn a_later_link_or_lock_out_takes_the_approval_of_a_member_away() {
     assert_eq!(asked.approve(&under_login).await, 409);
     assert_eq!(asked.approve(&lead(CY)).await, 200);
     asked.assert_approved_by([BOB, CY]).await;
-}
-
-#[tokio::test]
-async fn the_last_release_reads_a_rule_without_groups_that_still_needs_approval() {
-    let asked = Asked::new().await;
-    let stored: String = asked.world.scalar("SELECT IF(full_blob_id = blob_id, full_content, content) FROM rule_set", ()).await;
-    let rules: Rules = serde_json::from_str(&stored).expect("rules");
-    assert!(!stored.contains("group"), "{stored}");
-    assert_eq!(rules.rules.iter().map(model::rules::Rule::needed).collect::<Vec<_>>(), [2, 1, 0]);
 }

@@ -185,7 +185,7 @@ async fn a_wrong_decision_is_refused_as_a_whole() {
 }
 
 #[tokio::test]
-async fn the_last_release_finds_no_new_key_in_the_stored_rules_and_can_replace_them() {
+async fn the_second_copy_of_the_rules_counts_if_a_release_has_stored_one() {
     let company = Company::with(&[("ann", "db")], 100).await;
     let stored: Rules = serde_json::from_str(&company.world.scalar::<String>("SELECT content FROM rule_set", ()).await).expect("rules");
     assert_eq!(stored, Rules::parse(RULES).expect("rules"));

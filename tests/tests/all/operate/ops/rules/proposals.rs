@@ -122,7 +122,7 @@ async fn forget_removes_a_subject_a_requester_and_an_approver_from_all_but_the_r
     let done = rehearsed_then_done(&journey, "forget", json!({ "subject_id": ZARA })).await;
     assert_eq!((&done["rows"]["proposal"], &done["rows"]["decision"]), (&json!(5), &json!(3)), "{done}");
     assert_eq!(done["named_in_rules"], json!(["default"]));
-    assert_eq!(columns_with(world, "quill").await, ["owner.person", "rule_set.content", "rule_set.full_content"]);
+    assert_eq!(columns_with(world, "quill").await, ["owner.person", "rule_set.content"]);
     assert_eq!(states(world).await, ["eve OPEN"]);
     assert_eq!(world.count("outbox WHERE dedup_key LIKE 'proposal.refused%'").await, 2);
     let clearance: String = world.scalar("SELECT clearance FROM operation WHERE subject_id = 'ben'", ()).await;
