@@ -66,7 +66,7 @@ def reads_who_must_act(page: Page) -> None:
     read_again(page)
     notice = page.locator("main > section > .notice")
     expect(notice).to_have_text(re.compile("partition apps since .*09:50.*31 files: apps/shop.yaml, and more"))
-    # Release 0.3.0 has no lanes.
-    answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": None})
+    # A closed partition has no lane.
+    answer(page, r"/status\?", {**status, "partitions": partitions, "lanes": []})
     read_again(page)
     expect(lane.get_by_role("group", name="Running")).to_have_text(re.compile("^Runningmerge request !9Batch 9"))

@@ -30,24 +30,12 @@ impl ProblemAnswer {
     }
 }
 
-/// One sentence of `errors` in parts, so that a client can give the field its own name.
-#[derive(Debug, Clone, Copy, Serialize)]
-pub struct Mistake<'m> {
-    pub code: MistakeCode,
-    pub field: Option<&'m str>,
-    /// The sentence after the field's name.
-    pub says: &'m str,
-}
-
-/// Joins the sentences of an answer with its member `mistakes`, which an older server does not send.
+/// Joins the sentences of an answer with its member `mistakes`. A sentence without a readable mistake names no field.
 pub fn input_errors(sentences: &[String], mistakes: &Value) -> Vec<InputError> {
     let mut sent = Vec::<InputError>::deserialize(mistakes).unwrap_or_default().into_iter();
     let joined = |sentence: &String| match sent.next() {
         Some(error) => InputError { sentence: sentence.clone(), ..error },
-        None => {
-            let Mistake { code, field, says } = Mistake::of(sentence);
-            InputError { code, field: field.map(str::to_owned), says: says.to_owned(), sentence: sentence.clone() }
-        }
+        None => InputError { code: MistakeCode::Invalid, field: None, says: sentence.clone(), sentence: sentence.clone() },
     };
     sentences.iter().map(joined).collect()
 }

@@ -82,22 +82,6 @@ export async function read(path, query = {}) {
   return (await call(withQuery(path, query))).json();
 }
 
-/**
- * As `read`, with a query that release 0.1.0 refuses. `muster page` may call such a server.
- * @template {keyof Reads} Path
- * @param {Path} path
- * @param {Record<string, string | null | undefined>} query
- * @param {Record<string, string | null | undefined>} olderQuery
- */
-export async function readOrOlder(path, query, olderQuery) {
-  try {
-    return await read(path, query);
-  } catch (error) {
-    if (error instanceof Refusal && error.status === 400) return read(path, olderQuery);
-    throw error;
-  }
-}
-
 export const KEPT_MS = 60_000;
 /** @type {Map<string, {readAt: number, answer: Promise<unknown>}>} */
 export const kept = new Map();

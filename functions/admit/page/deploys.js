@@ -54,9 +54,7 @@ export async function readValues(queries, readsMax) {
         const differs = [...(found.get(id)?.differs ?? []), ...(row.differs ?? [])];
         if (cells.size > 0) found.set(id, { ...row, cells, differs });
       }
-      // Release 0.3.0 names only the folders of each row.
-      const folders = page.rows.flatMap((row) => row.folders.map((name, rank) => ({ name, rank, stage: name })));
-      for (const one of page.environments ?? folders) named.set(one.name, one);
+      for (const one of page.environments ?? []) named.set(one.name, one);
       cursor = page.next_cursor;
     }
     more ??= cursor;

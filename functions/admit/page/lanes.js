@@ -143,7 +143,7 @@ function stops({ paused, frozen, active_batch: batch, revokes, target_branch }, 
 
 /**
  * @param {Partition} partition
- * @param {Lane | undefined} given a closed partition has none, nor has a server of release 0.3.0
+ * @param {Lane | undefined} given a closed partition has none
  */
 export function laneOf(partition, given) {
   const key = partition.partition;

@@ -1,9 +1,8 @@
 // The caller's own requests: proposals and admitted requests in one list.
 
 import { nextPage } from "muster/address.js";
-import { read, readOrOlder } from "muster/api.js";
+import { read } from "muster/api.js";
 import { ago, link, row, rows, screenOf } from "muster/elements.js";
-import { me, seesAll } from "muster/header.js";
 import { askButton } from "muster/offers.js";
 import { askedTerms, quoted } from "muster/proposals.js";
 import { reasonOf } from "muster/reasons.js";
@@ -47,7 +46,7 @@ async function ownRequests(limit, query) {
   const [open, asked, admitted] = await Promise.all([
     query.size === 0 ? read("proposals", { view: "mine", status: "OPEN", limit: "100" }) : null,
     read("proposals", { view: "mine", limit: String(limit), cursor: query.get("proposal") }),
-    readOrOlder("requests", { ...page, view: "mine" }, { ...page, subject: seesAll() ? me.person : null }),
+    read("requests", { ...page, view: "mine" }),
   ]);
   const all = [...asked.proposals, ...admitted.requests].sort((one, other) => other.created_at.localeCompare(one.created_at));
   const shown = all.slice(0, limit);

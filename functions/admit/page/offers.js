@@ -1,7 +1,7 @@
 // Offers: the targets that the caller may ask for, and the search for them.
 
 import { nextPage } from "muster/address.js";
-import { read, readOrOlder } from "muster/api.js";
+import { read } from "muster/api.js";
 import { link } from "muster/elements.js";
 import { field, searchForm, textInput } from "muster/forms.js";
 
@@ -47,7 +47,7 @@ export function askButton() {
 export async function findOffers(query, isWanted, view) {
   const search = query.get("search");
   const cursor = query.get("cursor");
-  const readPage = (/** @type {string | null} */ cursor) => readOrOlder("offers", { view, search, cursor }, { search, cursor });
+  const readPage = (/** @type {string | null} */ cursor) => read("offers", { view, search, cursor });
   let { offers, next_cursor } = await readPage(cursor);
   for (let reads = 1; next_cursor && offers.filter(isWanted).length < OFFERS_MIN && reads < READS_MAX; reads++) {
     const next = await readPage(next_cursor);

@@ -35,7 +35,7 @@ export async function findRequests(filter) {
   return { requests, next_cursor };
 }
 
-/** An older server refuses some searches, and each server refuses a part of too many ids. @param {unknown} error */
+/** The server refuses a text that it cannot search for, and a part of too many ids. @param {unknown} error */
 function nullIfRefused(error) {
   if (error instanceof Refusal && error.status === 400) return null;
   throw error;

@@ -2,7 +2,7 @@
 
 import { accessEnd, accessState, revokeButton } from "muster/accesses.js";
 import { nextPage, withQuery } from "muster/address.js";
-import { call, KEPT_MS, read, readOrOlder } from "muster/api.js";
+import { call, KEPT_MS, read } from "muster/api.js";
 import { behindNotices } from "muster/behind.js";
 import { element, empty, link, panel, row, rows, screenOf, table } from "muster/elements.js";
 import { button, problem } from "muster/forms.js";
@@ -108,7 +108,7 @@ export function reasons(access) {
 export async function holdersView(target, query) {
   const [{ accesses, next_cursor, behind }, { offers: [offer] }] = await Promise.all([
     read("accesses", { target, limit: "100", cursor: query.get("cursor") }),
-    readOrOlder("offers", { target, view: "review" }, { target }),
+    read("offers", { target, view: "review" }),
   ]);
   const mayRemove = (/** @type {Access} */ access) =>
     access.status === "ACTIVE" && (isMe(access.subject_id) ? offer?.may_revoke : offer?.may_revoke_others);

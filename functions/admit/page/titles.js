@@ -16,7 +16,7 @@ const HASH = /([0-9a-f]{12})[0-9a-f]{20,}/g;
 /** @type {RepositoryPart[]} */
 let parts = [];
 
-/** Release 0.2.0 lacks this route, and `muster page` may call such a server. */
+/** The names only add to a view, so a failed read keeps the known ones. */
 export async function readRepositories() {
   parts = await readSeldom("repositories", {}).then(({ partitions }) => partitions.filter((one) => !one.is_removed), () => parts);
 }

@@ -89,6 +89,11 @@ impl Failure {
         self.kind == Kind::SignIn && !matches!(self.name(), "not-an-operator" | "not-allowed")
     }
 
+    /// Whether API Gateway has refused the caller, whose IAM policy may allow another route.
+    pub fn is_denied_by_gateway(&self) -> bool {
+        self.kind == Kind::SignIn && self.name().is_empty()
+    }
+
     pub fn code(&self) -> u8 {
         self.kind as u8
     }

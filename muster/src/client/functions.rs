@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 use super::Client;
 use super::failure::{Failure, Kind};
 use super::retry::{FIRST_PAUSE, PATIENCE};
+use super::version::OLDEST_SERVER;
 
 /// The functions of one deployed stack.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,8 +60,8 @@ impl Client {
     async fn answer_of(&self, functions: &Functions, name: &str, event: &Value) -> Result<Value, Failure> {
         let Some(stack) = &functions.stack else {
             let unknown = format!("nothing was done, because {} does not say to which stack it belongs", self.profile.url);
-            let next = "Check the address. Update an older stack, or use a profile with its url and `functions = \"STACK\"`.";
-            return Err(Failure::new(Kind::Usage, unknown).then(next));
+            let next = format!("Check the address, and that the stack has {OLDEST_SERVER} or later.");
+            return Err(Failure::new(Kind::Usage, unknown).then(&next));
         };
         let function = format!("{stack}-{name}");
         let url = format!("{}/2015-03-31/functions/{function}/invocations", functions.endpoint);
@@ -101,7 +102,8 @@ impl Client {
             ));
         }
         if !errors.problems.is_empty() {
-            return Err(Failure::new(Kind::Usage, format!("nothing was done: {}", errors.problems.join("; "))).with(answer));
+            let refusal = Failure::new(Kind::Usage, format!("nothing was done: {}", errors.problems.join("; "))).with(answer);
+            return Err(self.or_too_old(refusal).await);
         }
         Ok(answer)
     }

@@ -10,6 +10,7 @@ pub mod provider;
 mod retry;
 pub mod session;
 pub mod signature;
+mod version;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -19,6 +20,7 @@ use reqwest::redirect::Policy;
 use reqwest::{Method, StatusCode, Url};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep};
 
 use crate::address::is_here;
@@ -28,6 +30,7 @@ use failure::{Failure, Kind};
 pub use profile::Connection;
 use profile::Profile;
 use retry::{Retry, is_gateway_error, is_throttled};
+use version::OLDEST_SERVER;
 
 /// Limit for one answer: a round with its merge request takes some ten seconds.
 const CALL_LIMIT: Duration = Duration::from_secs(65);
@@ -40,6 +43,8 @@ pub struct Client {
     http: reqwest::Client,
     profile: Profile,
     has_answered: AtomicBool,
+    /// The answer of `GET /health`.
+    health: OnceCell<Option<Value>>,
 }
 
 /// One call to the API.
@@ -72,7 +77,12 @@ impl Client {
     }
 
     fn of(profile: Profile) -> Result<Self, Failure> {
-        Ok(Self { http: http_client(&profile.url, Policy::default())?, profile, has_answered: AtomicBool::new(false) })
+        Ok(Self {
+            http: http_client(&profile.url, Policy::default())?,
+            profile,
+            has_answered: AtomicBool::new(false),
+            health: OnceCell::new(),
+        })
     }
 
     #[must_use]
@@ -107,7 +117,9 @@ impl Client {
                 is_renewed = true;
                 continue;
             }
-            let Some(pause) = retry.and_then(|retry| retry.pause(&call, pauses, started.elapsed())) else { return Err(failure) };
+            let Some(pause) = retry.and_then(|retry| retry.pause(&call, pauses, started.elapsed())) else {
+                return Err(self.or_too_old(failure).await);
+            };
             sleep(pause).await;
             pauses += 1;
         }
@@ -118,7 +130,7 @@ impl Client {
     /// # Errors
     /// Also if the answer has another form.
     pub async fn read<T: DeserializeOwned>(&self, call: Call<'_>) -> Result<Answer<T>, Failure> {
-        Answer::of(self.call(call).await?)
+        self.typed(self.call(call).await?).await
     }
 
     /// After an error without a [`Retry`], the call must not be repeated.
@@ -172,7 +184,8 @@ impl Client {
             failure = failure.then(&advice);
         }
         if status == StatusCode::NOT_FOUND && failure.name().is_empty() {
-            failure = failure.then(&format!("Muster does not answer at {url}. Check the address, and the version of the stack."));
+            failure = failure
+                .then(&format!("Muster does not answer at {url}. Check the address, and that the stack has {OLDEST_SERVER} or later."));
         }
         Err((failure, retry))
     }

@@ -44,7 +44,7 @@ impl Client {
     /// # Errors
     /// Also if the answer has another form.
     pub async fn read_order<T: DeserializeOwned>(&self, order: &impl Serialize) -> Result<Answer<T>, Failure> {
-        Answer::of(self.order(serde_json::from_value(json!(order)).unwrap_or_default()).await?)
+        self.typed(self.order(serde_json::from_value(json!(order)).unwrap_or_default()).await?).await
     }
 
     /// Sends an operator's order, as `POST /ops` takes it.
@@ -75,13 +75,8 @@ impl Client {
                 }
                 self.invoke(&Functions { stack: Some(stack.name.clone()), ..for_api(&stack.api_id) }, event).await
             }
-            // An older API has older functions, which do not know `api_id`. A newer stack in their place refuses the order.
-            (Ok(None), api_id) => match self.invoke(&for_api(api_id.unwrap_or(&self.profile.url)), event.clone()).await {
-                Err(failure) if failure.kind() == Kind::Usage && api::older::refusals::lacks_api_id(failure.message()) => {
-                    self.invoke(functions, event).await
-                }
-                answer => answer,
-            },
+            // The functions refuse the order unless this is their API.
+            (Ok(None), api_id) => self.invoke(&for_api(api_id.unwrap_or(&self.profile.url)), event).await,
             (Err(_), Some(api_id)) if functions.stack.is_some() => self.invoke(&for_api(api_id), event).await,
             (Err(failure), _) => return Err(failure),
         };
@@ -103,17 +98,12 @@ impl Client {
         let post = |path: &'static str| self.call(Call { method: Method::POST, body: Some(&body), ..Call::get(path) });
         if body.get("action").and_then(Value::as_str).map(Act::of_action) == Some(Act::ReadValue) {
             match post(READS_PATH).await {
-                Err(failure) if lacks_route(&failure) => {}
+                Err(failure) if failure.is_denied_by_gateway() => {}
                 answer => return unless_refused(answer?),
             }
         }
         unless_refused(post(ORDERS_PATH).await?)
     }
-}
-
-/// Whether the server is too old for the route, or the caller's IAM policy does not name it.
-fn lacks_route(failure: &Failure) -> bool {
-    failure.kind() == Kind::NotFound || failure.kind() == Kind::SignIn && failure.name().is_empty()
 }
 
 fn unless_refused(answer: Value) -> Result<Value, Failure> {

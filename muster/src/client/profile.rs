@@ -139,7 +139,7 @@ impl Profile {
         })
     }
 
-    /// The stack to which the address belongs. `None`: it is `muster serve`, or a stack of version 0.2.0 or older.
+    /// The stack to which the address belongs. `None`: it names none, as `muster serve` does.
     pub async fn stack(&self) -> Result<Option<&Stack>, Failure> {
         let ask = async || {
             let anonymous = Self::of(&Entry { url: self.url.clone(), ..Entry::default() }, self.source.clone())?;

@@ -86,14 +86,14 @@ impl Aws {
         let call = Received { method, uri, headers, body: body.to_vec() };
         let answer = match call.header("x-amz-target").strip_prefix("AmazonSQS.") {
             Some(action) => aws.queue(action, &call.json()),
-            None if call.json().get("api_id").is_some() => json!({ "problems": ["the action has no field \"api_id\""] }),
+            None if call.uri.path() == "/stage/stack" => json!({ "name": "muster-prod", "api_id": "a1", "callers_sign_in_with": "iam" }),
             None if call.uri.path().starts_with("/2015-03-31/") => {
                 json!({ "action": "pause", "outcome": "done", "before": {}, "after": {} })
             }
             None => json!({ "batches": [], "next_cursor": null }),
         };
-        // As a stack of version 0.2.0, the API lacks these routes.
-        let status = if matches!(call.uri.path(), "/stage/ops" | "/stage/stack") { StatusCode::NOT_FOUND } else { StatusCode::OK };
+        // The operator has only the right to invoke the functions.
+        let status = if call.uri.path() == "/stage/ops" { StatusCode::FORBIDDEN } else { StatusCode::OK };
         aws.calls.lock().expect("no test panics while it holds this").push(call);
         if answer == json!({ "Messages": [] }) {
             // A wait for messages takes time, so that no reader asks in a loop.
@@ -152,10 +152,11 @@ async fn commands_sign_api_calls_and_function_invocations() {
     assert_eq!((paused.code, &paused.json()["outcome"]), (Some(0), &json!("done")), "{paused:?}");
     let invoked =
         aws.calls(|call| call.uri.path() == "/2015-03-31/functions/muster-prod-ops/invocations" && call.json()["action"] == "pause");
-    assert_eq!(invoked.len(), 2, "an older stack gets the order again without api_id");
-    invoked[1].assert_signed_for("lambda");
-    let event = json!({ "action": "pause", "partition": "default", "reason": "a change freeze", "actor": "ana@example.com" });
-    assert_eq!(invoked[1].json(), event);
+    assert_eq!(invoked.len(), 1);
+    invoked[0].assert_signed_for("lambda");
+    let event =
+        json!({ "action": "pause", "partition": "default", "reason": "a change freeze", "actor": "ana@example.com", "api_id": "a1" });
+    assert_eq!(invoked[0].json(), event);
 
     let mut signed_out = muster(&["--profile", "prod", "status"]);
     signed_out.env("MUSTER_PROFILES", &profiles).env("AWS_REGION", "eu-west-1").env("HOME", folder.path());

@@ -27,6 +27,7 @@ mod landing;
 mod last_release;
 mod login;
 mod newcomer;
+mod old_servers;
 mod operating;
 mod own_mysql;
 mod promoting;

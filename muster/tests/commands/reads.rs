@@ -87,12 +87,10 @@ async fn a_pause_gets_through_while_all_sandboxes_for_reads_are_busy() {
 }
 
 #[tokio::test]
-async fn a_read_takes_the_route_of_orders_if_the_stack_or_the_policy_lacks_its_own() {
+async fn a_read_takes_the_route_of_orders_if_the_policy_lacks_its_own() {
     let journey = Journey::new().await;
     let server = Server::start(&journey, &[]).await;
-    for refusal in [StatusCode::NOT_FOUND, StatusCode::FORBIDDEN] {
-        let gateway = Gateway::start(&server, refusal).await;
-        assert_answered(&gateway.run(&GET).await);
-        assert_eq!(gateway.reads().paths, [READS_PATH, ORDERS_PATH], "{refusal}");
-    }
+    let gateway = Gateway::start(&server, StatusCode::FORBIDDEN).await;
+    assert_answered(&gateway.run(&GET).await);
+    assert_eq!(gateway.reads().paths, [READS_PATH, ORDERS_PATH]);
 }

@@ -1,6 +1,6 @@
-//! Releases 0.1.0, 0.2.0 and 0.3.0 store and send a pause without its cause. They know it by the beginning of the reason.
+//! Releases 0.1.0, 0.2.0 and 0.3.0 have stored pauses without a cause. The beginning of the reason shows it.
 //!
-//! New pauses begin with the same words, as long as 0.3.0 may run on the same database.
+//! New pauses begin with the same words, because the commands of these releases read them.
 
 use model::ids::Principal;
 

@@ -13,7 +13,7 @@ pub struct PartitionList {
     pub partitions: Vec<PartitionView>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub removed: Vec<PartitionView>,
-    /// The forge of all partitions. Version 0.2.0 does not name it.
+    /// The forge of all partitions.
     pub forge_url: Option<String>,
 }
 
@@ -89,7 +89,6 @@ pub struct PauseView {
     pub holds: bool,
     /// `revokes` if revokes are still claimed.
     pub except: Option<String>,
-    /// Release 0.3.0 does not send it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<PauseCause>,
 }

@@ -26,7 +26,7 @@ pub struct OffboardState {
 pub struct Offboarded {
     /// The verdict: this is the last part, and no part has found an obstacle.
     pub complete: bool,
-    /// Those of this part and of all earlier ones. Release 0.3.0 does not count them.
+    /// Those of this part and of all earlier ones.
     pub obstacles: Option<Obstacles>,
     /// Only for an unknown name: the similar names that have access.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -43,7 +43,6 @@ pub struct Offboarded {
     pub unexplained: Vec<String>,
     /// The files that may give an access, and that Muster cannot read or search.
     pub unreadable: Vec<String>,
-    /// Release 0.3.0 does not send it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unlisted: Option<Unlisted>,
     /// Encrypted files, pointers of Git LFS and symbolic links. They do not change the exit code.

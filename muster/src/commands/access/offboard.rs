@@ -170,6 +170,9 @@ async fn order(client: &Client, wanted: &orders::Offboard, signed: &Signed, scre
     let mut retries = Retries::of_reached_server();
     loop {
         let mut sum = all_parts(client, wanted.clone(), Some(signed), screen).await?;
+        if sum.typed.more.obstacles.is_none() {
+            return Err(client.missing_member("obstacles").await);
+        }
         if let Some(earlier) = earlier.take() {
             sum.update(|answer| orders::Offboard::add(answer, earlier));
         }

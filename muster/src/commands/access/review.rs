@@ -113,18 +113,13 @@ fn page_query(target: Option<&str>, cursor: Option<String>) -> Vec<(&'static str
     query
 }
 
-/// An older server does not know the path.
-fn of_older_server(failure: Failure) -> Failure {
-    if failure.kind() == Kind::NotFound { Failure::new(Kind::NotFound, "this server has no reviews yet; upgrade it") } else { failure }
-}
-
 async fn due(client: &Client, target: Option<&str>, view: &str) -> Result<ReviewPage, Failure> {
     let mut found = Vec::new();
     let mut cursor = None;
     loop {
         let mut query = page_query(target, cursor);
         query.push(("view", view.to_owned()));
-        let page = client.read::<ReviewPage>(Call { query, ..Call::get("/reviews") }).await.map_err(of_older_server)?.typed;
+        let page = client.read::<ReviewPage>(Call { query, ..Call::get("/reviews") }).await?.typed;
         found.extend(page.reviews);
         cursor = page.next_cursor;
         if cursor.is_none() {
@@ -138,7 +133,7 @@ async fn decision_table(client: &Client, target: Option<&str>) -> Result<String,
     let mut cursor = None;
     loop {
         let call = Call { query: page_query(target, cursor), ..Call::get("/reviews/decisions") };
-        let page = client.read::<DecisionPage<Value>>(call).await.map_err(of_older_server)?.typed;
+        let page = client.read::<DecisionPage<Value>>(call).await?.typed;
         table.extend(page.decisions.iter().map(|decision| csv::cells(&csv::DECISIONS, decision)));
         cursor = page.next_cursor;
         if cursor.is_none() {

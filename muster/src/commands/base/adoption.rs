@@ -25,21 +25,11 @@ pub fn show_lost_ends(found: &Adopted, screen: &Screen) {
 }
 
 /// Adopts all parts of the branch, and prints only its progress.
-///
-/// An older server sends no `next`. It adopts as many accesses as its time allows, so the order is repeated while it makes progress.
 pub async fn adopt_all(client: &Client, order: &orders::Adopt, signed: &Signed, screen: &Screen) -> Result<Answer<AdoptAnswer>, Failure> {
-    let mut adopted = 0;
-    loop {
-        let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
-        let more = answered.typed.adopted();
-        let left = answered.typed.more.left;
-        adopted += more;
-        if more == 0 || left == 0 || signed.dry_run {
-            answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(adopted));
-            return Ok(answered);
-        }
-        screen.progress(&format!("{adopted} adopted, {left} left"));
-    }
+    let mut answered = all_parts(client, order.clone(), Some(signed), screen).await?;
+    // `--json` has this number also if nothing was new.
+    answered.update(|answer| answer.after.get_or_insert_default().adopted = Some(answer.adopted()));
+    Ok(answered)
 }
 
 impl InParts for orders::Adopt {

@@ -7,17 +7,13 @@ use super::orders::Signed;
 use super::paged::{InParts, all_parts};
 use super::words::counted;
 use crate::client::Client;
-use crate::client::failure::{Failure, Kind};
+use crate::client::failure::Failure;
 use crate::screen::Screen;
 
 /// Returns the number of new values, and says it unless it is zero.
 pub async fn adopt_values(client: &Client, partition: &str, signed: &Signed, screen: &Screen) -> Result<usize, Failure> {
     let order = AdoptValues { partition: partition.to_owned(), only_values: true, after: None };
-    let count = match all_parts(client, order, Some(signed), screen).await {
-        // Release 0.3.0 does not know this order.
-        Err(failure) if failure.kind() == Kind::Usage => 0,
-        answer => answer?.typed.new_values,
-    };
+    let count = all_parts(client, order, Some(signed), screen).await?.typed.new_values;
     if count > 0 && !screen.is_json() {
         let verb = if signed.dry_run { "The command would record" } else { "Recorded" };
         screen.say(&format!("{verb} {} of images and charts.", counted(count, "version")));

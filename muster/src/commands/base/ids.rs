@@ -34,7 +34,7 @@ pub async fn whole_id(client: &Client, typed: &str) -> Result<String, Failure> {
         return Ok(part.to_string());
     }
     let found = match candidates(client, &[("id", Some(part.to_string()))], CANDIDATES_MAX + 1).await {
-        // Release 0.1.0 does not know the parameter. This one refuses a part that very many ids have.
+        // The server refuses a part that very many ids have.
         Err(failure) if failure.name() == "invalid-request" => among_newest(client, &part).await?,
         found => found?,
     };

@@ -111,7 +111,9 @@ mod tests {
     fn a_name_that_looks_like_a_field_stays_as_the_user_wrote_it() {
         let errors = ["attributes.role has no place in the target \"attributes.db\"", "file \"subject_id a\" is named twice"];
         let expected = "--role has no place in the target \"attributes.db\"; file \"subject_id a\" is named twice";
-        assert_eq!(super::mistakes(&super::input_errors(&errors.map(str::to_owned), &serde_json::Value::Null), &[]), expected);
+        let sent =
+            serde_json::json!([{ "code": "invalid", "field": "attributes.role", "says": " has no place in the target \"attributes.db\"" }]);
+        assert_eq!(super::mistakes(&super::input_errors(&errors.map(str::to_owned), &sent), &[]), expected);
     }
 
     #[test]

@@ -31,7 +31,7 @@ pub async fn send<O: Order>(client: &Client, order: &O, signed: Option<&Signed>)
         Err(failure) if failure.kind() == Kind::Usage => return Err(options::named(&failure, &[])),
         Err(failure) => return Err(failure),
     };
-    Answer::of(document)
+    client.typed(document).await
 }
 
 fn members(typed: &impl Serialize) -> Map<String, Value> {

@@ -1,4 +1,4 @@
-//! Follows a request until it has ended, with an estimate from earlier batches of the partition.
+//! Follows a request until it has ended.
 //!
 //! It follows a proposal to its request, and a superseded request to the newer one. If that one does not land, it waits until Muster
 //! has sent the replaced value again.
@@ -25,7 +25,7 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::moment::{ago, between};
 use crate::screen::Screen;
-use progress::{estimate, state};
+use progress::state;
 
 /// What a command waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,11 +119,8 @@ pub async fn to_its_end(client: &Client, first_id: &str, goal: Goal, until: Opti
         };
         if now != shown {
             let outlook = match &request.details.waits {
-                _ if returns => String::new(),
-                Some(waits) => wording::outlook(waits),
-                // An older server reports neither the reason nor the time.
-                None if !screen.is_json() => estimate(client, &request).await,
-                None => String::new(),
+                Some(waits) if !returns => wording::outlook(waits),
+                _ => String::new(),
             };
             screen.state(&format!("{now}{outlook}"));
             shown = now;

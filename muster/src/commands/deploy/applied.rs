@@ -50,7 +50,7 @@ pub(super) async fn value(
 
 fn found(entry: &HistoryEntry, place: &str) -> Result<FoundValue, Failure> {
     let Some(value) = entry.applied_value.clone() else {
-        let why = "it has removed the key, or Muster does not keep the value, or the server is older than this command";
+        let why = "it has removed the key, or Muster does not keep the value";
         return Err(Failure::new(Kind::NotFound, format!("the newest applied change of {place} has no value: {why}")));
     };
     Ok(FoundValue { value, commit: entry.apply.as_ref().and_then(|apply| apply.commit.clone()).unwrap_or_default() })

@@ -72,7 +72,7 @@ async fn read_service(client: &Client, served: &Served, typed: &str) -> Result<V
     let mut outage = None;
     for target in served.branch_targets() {
         let read = client.read_order::<Value>(&json!({ "action": "plan_promotion", "target_key": target })).await;
-        // A branch that the caller may not read has none of their services. 0.4.0 refuses the action.
+        // A branch that the caller may not read has none of their services.
         if let Err(failure) = read.map_err(present::explained)
             && failure.kind() == Kind::Unavailable
         {
@@ -104,8 +104,10 @@ async fn read_lines(client: &Client, served: &Served) -> Result<Vec<Line>, Failu
         let query = [("limit", PAGE.to_string())].into_iter().chain(cursor.map(|cursor| ("cursor", cursor))).collect();
         let page: ValuePage = client.read(Call { query, ..Call::get("/values") }).await?.typed;
         for row in &page.rows {
-            // Release 0.3.0 names no service.
-            let service = if row.service.is_empty() { &row.path } else { &row.service };
+            let service = &row.service;
+            if service.is_empty() {
+                client.check_version().await?;
+            }
             for (environment, value) in row.cells().filter(|(_, value)| !is_deleted(value)) {
                 let label = served.label(Some(&value.partition));
                 let empty = ValueRow { service: service.clone(), path: row.path.clone(), key: row.key.clone(), ..ValueRow::default() };

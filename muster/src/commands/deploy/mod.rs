@@ -43,8 +43,6 @@ use crate::screen::{Screen, put_json};
 
 /// The largest number that every JSON reader keeps exactly.
 const SEQUENCE_MAX: u64 = (1 << 53) - 1;
-/// A member of `change` that 0.4.0 refuses.
-const KEEP_TYPE: &str = "keep_type";
 
 #[derive(Debug, Args)]
 struct Options {
@@ -114,15 +112,8 @@ impl Options {
         expected: &[FileEdit],
         screen: &Screen,
     ) -> Result<(), Failure> {
-        let mut body = addressed(body, to);
-        let mut answer = self.post(client, &body, screen).await;
-        if answer.as_ref().is_err_and(|failure| failure.name() == "invalid-request" && failure.to_json().to_string().contains(KEEP_TYPE)) {
-            screen.progress("Warning: this older server takes each value after = as a text. For a number or a boolean, write KEY:=3.");
-            if let Some(Value::Object(change)) = &mut body.change {
-                change.remove(KEEP_TYPE);
-            }
-            answer = self.post(client, &body, screen).await;
-        }
+        let body = addressed(body, to);
+        let answer = self.post(client, &body, screen).await;
         let mut admitted = answer.map_err(|failure| to.label.explain(Self::explained(failure, &body, to, screen)))?;
         to.label.add_to(&mut admitted.json);
         let mut notes = Vec::from_iter(self.sending.stop(client, &admitted, screen).await);
@@ -146,13 +137,9 @@ impl Options {
             answer => return answer,
         };
         let later = format!("the later change {} has not landed yet", screen.id(&refusal.facts().operation_id.unwrap_or_default()));
-        match self.sending.post(client, &NewRequest { wait_in_turn: true, ..body.clone() }).await {
-            // Release 0.1.0 (a482c83) does not know this member.
-            Err(failure) if failure.name() == "invalid-request" => {
-                Err(refusal.reworded(format!("{later}, so nothing was changed; run this job again if that one fails")))
-            }
-            answer => answer.inspect(|_| screen.progress(&format!("Waiting, because {later}. If it fails, this change takes its turn."))),
-        }
+        let admitted = self.sending.post(client, &NewRequest { wait_in_turn: true, ..body.clone() }).await?;
+        screen.progress(&format!("Waiting, because {later}. If it fails, this change takes its turn."));
+        Ok(admitted)
     }
 
     fn explained(failure: Failure, body: &NewRequest, to: &Destination, screen: &Screen) -> Failure {
@@ -195,7 +182,7 @@ impl Options {
     }
 }
 
-/// Release 0.2.0 refuses `partition`. It would take the target for a new one, and change its first repository.
+/// A change without a target names its branch by `partition`.
 fn addressed(body: NewRequest, to: &Destination) -> NewRequest {
     match partition_in(&to.target) {
         Some(key) => NewRequest { target_key: NO_TARGET.to_owned(), partition: Some(key.to_string()), ..body },

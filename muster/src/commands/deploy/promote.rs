@@ -95,10 +95,6 @@ async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Resu
         if answer["code"] == "ambiguous" {
             return wrong(failure.message().to_owned()).with(answer);
         }
-        // Release 0.4.0 answers so.
-        if failure.message().contains("action must be get or try_rollback") {
-            return failure.reworded("the server is older than this command, and cannot plan a promotion; update it");
-        }
         present::explained(failure)
     })
 }

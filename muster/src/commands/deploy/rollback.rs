@@ -231,16 +231,9 @@ async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedR
     Ok(answer.map_err(|_| Failure::new(Kind::Unavailable, "there was no answer in time"))??.typed)
 }
 
-async fn read_plan(client: &Client, query: Parameters, key: Option<&String>) -> Result<deploys::Rollback, Failure> {
-    let with_key = query.iter().cloned().chain(key.map(|key| ("idempotency_key", key.clone()))).collect();
-    let answer = match client.read(Call { query: with_key, ..Call::get("/values/rollback") }).await {
-        // Release 0.2.0 does not know this parameter.
-        Err(failure) if key.is_some() && failure.name() == "invalid-request" => {
-            client.read(Call { query, ..Call::get("/values/rollback") }).await
-        }
-        answer => answer,
-    };
-    Ok(answer?.typed)
+async fn read_plan(client: &Client, mut query: Parameters, key: Option<&String>) -> Result<deploys::Rollback, Failure> {
+    query.extend(key.map(|key| ("idempotency_key", key.clone())));
+    Ok(client.read(Call { query, ..Call::get("/values/rollback") }).await?.typed)
 }
 
 /// Lets the server admit the request without storing it. Returns a note.

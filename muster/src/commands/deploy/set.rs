@@ -14,7 +14,7 @@ use super::assignment::{Assignment, list_edit, place, text_value, without_value,
 use super::location::Location;
 use super::operands::Reading;
 use super::ordered::is_ordered;
-use super::{KEEP_TYPE, Options, dry_run, past, types, variables, wrong};
+use super::{Options, dry_run, past, types, variables, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
@@ -66,7 +66,7 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
     let mut members = json!({ "edits": change.edits() });
     if !change.keep_type().is_empty() {
-        members[KEEP_TYPE] = json!(change.keep_type());
+        members["keep_type"] = json!(change.keep_type());
     }
     let body = set.options.body(&subject::of_edits(change.edits()), members);
     let asked = asked([&change], Patterns::NONE).join("; ");

@@ -97,14 +97,10 @@ fn wish(set: &SetPartition) -> Result<orders::SetPartition, Failure> {
     })
 }
 
-/// The file of `--places` replaces the paths that give no access. An older server does not know them, so an empty list is sent only if needed.
-/// Returns notes for the operator.
+/// The file of `--places` replaces the paths that give no access. Returns notes for the operator.
 async fn add_places(client: &Client, file: PlacesFile, wish: &mut orders::SetPartition) -> Result<Vec<String>, Failure> {
     let partitions = ask(client, &orders::ListPartitions {}).await?.typed.partitions;
-    let has_paths = partitions.iter().any(|one| one.partition == wish.partition && !one.no_access.is_empty());
-    if has_paths || !file.no_access.is_empty() {
-        wish.no_access = Some(file.no_access);
-    }
+    wish.no_access = Some(file.no_access);
     let has_places = partitions.iter().any(|one| one.partition == wish.partition && one.places.is_some());
     let mut notes = Vec::new();
     if !file.places.is_empty() {

@@ -260,14 +260,3 @@ fn a_wrong_value_of_any_member_has_that_member_as_its_field() {
         }
     }
 }
-
-#[test]
-fn the_field_of_an_older_servers_error_is_read_from_its_sentence() {
-    use api::problems::{Mistake, MistakeCode};
-
-    assert_eq!(Mistake::of("attributes.role has no place in x appears twice; send it once").field, None);
-    let older = Mistake::of("change.foo is not a member of a request; the members are files, edits");
-    assert_eq!((older.code, older.field), (MistakeCode::Unknown, Some("change.foo")));
-    let header = Mistake::of("the header Idempotency-Key is missing; choose a new one");
-    assert_eq!((header.code, header.field), (MistakeCode::Missing, Some("Idempotency-Key")));
-}

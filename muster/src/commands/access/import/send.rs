@@ -105,14 +105,7 @@ fn item(body: &NewRequest, after: &str) -> Value {
 async fn call(client: &Client, requests: Vec<Value>, dry_run: bool) -> Result<Vec<RowAnswer>, Failure> {
     let count = requests.len();
     let body = json!(NewRequests { requests, dry_run });
-    let answer = client.read::<ItemResults<RowAnswer>>(Call { method: Method::POST, body: Some(&body), ..Call::get(BATCH_PATH) }).await;
-    let answer = answer.map_err(|failure| {
-        if api::older::refusals::lacks_dry_run(failure.message()) {
-            failure.then("This server is too old for a dry run. Update it.")
-        } else {
-            failure
-        }
-    })?;
+    let answer = client.read::<ItemResults<RowAnswer>>(Call { method: Method::POST, body: Some(&body), ..Call::get(BATCH_PATH) }).await?;
     if answer.results.len() != count {
         return Err(Failure::new(Kind::Unavailable, "the server's answer does not have one result for each row"));
     }

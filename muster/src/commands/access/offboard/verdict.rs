@@ -1,6 +1,5 @@
 //! Turns the server's verdict into the exit code and the last line.
 
-use api::older;
 use api::ops::obstacles::{Obstacles, Unlisted};
 use api::ops::persons::Offboarded;
 
@@ -8,16 +7,15 @@ use crate::client::failure::{Failure, Kind};
 use crate::commands::base::paged::join;
 use crate::commands::base::words::{counted, form};
 
-/// For a server of release 0.3.0, the command counts by itself.
+/// The command has already refused an answer without them.
 pub fn obstacles(found: &Offboarded) -> Obstacles {
-    found.obstacles.unwrap_or_else(|| older::offboard::obstacles(found))
+    found.obstacles.unwrap_or_default()
 }
 
 /// As [`join`], for the lists that may end with the number of further items.
 pub fn join_counted(earlier: &Offboarded, sum: &mut Offboarded) {
-    let unlisted = |found: &Offboarded| found.unlisted.unwrap_or_else(|| older::offboard::unlisted(found));
-    let before = unlisted(earlier);
-    let own = unlisted(sum);
+    let before = earlier.unlisted.unwrap_or_default();
+    let own = sum.unlisted.unwrap_or_default();
     sum.unlisted = Some(Unlisted {
         unexplained: join_list(earlier.unexplained.clone(), before.unexplained, &mut sum.unexplained, own.unexplained),
         unreadable: join_list(earlier.unreadable.clone(), before.unreadable, &mut sum.unreadable, own.unreadable),
@@ -74,12 +72,8 @@ mod tests {
     }
 
     #[test]
-    fn the_last_line_counts_unlisted_mentions_and_each_file_once() {
-        let part = |location: &str| Offboarded { unexplained: texts([location, "and 5 more"]), ..Offboarded::default() };
-        let mut sum = part("partition a: b.yaml:1");
-        join_counted(&part("partition a: a.yaml:1"), &mut sum);
-        sum.unreadable = texts(["partition a: c.yaml: leads: no list", "partition a: c.yaml: members: no list"]);
-        let failure = verdict(obstacles(&sum), "left").expect_err("a failure");
+    fn the_last_line_counts_each_kind_of_obstacle() {
+        let failure = verdict(Obstacles { unexplained: 12, unreadable: 1, ..Obstacles::default() }, "left").expect_err("a failure");
         assert_eq!(failure.message(), "left: 12 mentions are left in data or configuration, 1 file is not read");
     }
 }

@@ -41,7 +41,7 @@ pub async fn find(client: &Client, id: &str) -> Result<RequestOrProposal, Failur
     }
 }
 
-/// The proposal with this id, if `failure` says that no request has it. An older server has no proposals, and `failure` then stays.
+/// The proposal with this id, if `failure` says that no request has it.
 pub async fn instead_of_request(client: &Client, id: &str, failure: Failure) -> Result<Answer<ProposalAnswer>, Failure> {
     if failure.kind() != Kind::NotFound {
         return Err(failure);

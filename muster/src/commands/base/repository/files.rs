@@ -104,7 +104,7 @@ impl WhichBranch {
             _ if self.target.is_some() => {}
             Choice::Meant(_) if !served.has_several_branches() => {}
             Choice::Meant(part) => {
-                let why = "this server is older than the command, or you may not call GET /repositories";
+                let why = "you may not call GET /repositories";
                 let needs_target = || wrong(format!("{} needs --target with one of its targets, because {why}", part.repository));
                 to.target = part.target_key.clone().ok_or_else(needs_target)?;
             }

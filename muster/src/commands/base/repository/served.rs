@@ -10,18 +10,13 @@ use model::ids::TargetKey;
 use serde_json::Value;
 
 use super::{DEFAULT_PARTITION, Label, wrong};
-use crate::client::failure::{Failure, Kind};
+use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::send::ask;
 use crate::remote;
 
 #[derive(Default)]
 pub struct Served(pub(super) Repositories);
-
-/// Whether the server lacks the route, or API Gateway does not let the caller use it.
-fn is_out_of_reach(failure: &Failure) -> bool {
-    failure.kind() == Kind::NotFound || failure.kind() == Kind::SignIn && failure.name().is_empty()
-}
 
 impl Served {
     /// It is empty for a caller whose IAM policy allows only requests.
@@ -36,7 +31,7 @@ impl Served {
         {
             return Ok(served);
         }
-        if is_out_of_reach(&failure) { Ok(Self::default()) } else { Err(failure) }
+        if failure.is_denied_by_gateway() { Ok(Self::default()) } else { Err(failure) }
     }
 
     /// A command that already has its answer does not fail for the name of a repository.
@@ -49,7 +44,7 @@ impl Served {
         let valid = target.filter(|target| TargetKey::parse(*target).is_ok());
         let query = Vec::from_iter(valid.map(|target| ("target", target.to_owned())));
         match client.read::<Repositories>(Call { query, ..Call::get("/repositories") }).await {
-            Err(failure) if is_out_of_reach(&failure) => {}
+            Err(failure) if failure.is_denied_by_gateway() => {}
             answer => return Ok(Self(answer?.typed)),
         }
         let status = client.read::<StatusView>(Call::get("/status")).await?.typed;

@@ -1,15 +1,11 @@
-//! Says how far a request has come, and how long it may still take.
+//! Says how far a request has come.
 
 use api::requests::RequestAnswer;
 use api::waits::FORGE_AWAY;
 use model::state::OperationStatus;
 
 use crate::client::Client;
-use crate::commands::base::{lists, look, wording};
-use crate::moment::{ago, between, seconds_since};
-
-/// Number of earlier requests and batches for an estimate.
-const EARLIER: usize = 20;
+use crate::commands::base::{look, wording};
 
 /// The status of a request that has not ended, and what it waits for.
 pub(super) async fn state(client: &Client, request: &RequestAnswer) -> String {
@@ -33,27 +29,5 @@ async fn step(client: &Client, request: &RequestAnswer) -> String {
         }
         Ok(batch) => format!(" {id}: {}{url}", wording::step(&batch.step, wording::forge(batch.merge_request_url()))),
         Err(_) => format!(" {id}{url}"),
-    }
-}
-
-/// The usual duration, and the remaining time.
-pub(super) async fn estimate(client: &Client, request: &RequestAnswer) -> String {
-    let is_in_batch = request.status == OperationStatus::InBatch;
-    let mut took: Vec<u64> = if is_in_batch {
-        let filters = [("status", Some("SUCCEEDED".into())), ("partition", Some(request.partition.clone()))];
-        let batches = lists::batches(client, &filters, EARLIER).await.unwrap_or_default();
-        batches.iter().filter_map(|one| between(&one.created_at, one.settled_at.as_deref())).collect()
-    } else {
-        let merged = lists::requests(client, &[("status", Some("MERGED".into()))], EARLIER).await.unwrap_or_default();
-        let of_partition = merged.iter().filter(|one| one.partition == request.partition);
-        of_partition.filter_map(|one| between(&one.created_at, one.settled_at.as_deref())).collect()
-    };
-    took.sort_unstable();
-    let Some(usual) = took.get(took.len() / 2) else { return String::new() };
-    let waited_s = if is_in_batch { 0 } else { seconds_since(&request.created_at).unwrap_or(0) };
-    let of = took.len();
-    match usual.saturating_sub(waited_s) {
-        0 => format!(" (longer than usual: the last {of} took about {})", ago(*usual)),
-        left => format!(" (about {} left, estimated from the last {of})", ago(left)),
     }
 }

@@ -54,11 +54,8 @@ async fn settings(client: &Client) -> Result<SignInSettings, Failure> {
     match client.call(Call::get("/sign-in")).await {
         Ok(answer) => serde_json::from_value(answer)
             .map_err(|why| Failure::new(Kind::Usage, format!("{url}/sign-in does not answer as a Muster server does ({why})"))),
-        // An older server asks for a token on every unknown path.
-        Err(failure) if matches!(failure.kind(), Kind::NotFound | Kind::SignIn) => {
-            Err(Failure::new(Kind::Usage, format!("{url} has no sign-in for people"))
-                .then("An operator turns it on with the setting PAGE_CLIENT_ID. If you have an API token, set MUSTER_TOKEN to it."))
-        }
+        Err(failure) if failure.kind() == Kind::NotFound => Err(Failure::new(Kind::Usage, format!("{url} has no sign-in for people"))
+            .then("An operator turns it on with the setting PAGE_CLIENT_ID. If you have an API token, set MUSTER_TOKEN to it.")),
         Err(failure) => Err(failure),
     }
 }

@@ -53,7 +53,7 @@ impl Join<'_> {
                 return Err(Failure::new(Kind::No, why).then(&format!("To open it: muster partition set {name} --closed false -m REASON")));
             }
             Some(known) => partition::say_that_it_stays(known, screen),
-            None if forge_url.is_none() => return Err(too_old()),
+            None if forge_url.is_none() => return Err(client.missing_member("forge_url").await),
             None => plan = Some(self.plan(&name, &all).await?),
         }
         if options.dry_run {
@@ -172,11 +172,6 @@ impl Join<'_> {
 /// More rights do not help while the forge fails.
 fn with_hint_at_rights(failure: Failure) -> Failure {
     if failure.kind() == Kind::Unavailable { failure } else { failure.then(ONE_TOKEN) }
-}
-
-/// Version 0.2.0 neither keeps a new partition closed, nor reports its clashes.
-fn too_old() -> Failure {
-    Failure::new(Kind::No, "nothing was done, because this server is too old to take another repository from `setup`; upgrade it first")
 }
 
 /// The last name of the project, with a number if a partition has that name.

@@ -3,7 +3,7 @@
 use adapters::config::Secret;
 use api::ops::orders::ListPartitions;
 
-use super::{Join, TOKEN_STAYS, too_old};
+use super::{Join, TOKEN_STAYS};
 use crate::client::credentials::Credentials;
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
@@ -105,7 +105,7 @@ pub async fn named(connection: &Connection, options: &Setup, screen: &Screen) ->
     if list.partitions.is_empty() {
         return Err(not_changed(connection));
     }
-    let forge_url = list.forge_url.ok_or_else(too_old)?;
+    let Some(forge_url) = list.forge_url else { return Err(client.missing_member("forge_url").await) };
     forge::refuse_another(&url, &forge_url, options, remote)?;
     if variable("FORGE_TOKEN").is_some() {
         screen.say(TOKEN_STAYS);

@@ -71,8 +71,7 @@ impl RulesPlan {
         for (name, branch) in &mut branches {
             let Some(partition) = &branch.unruled else { continue };
             let tried = order(client, &switch(partition), &signed(true)).await.map_err(|failure| {
-                let is_old = api::older::refusals::lacks_await_file(failure.message());
-                let why = if is_old { "the server has an older version; upgrade it first" } else { failure.message() };
+                let why = failure.message();
                 Failure::new(failure.kind(), format!("nothing was done, because Muster cannot turn rules on for {name}: {why}"))
             })?;
             branch.has_valid_file = tried.typed.after.is_some_and(|after| !after.commit_sha.is_empty());
