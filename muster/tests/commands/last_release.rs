@@ -1,4 +1,4 @@
-//! `make test-release`: the binary of release 0.4.0 runs on today's schema, beside today's binary. Each version must continue with
+//! `make test-release`: the binary of release 0.5.0 runs on today's schema, beside today's binary. Each version must continue with
 //! what the other one has stored.
 
 mod unread;
@@ -293,29 +293,43 @@ async fn both_versions_work_behind_each_fence() {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn the_release_refuses_what_a_rule_with_an_exception_decides() {
+async fn each_version_obeys_and_replaces_the_rules_that_the_other_has_stored() {
     let mut both = Both::new().await;
-    let rules = "rules: [{name: deploy, callers: everyone, paths: access/production/, except: access/production/rbac.yaml}]";
-    both.journey.forge.push_as("dora", "main", &[(FILE, Some(rules))], "Shorten the rules").await.expect("a push");
-    both.run_servers(&[New]).await;
     both.migrate("--fence").await;
-    both.expect(New, "ann", "rules on -m short", 0, "").await;
-    both.run_servers(&[New, Old]).await;
+    for (number, one, other) in [(41, New, Old), (42, Old, New), (43, New, Old)] {
+        let excepted = format!("access/production/rbac{number}.yaml");
+        let rules = format!("rules: [{{name: deploy, callers: everyone, paths: access/production/, except: {excepted}}}]");
+        both.run_servers(&[one]).await;
+        both.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Change the rules").await.expect("a push");
+        both.expect(one, "ann", "rules on -m short", 0, "").await;
+        assert_eq!(both.journey.world.count("rule_set WHERE full_content IS NULL").await, u64::from(matches!(one, New)));
 
-    for version in [Old, New] {
-        both.expect(version, "ann", "set access/production/rbac.yaml admin=ann --create", 3, "no rule allows").await;
+        both.run_servers(&[other]).await;
+        both.expect(other, "ann", &format!("set {excepted} admin=ann --create"), 3, "no rule allows").await;
+        both.expect(other, "ann", &format!("set SHOP tag=v{number} --wait"), 0, "MERGED").await;
     }
-    both.expect(Old, "ann", "set SHOP tag=v41", 3, "needs a newer Muster").await;
-    both.expect(New, "ann", "set SHOP tag=v41 --wait", 0, "MERGED").await;
     both.audit().await;
 }
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn a_number_after_an_equals_sign_reaches_the_release_as_a_text() {
-    let both = Both::new().await;
-    let done = both.call(New, Old, "ann", "set SHOP replicas=3 --wait").await;
-    assert!(done.code == Some(0) && done.err.contains("this older server"), "{done:?}");
+async fn the_new_command_works_with_the_server_of_the_release() {
+    let mut both = Both::new().await;
+    both.run_servers(&[Old]).await;
+    for (line, code, said) in [
+        ("set SHOP replicas:=2 --create --wait", 0, "MERGED"),
+        ("set SHOP replicas=3 --wait", 0, "MERGED"),
+        ("rollback SHOP replicas --yes -m outage --key once --wait", 0, "MERGED"),
+        ("adopt -m upgrade", 0, ""),
+        ("deploys", 0, "shop"),
+        ("grant bob@x.org db --wait", 0, "MERGED"),
+        ("offboard bob@x.org -m left", 0, "has no access any more"),
+        ("list --status unknown", 2, "--status"),
+        ("show 01a2d0c3-5b56-769f-8aa0-4ec092666f30", 4, ""),
+    ] {
+        let done = both.call(New, Old, "ann", line).await;
+        assert!(done.code == Some(code) && (done.out.contains(said) || done.err.contains(said)), "{line}: {done:?}");
+    }
     both.audit().await;
 }
 

@@ -1,4 +1,4 @@
-//! The new version leaves commits unread or a move unfinished. Then only 0.4.0 runs, which knows neither. Then the new version finishes.
+//! The new version leaves commits unread or a move unfinished. Then only the release runs, and finishes that work.
 
 use local::gitlab::Fault as ForgeFault;
 use model::state::MoveState;
@@ -46,20 +46,18 @@ async fn edit_and_move_files(both: &Both) {
     both.move_file(CORE, BASE).await;
 }
 
-async fn land_other_requests_with_the_release(both: &mut Both) {
+async fn finish_with_the_release(both: &mut Both) {
     let unread = both.journey.world.count("unread_work").await;
     assert!(unread > 0, "the new version has left work");
 
     both.run_servers(&[Old]).await;
+    until("the end of the unread work", async || (both.journey.world.count("unread_work").await == 0).then_some(())).await;
     both.expect(Old, "ann", &format!("set {CART} tag=v2 --wait"), 0, "MERGED").await;
     both.expect(Old, "bob", "grant bob@x.org ops --wait", 0, "MERGED").await;
-    assert_eq!(both.journey.world.count("unread_work").await, unread);
 }
 
-async fn finish_with_the_new_version(mut both: Both) {
+async fn check_with_the_new_version(mut both: Both) {
     both.run_servers(&[New]).await;
-    until("the end of the unread work", async || (both.journey.world.count("unread_work").await == 0).then_some(())).await;
-
     let holds = both.call(New, New, "olga", "holds").await.out;
     assert!(holds.contains(STORE) && !holds.contains(SHOP), "{holds}");
     both.expect(New, "ann", &format!("set {STORE} tag=v41 --wait"), 8, "outage").await;
@@ -80,7 +78,7 @@ async fn finish_with_the_new_version(mut both: Both) {
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn unread_commits_wait_while_only_the_release_runs() {
+async fn the_release_reads_the_commits_that_are_left() {
     let mut both = with_hold_and_access().await;
     edit_and_move_files(&both).await;
     for route in ["/repository/compare", "/repository/tree"] {
@@ -90,13 +88,13 @@ async fn unread_commits_wait_while_only_the_release_runs() {
     both.journey.forge.clear_faults();
     assert_eq!(both.journey.world.count("unread_work WHERE kind = 'commits' AND last_error IS NOT NULL").await, 1);
 
-    land_other_requests_with_the_release(&mut both).await;
-    finish_with_the_new_version(both).await;
+    finish_with_the_release(&mut both).await;
+    check_with_the_new_version(both).await;
 }
 
 #[tokio::test]
 #[ignore = "needs the released binary: make test-release"]
-async fn a_sure_move_waits_while_only_the_release_runs() {
+async fn the_release_carries_a_sure_move_that_is_left() {
     let mut both = with_hold_and_access().await;
     edit_and_move_files(&both).await;
     // The reader stores the move, and fails before it has carried anything.
@@ -107,6 +105,6 @@ async fn a_sure_move_waits_while_only_the_release_runs() {
     let sure = format!("file_move WHERE old_path = '{SHOP}' AND state = {}", MoveState::Sure.code());
     assert_eq!(both.journey.world.count(&sure).await, 1);
 
-    land_other_requests_with_the_release(&mut both).await;
-    finish_with_the_new_version(both).await;
+    finish_with_the_release(&mut both).await;
+    check_with_the_new_version(both).await;
 }
