@@ -1,20 +1,33 @@
-//! What release 0.4.0 has read of its branch, and what it has skipped, continues. tests/releases/README.md lists it.
+//! What the releases 0.4.0 and 0.5.0 have read of their branch, and what they have left, continues. tests/releases/README.md lists it.
 
+use model::rules::{FILE, Rules};
 use muster_tests::World;
 use muster_tests::deadline::until;
 use muster_tests::journey::{self, Journey, stop_at};
 use serde_json::json;
+use shared::read::rules::rule_sets;
 
 use super::open_work::{listed, open_merge_request};
 use super::{all_landed, import_branch};
 use crate::http::Api;
 
-const V52: &str = include_str!("../../../../releases/v52.sql");
-const BRANCHES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/releases/v52.fast-export");
+struct Release {
+    dump: &'static str,
+    branches: &'static str,
+}
 
-async fn upgraded() -> (Journey, Api) {
-    let journey = Journey::with_world(World::released(V52).await).await;
-    import_branch(&journey, BRANCHES);
+const V52: Release = Release {
+    dump: include_str!("../../../../releases/v52.sql"),
+    branches: concat!(env!("CARGO_MANIFEST_DIR"), "/releases/v52.fast-export"),
+};
+const V57: Release = Release {
+    dump: include_str!("../../../../releases/v57.sql"),
+    branches: concat!(env!("CARGO_MANIFEST_DIR"), "/releases/v57.fast-export"),
+};
+
+async fn upgraded(release: &Release) -> (Journey, Api) {
+    let journey = Journey::with_world(World::released(release.dump).await).await;
+    import_branch(&journey, release.branches);
     open_merge_request(&journey, "default").await;
     journey.world.assert_invariants().await;
     let api = Api::of(&journey.world);
@@ -37,7 +50,16 @@ async fn until_listed(journey: &Journey, api: &Api, [address, list, member]: [&s
 
 #[tokio::test]
 async fn the_skipped_value_is_read_without_a_command_and_the_open_batch_merges() {
-    let (journey, api) = upgraded().await;
+    read_the_last_value_and_merge(&V52).await;
+}
+
+#[tokio::test]
+async fn the_unread_value_of_0_5_0_is_read_and_its_open_batch_merges() {
+    read_the_last_value_and_merge(&V57).await;
+}
+
+async fn read_the_last_value_and_merge(release: &Release) {
+    let (journey, api) = upgraded(release).await;
     let history = "/values/history?path=apps/mail.yaml";
     assert_eq!(listed(&api, history, "present", "value").await, ["o1"]);
 
@@ -51,7 +73,16 @@ async fn the_skipped_value_is_read_without_a_command_and_the_open_batch_merges()
 
 #[tokio::test]
 async fn a_hold_and_a_temporary_role_follow_their_files_after_the_upgrade() {
-    let (journey, api) = upgraded().await;
+    move_a_hold_and_a_temporary_role(&V52).await;
+}
+
+#[tokio::test]
+async fn a_hold_and_a_temporary_role_of_0_5_0_follow_their_files() {
+    move_a_hold_and_a_temporary_role(&V57).await;
+}
+
+async fn move_a_hold_and_a_temporary_role(release: &Release) {
+    let (journey, api) = upgraded(release).await;
     all_landed(&journey, "default").await;
 
     // The team gets the name back that the release has left.
@@ -70,7 +101,7 @@ async fn a_hold_and_a_temporary_role_follow_their_files_after_the_upgrade() {
 
 #[tokio::test]
 async fn doctor_names_a_hold_whose_move_has_begun_before_the_upgrade() {
-    let (journey, _) = upgraded().await;
+    let (journey, _) = upgraded(&V52).await;
     all_landed(&journey, "default").await;
     journey.forge.push_as("dora", "main", &[("apps/pay.yaml", None)], "Delete the original").await.expect("a push");
 
@@ -81,4 +112,26 @@ async fn doctor_names_a_hold_whose_move_has_begun_before_the_upgrade() {
         checks.iter().any(|check| check["ok"] == false && check["problem"].to_string().contains("apps/pay.yaml")).then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_move_that_has_begun_under_0_5_0_carries_its_hold() {
+    let (journey, api) = upgraded(&V57).await;
+    all_landed(&journey, "default").await;
+    journey.forge.push_as("dora", "main", &[("apps/pay.yaml", None)], "Delete the original").await.expect("a push");
+
+    until_listed(&journey, &api, ["/holds", "holds", "path"], "apps/billing.yaml").await;
+}
+
+#[tokio::test]
+async fn the_rules_of_0_5_0_are_read_whole_and_new_rules_leave_no_second_copy() {
+    let (journey, _) = upgraded(&V57).await;
+    let stored = async || rule_sets(&journey.relay.store).await.expect("the database answers").remove(0).rules;
+    let file = journey.file_on_main(FILE).expect("the rules");
+    assert_eq!(stored().await, Rules::parse(&file).expect("rules"));
+
+    let changed = file.replace("leads", "owners");
+    journey.world.set_rules(&changed).await;
+    assert_eq!(stored().await, Rules::parse(&changed).expect("rules"));
+    assert_eq!(journey.world.count("rule_set WHERE full_content IS NOT NULL").await, 0);
 }
