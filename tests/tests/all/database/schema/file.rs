@@ -41,6 +41,7 @@ fn comparable(line: &str) -> String {
     let line = without_comment(line.trim().trim_end_matches(','))
         .replace(" /*!50100 TABLESPACE `innodb_system` */", "")
         .replace("_ascii'", "_utf8mb4'")
+        .replace("_utf8mb3'", "_utf8mb4'")
         .replace("convert(`hot_row`.`row_key` using utf8mb4)", "`hot_row`.`row_key`");
 
     let words: Vec<&str> = line.split(' ').filter(|word| !word.starts_with("DEFINER=")).collect();
