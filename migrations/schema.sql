@@ -16,7 +16,7 @@
 -- ARCHITECTURE.md draws the core, and explains the words and the invariants I1 to I13.
 --
 -- Texts have binary collations, so two different ids are never equal. A folded name has no letter case, and is in Unicode's NFC.
--- Times are in UTC, by the clock of the database. Each guarded write raises the `version` of its row.
+-- Times are in UTC, by the clock of the database. A guard compares the `version` of a row to notice a change of its state.
 -- There are no foreign keys, because their checks would lock the gate or a popular row. The audit finds orphaned rows instead.
 -- No CHECK has a backslash, because its meaning would depend on the sql_mode of a session.
 --
@@ -431,7 +431,7 @@ CREATE TABLE forge_circuit (
   forge_key   VARCHAR(191) COLLATE ascii_bin NOT NULL,    -- where the forge is: its base URL
   state       TINYINT NOT NULL DEFAULT 1,                 -- 1=CLOSED 2=LIMITED 3=DOWN
   until_at    DATETIME(6) NULL,                           -- not asked before; NULL while CLOSED
-  detail      VARCHAR(1024) COLLATE utf8mb4_bin NULL,
+  detail      VARCHAR(1024) COLLATE utf8mb4_bin NULL,     -- the cause of the state; while CLOSED, why fewer rounds start
   budget      INT UNSIGNED NULL,                          -- the calls that its rate limit allows
   budget_left INT UNSIGNED NULL,
   noted_at    DATETIME(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6),
@@ -458,7 +458,7 @@ CREATE TABLE rule_set (
   version         BIGINT UNSIGNED NOT NULL DEFAULT 1,
   targets         MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- the folded targets of the files, between line breaks; NULL: any
   targets_source  VARCHAR(128) COLLATE ascii_bin NULL,        -- the commit and the version of the partition
-  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON with all keys; only releases up to 0.5.0 write it
+  full_content    MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON with all keys; only releases up to 0.5.0 fill it
   full_blob_id    VARCHAR(64) COLLATE ascii_bin NULL,         -- full_content counts while this equals blob_id
   checked_sha     VARCHAR(64) COLLATE ascii_bin NULL,         -- the commit at which the file was last compared
   checked_version BIGINT UNSIGNED NULL,                       -- checked_sha counts while this equals version

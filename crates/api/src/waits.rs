@@ -25,7 +25,7 @@ pub struct Situation {
     /// The forge limits the calls, or does not answer.
     #[serde(deserialize_with = "truth")]
     pub is_forge_away: bool,
-    /// Little is left of the forge's rate limit.
+    /// Fewer rounds start, because little is left of the forge's hourly rate limit.
     #[serde(deserialize_with = "truth")]
     pub is_budget_low: bool,
     /// The batch that holds the partition's slot.

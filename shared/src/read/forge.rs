@@ -11,8 +11,6 @@ use crate::store::Store;
 pub use api::Budget;
 pub use api::ForgeView;
 
-/// Below this share of an hourly limit, only the schedule and people start rounds.
-pub const LOW_BUDGET_PERCENT: u64 = 25;
 /// An older stored budget does not count, in seconds. Otherwise a low one could stop the calls that would replace it.
 pub const BUDGET_AGE_MAX_S: u64 = 120;
 
@@ -22,6 +20,7 @@ pub struct ForgeCondition {
     pub state: ForgeState,
     /// Seconds without calls to it; 0 while CLOSED.
     pub hold_s: u64,
+    /// The cause of the hold. While CLOSED: why fewer rounds start, if they do.
     pub detail: Option<String>,
     /// Calls that its rate limit still allows, if it reports them.
     pub budget: Option<Budget>,

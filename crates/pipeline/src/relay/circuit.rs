@@ -2,7 +2,7 @@
 
 use std::future::Future;
 
-use model::state::ForgeState;
+use model::state::{ForgeState, Trigger};
 use shared::StoreError;
 use shared::read::forge::{KnownForge, forge};
 use shared::transactions::sweep::note_forge::{NoteForge, NoteForgeOutcome};
@@ -31,9 +31,17 @@ impl Relay {
     }
 
     async fn tell(&self, known: Option<KnownForge>) -> Result<(), StoreError> {
-        let condition = self.forge.condition();
+        let mut condition = self.forge.condition();
+        if condition.state == ForgeState::Closed {
+            // `admit` tells this to waiting requests. It has no forge, and the numbers do not show the period of the limit.
+            condition.detail = condition.budget.and_then(|budget| self.why_too_low(budget, Trigger::FollowUp));
+        }
+
         let is_news = match (condition.state, &known) {
-            (ForgeState::Closed, Some(known)) => condition.budget.is_some() && known.noted_age_s >= BUDGET_AGE_S,
+            (ForgeState::Closed, Some(known)) => {
+                let has_become_low = condition.detail.is_some() && known.condition.detail.is_none();
+                has_become_low || (condition.budget.is_some() && known.noted_age_s >= BUDGET_AGE_S)
+            }
             (ForgeState::Closed, None) => condition.budget.is_some(),
             // A hold is not stored again, and not after its end.
             (_, Some(known)) => {

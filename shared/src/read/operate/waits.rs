@@ -12,7 +12,7 @@ use model::state::{Action, OperationStatus, ProposalStatus};
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;
 use crate::read::claim::waiting::oldest_revokes;
-use crate::read::forge::{BUDGET_AGE_MAX_S, LOW_BUDGET_PERCENT};
+use crate::read::forge::BUDGET_AGE_MAX_S;
 use crate::read::marks;
 use crate::read::operate::status::{active_batch, active_batch_from, pause_and_freeze};
 use crate::read::view::{from_json, from_optional_json};
@@ -23,7 +23,7 @@ const READ_SITUATION: &str = sql!(
     "/* waits.read_situation */ SELECT JSON_OBJECT('pause_s', TIMESTAMPDIFF(SECOND, CURRENT_TIMESTAMP(6), settings.pause_until), \
         'is_forge_away', EXISTS (SELECT 1 FROM forge_circuit WHERE state <> {ForgeState::Closed} AND until_at > CURRENT_TIMESTAMP(6)), \
         'is_budget_low', EXISTS (SELECT 1 FROM forge_circuit \
-            WHERE budget_left * 100 < budget * ? AND noted_at >= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND), \
+            WHERE state = {ForgeState::Closed} AND detail IS NOT NULL AND noted_at >= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND), \
         'is_member', EXISTS (SELECT 1 FROM merge_batch_member claim \
             WHERE claim.batch_id = batch.id AND claim.operation_id = ? AND claim.outcome IS NULL), \
         'is_hold', EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1), \
@@ -79,7 +79,7 @@ const LIST_WAITING_HOLDS: &str = "/* waits.list_waiting_holds */ \
 /// The situation of a partition, and of one of its requests if `operation` names one.
 pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
     const NAME: &str = "waits.read_situation";
-    let params = (LOW_BUDGET_PERCENT, BUDGET_AGE_MAX_S, operation, operation, partition);
+    let params = (BUDGET_AGE_MAX_S, operation, operation, partition);
     let row = store.first::<(String, _, String, _, _, _, _, _)>(READ_SITUATION, params).await?;
     let Some((facts, details, batch, merge_request, paused, windows, time_zone, now_s)) = row else {
         return Err(StoreError::corrupt(format!("the partition {partition} does not exist")));

@@ -43,7 +43,7 @@ const HOLD_FORGE_LONGER: &str = "/* note_forge.hold_forge_longer */ \
 /// Does not end a hold that still runs. The process that set the hold ends it, because its calls find out when the forge answers.
 const RELEASE_FORGE: &str = sql!(
     "/* note_forge.release_forge_that_is_asked_again */ \
-    UPDATE forge_circuit SET state = {ForgeState::Closed}, until_at = NULL, detail = NULL, budget = COALESCE(?, budget), \
+    UPDATE forge_circuit SET state = {ForgeState::Closed}, until_at = NULL, detail = ?, budget = COALESCE(?, budget), \
         budget_left = COALESCE(?, budget_left), noted_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE forge_key = ? AND (until_at IS NULL OR until_at <= CURRENT_TIMESTAMP(6))"
 );
@@ -65,7 +65,7 @@ impl Guarded for NoteForge {
             };
         }
         let changed = match state {
-            ForgeState::Closed => tx.write(RELEASE_FORGE, (limit, left, &self.forge)).await?,
+            ForgeState::Closed => tx.write(RELEASE_FORGE, (detail, limit, left, &self.forge)).await?,
             ForgeState::Limited | ForgeState::Down => {
                 tx.write(HOLD_FORGE_LONGER, (*state, detail, limit, left, hold_s, &self.forge, hold_s)).await?
             }

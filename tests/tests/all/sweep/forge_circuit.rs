@@ -94,17 +94,30 @@ async fn a_waiting_request_names_a_low_budget_and_promises_no_time() {
     let id = world.admitted(grant("ben", "db")).await;
     let waiting = request(&journey.relay.store, &id).await.expect("the database answers").expect("a request");
 
-    for (left, age_s, is_low) in [(1_250, 0, false), (1_249, 600, false), (1_249, 0, true)] {
-        let mut answered = note(ForgeState::Closed, 0);
-        answered.condition.budget = Some(Budget { left, limit: 5_000 });
-        assert_eq!(world.run(&answered).await, NoteForgeOutcome::Noted);
+    let names_limit_in = async |seconds| {
+        let waits = waits_for(&world.store_in(seconds).await, &waiting).await.expect("the database answers").expect("it waits");
+        assert_eq!(waits.reason.contains("rate limit"), waits.about_s.is_none(), "{waits:?}");
+        waits.about_s.is_none()
+    };
+    let project = ProjectRef::new(PROJECT, None, "main");
+    let leave_nine_calls_of = async |limits| {
+        journey.forge.set_rate_limits(Some(limits));
+        journey.forge.use_calls(990);
+        let relay = journey.runner(|_| {});
+        relay.under_one_circuit(relay.forge.target_head(&project)).await.expect("the limit allows this call");
+    };
 
-        let waits = waits_for(&world.store_in(age_s).await, &waiting).await.expect("the database answers").expect("it waits");
-        assert_eq!((waits.reason.contains("rate limit"), waits.about_s.is_none()), (is_low, is_low), "{waits:?}");
-    }
+    leave_nine_calls_of(RateLimits { calls_a_minute: 1_000, calls_an_hour: 100_000, minute_s: 3_600 }).await;
+    assert_eq!(status(&journey).await[0]["budget"]["limit"], 1_000);
+    assert!(!names_limit_in(0).await, "the limit of a minute holds no round back");
 
+    leave_nine_calls_of(RateLimits { calls_a_minute: 100_000, calls_an_hour: 1_000, minute_s: 3_600 }).await;
+    assert_eq!((names_limit_in(0).await, names_limit_in(600).await), (true, false));
     let why = ops::handle(&journey.relay, json!({ "action": "why", "operation_id": id }), stop_at()).await.expect("the database answers");
     assert!(why.to_string().contains("rate limit"), "{why}");
+
+    world.sql("UPDATE forge_circuit SET state = 3, until_at = noted_at - INTERVAL 1 HOUR, detail = 'no answer'", ()).await;
+    assert!(!names_limit_in(0).await, "an outage that has ended is no limit");
 }
 
 #[tokio::test]
