@@ -44,4 +44,5 @@ mod slow;
 mod stacks;
 mod stopped;
 mod switching;
+mod trial;
 mod unfinished_calls;

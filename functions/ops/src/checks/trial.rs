@@ -10,7 +10,7 @@ mod steps;
 use std::time::{Duration, Instant};
 
 use api::ops::Refusal;
-use api::ops::checks::{Findings, TrialPart, TrialState};
+use api::ops::checks::{Check, Findings, TrialPart, TrialState};
 use model::ids::PartitionKey;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
@@ -81,8 +81,8 @@ async fn finish_part(trial: &mut Trial<'_>, part: Part, ended: Option<Result<(),
     if let Some(Err(Stop::Limited(limit))) = ended
         && !is_last_attempt
     {
-        // These steps run again.
-        trial.checks.clear();
+        // These steps run again, but the next attempt may not show a failure again.
+        trial.checks.retain(Check::is_wrong);
         return after_limit(trial, part, limit).map(Some);
     }
 

@@ -1,6 +1,6 @@
 //! `muster doctor`: checks the installation. With `--trial`, it tries on scratch branches what Muster assumes of the forge.
 
-use api::ops::checks::Findings;
+use api::ops::checks::{Check, Findings};
 use api::ops::orders;
 use clap::Args;
 use serde_json::json;
@@ -48,16 +48,18 @@ async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -
         })
         .await?;
     }
-    let mut checks = Vec::new();
+    let mut checks: Vec<Check> = Vec::new();
     let mut retries = Retries::default();
     loop {
         let part = match order(client, &wanted, &signed).await {
             Ok(answer) => answer.typed.more,
             Err(failure) => {
-                retries.after_limit(failure, screen).await?;
+                retries.after_limit(failure, screen).await.map_err(|failure| with_earlier_steps(failure, &checks, screen))?;
                 continue;
             }
         };
+        // A step that runs again after a rate limit can repeat its failure.
+        checks.retain(|check| !(check.is_wrong() && part.checks.contains(check)));
         checks.extend(part.checks);
         wanted.part = part.next;
         if wanted.part.is_none() {
@@ -73,6 +75,20 @@ async fn trial(client: &Client, partition: String, yes: bool, screen: &Screen) -
         return Ok(());
     }
     Err(Failure::new(Kind::No, format!("{} failed, and {} did not end", counted(found.wrong, "step"), found.unseen)).shown())
+}
+
+/// Reports the steps that have ended before the trial had to stop.
+fn with_earlier_steps(failure: Failure, checks: &[Check], screen: &Screen) -> Failure {
+    if checks.is_empty() {
+        return failure;
+    }
+    if !screen.is_json() {
+        list_checks(checks, screen);
+    }
+
+    let mut answer = failure.to_json();
+    answer["trial"] = json!(Findings { healthy: false, ..Findings::of(checks.to_vec()) });
+    failure.with(answer)
 }
 
 async fn run_checks(client: &Client, screen: &Screen) -> Done {

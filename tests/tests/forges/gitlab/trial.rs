@@ -1,6 +1,6 @@
 //! The trial meets a rate limit.
 
-use local::gitlab::Fault;
+use local::gitlab::{Fault, FaultEffect};
 use muster_tests::journey::{Journey, order, stop_at};
 use serde_json::{Value, json};
 
@@ -64,4 +64,17 @@ async fn the_trial_ends_if_a_limit_stops_each_attempt() {
 
     let left: Vec<Value> = checks.iter().filter(|check| check["ok"] != true).map(|check| json!([check["name"], check["ok"]])).collect();
     assert_eq!((json!(left), waits), (json!([["trial.commit_and_open", null], ["trial.merge", null]]), 8));
+}
+
+#[tokio::test]
+async fn a_limit_does_not_hide_an_earlier_failure() {
+    let journey = Journey::new().await;
+    let only_another = json!([{ "id": "0".repeat(40), "name": "other", "type": "blob", "path": "other", "mode": "100644" }]);
+    journey.forge.inject(Fault::new("GET", "recursive=true", FaultEffect::json(200, &only_another.to_string())));
+    journey.forge.inject(Fault::rate_limited("PUT", "/merge_requests/1", Some(600)));
+
+    let (checks, waits) = trial(&journey).await;
+
+    let problems: Vec<&Value> = checks.iter().filter(|check| check["ok"] != true).map(|check| &check["problem"]).collect();
+    assert_eq!((json!(problems), waits), (json!(["the list of a folder is not complete"]), 1));
 }
