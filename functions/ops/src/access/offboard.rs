@@ -57,6 +57,13 @@ struct Position {
     similar: BTreeSet<String>,
 }
 
+impl Position {
+    /// Whether a later part lists this revoke, unless it ends before.
+    fn will_list(&self, revoke: &Revoke) -> bool {
+        self.search.is_none() && revoke.partition >= self.partition
+    }
+}
+
 #[derive(Debug, Default)]
 struct Report {
     requests: Vec<Revoke>,
@@ -160,6 +167,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     // The others have ended meanwhile, or this order has not reached their partition.
     let listed: BTreeSet<_> = requests.iter().map(|revoke| &revoke.operation_id).collect();
     first_revokes.retain(|revoke| !listed.contains(&revoke.operation_id));
+    let counted_later = first_revokes.iter().filter(|revoke| next.as_ref().is_some_and(|next| next.will_list(revoke))).count();
     requests.append(&mut first_revokes);
     // A dry run lists the unrecorded accesses first.
     requests.sort_by_cached_key(|one| (one.partition.clone(), one.target_key.clone(), one.subject_id.clone()));
@@ -199,7 +207,7 @@ pub async fn offboard(relay: &Relay, mut fields: Fields, stop_at: Instant) -> An
     };
     let mut similar: BTreeSet<String> =
         similar.into_iter().filter(|name| !other_persons.contains(&edits::folded(name))).take(logins::SIMILAR_MAX).collect();
-    let so_far = counted + Obstacles::of_whole_lists(&found);
+    let so_far = counted + Obstacles { requests: found.requests.len() - counted_later, ..Obstacles::of_whole_lists(&found) };
     if next.is_none() && may_be_misspelt {
         similar.extend(texts(recorded_similar));
         found.similar = texts(&similar);

@@ -114,7 +114,7 @@ async fn the_first_order_revokes_the_recorded_accesses_of_all_partitions() {
     for target in ["db", "wiki"] {
         team.world.admitted(grant("kim", target)).await;
     }
-    team.forge.inject(Fault::rate_limited("GET", "/api/", Some(45)));
+    team.forge.inject(Fault::rate_limited("GET", "/api/", Some(45)).times(u32::MAX));
     let pause = Pause::after(1, "admit", At::AfterCommit);
     let relay = Relay { store: team.world.store_probed(pause.clone()), ..team.runner(|_| {}) };
 
@@ -128,6 +128,13 @@ async fn the_first_order_revokes_the_recorded_accesses_of_all_partitions() {
     let answer = answer.expect("the database answers");
     let targets: Vec<_> = answer["requests"].as_array().expect("a list").iter().map(|revoke| &revoke["target_key"]).collect();
     assert_eq!(json!([targets, answer["complete"]]), json!([["db", "wiki"], false]), "{answer}");
+
+    // The next part lists a revoke again, and does not count it twice.
+    team.forge.clear_faults();
+    team.world.sql("DELETE FROM forge_circuit", ()).await;
+    let rest = journey::order("offboard", json!({ "subject_id": "kim", "after": answer["next"].as_str().expect("a next part") }));
+    let last = ops::handle(&team.runner(|_| {}), rest, stop_at()).await.expect("the database answers");
+    assert_eq!(json!([last["requests"][0]["target_key"], last["obstacles"]["requests"]]), json!(["wiki", 2]), "{last}");
 }
 
 #[tokio::test]
