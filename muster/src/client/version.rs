@@ -1,6 +1,6 @@
 //! Decides whether a server is too old for this command.
 //!
-//! `GET /health` names the version, also that of a stack's functions. The command asks only when a call or an answer was not understood.
+//! `GET /health` names the version, also that of a stack's functions. Most commands ask only when a call or an answer was not understood.
 
 use std::time::Duration;
 
@@ -26,6 +26,15 @@ impl Client {
         Err(self.or_too_old(failure).await)
     }
 
+    /// Passes on the result of printing an answer.
+    ///
+    /// # Errors
+    /// Its failure, or that the server is too old.
+    pub async fn understood(&self, shown: Result<(), Failure>) -> Result<(), Failure> {
+        let Err(failure) = shown else { return Ok(()) };
+        Err(self.or_too_old(failure).await)
+    }
+
     /// The failure for an answer without a member that each supported server sends.
     pub async fn missing_member(&self, name: &str) -> Failure {
         self.or_too_old(Failure::new(Kind::Usage, format!("the server's answer lacks the member {name}"))).await
@@ -42,7 +51,11 @@ impl Client {
         if !matches!(failure.kind(), Kind::Usage | Kind::NotFound) {
             return failure;
         }
+        self.explain_by_version(failure).await
+    }
 
+    /// Replaces a failure of any kind if the server is too old.
+    pub async fn explain_by_version(&self, failure: Failure) -> Failure {
         let is_of_function = failure.to_json().get("problems").is_some();
         let is_muster = self.has_answered() || is_of_function || !failure.name().is_empty();
         self.too_old(is_muster).await.unwrap_or(failure)

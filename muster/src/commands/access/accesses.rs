@@ -68,7 +68,7 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
     let mut found = all.accesses;
     let served = Served::for_labels(client).await;
     found.iter_mut().for_each(|access| served.add_label(access));
-    screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
+    let shown = screen.typed_answer(&Value::Array(found), |found: Vec<Access>, screen| {
         if !screen.is_terminal() {
             screen.table(&HEADINGS_FOR_PROGRAMS, found.iter().map(row_for_programs));
         } else if found.is_empty() {
@@ -76,7 +76,8 @@ pub async fn accesses(client: &Client, wanted: Accesses, screen: &Screen) -> Res
         } else {
             screen.table(&HEADINGS, found.iter().map(|access| row_for_people(access, &served)));
         }
-    })
+    });
+    client.understood(shown).await
 }
 
 fn row_for_people(access: &Access, served: &Served) -> [String; 7] {

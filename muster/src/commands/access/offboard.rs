@@ -56,6 +56,10 @@ struct Ended {
 
 pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> Result<(), Failure> {
     let Offboard { subject, signed, other_persons, no_wait, timeout } = offboard;
+    // An old server would revoke, but could not confirm the result. The oldest ones are known as Muster only after an answer.
+    let served = Served::for_operator(client).await.unwrap_or_default();
+    client.check_version().await?;
+
     let wanted = orders::Offboard { subject_id: subject.clone(), other_persons, after: None };
     let stopped =
         format!("the search is not complete, so {subject} may still have access. Accepted revokes continue. Run the command again");
@@ -65,7 +69,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         screen.progress(&format!("If {subject} has {policy}, remove it in AWS. A lock-out does not stop direct invocations."));
     }
     if signed.dry_run || no_wait {
-        name_repositories(client, &mut ordered.json, screen).await;
+        name_repositories(&served, &mut ordered.json, screen);
         ordered.print(screen, |answer, screen| {
             let accesses = format!("{} of {subject}", counted(answer.more.requests.len(), "access"));
             screen.say(&if is_unknown(&answer.more) {
@@ -98,7 +102,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
         let found = &mut answer.more;
         found.judge(Obstacles { not_applied: found.not_applied.len(), refused: found.refused.len(), ..obstacles(found) });
     });
-    name_repositories(client, &mut confirmed.json, screen).await;
+    name_repositories(&served, &mut confirmed.json, screen);
     let left = &confirmed.typed.more;
     let done = verdict(obstacles(left), &format!("{subject} may still have access"));
     confirmed.print(screen, |answer, screen| {
@@ -123,8 +127,7 @@ pub async fn offboard(client: &Client, offboard: Offboard, screen: &Screen) -> R
 }
 
 /// Adds its repository to each row of the answer, and prints each repository with the person's targets in it.
-async fn name_repositories(client: &Client, document: &mut Value, screen: &Screen) {
-    let served = Served::for_operator(client).await.unwrap_or_default();
+fn name_repositories(served: &Served, document: &mut Value, screen: &Screen) {
     let mut targets: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     for list in ["requests", "ended", "entries", "probable", "mentions"] {
         for row in document.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

@@ -16,7 +16,8 @@ use crate::screen::Screen;
 const LATE_S: u64 = 300;
 
 pub async fn status(client: &Client, screen: &Screen) -> Result<(), Failure> {
-    screen.typed_answer(&client.call(Call::get("/status")).await?, show)
+    let answer = client.call(Call::get("/status")).await?;
+    client.understood(screen.typed_answer(&answer, show)).await
 }
 
 fn show(StatusView { partitions, outbox, forges, behind }: StatusView, screen: &Screen) {

@@ -29,7 +29,7 @@ pub async fn whoami(client: &Client, screen: &Screen) -> Result<(), Failure> {
     let source = source(client);
     let document = Document { me: client.call(Call::get("/me")).await?, url, credentials: source.code };
     let invokes_functions = client.invokes_functions().await;
-    screen.typed_answer(&json!(document), |me: Me, screen| {
+    let shown = screen.typed_answer(&json!(document), |me: Me, screen| {
         screen.say(&format!("You are {} at {url}.", me.shown_name()));
         if !me.other_names.is_empty() {
             screen.say(&format!("Your other names: {}.", me.other_names.join(", ")));
@@ -44,7 +44,8 @@ pub async fn whoami(client: &Client, screen: &Screen) -> Result<(), Failure> {
         for warning in &me.warnings {
             screen.progress(&format!("warning: {warning}"));
         }
-    })
+    });
+    client.understood(shown).await
 }
 
 fn rights(me: &Me, invokes_functions: bool) -> String {

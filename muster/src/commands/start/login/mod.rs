@@ -37,12 +37,13 @@ pub async fn login(connection: &Connection, login: Login, screen: &Screen) -> Re
     let client = client.with(Credentials::Unstored(Secret::new(&tokens.bearer)));
     let me = client.call(Call::get("/me")).await?;
     file.store(&Session { settings, tokens }).await?;
-    screen.typed_answer(&me, |me: Me, screen| {
+    let shown = screen.typed_answer(&me, |me: Me, screen| {
         screen.say(&format!("You are signed in to {} as {}.", client.profile().url, me.shown_name()));
         for warning in &me.warnings {
             screen.progress(&format!("warning: {warning}"));
         }
-    })?;
+    });
+    client.understood(shown).await?;
     if variable("MUSTER_TOKEN").is_some() || client.profile().token_command.is_some() {
         screen.progress("warning: commands do not use this session while MUSTER_TOKEN or the profile's token_command is set");
     }
@@ -56,6 +57,8 @@ async fn settings(client: &Client) -> Result<SignInSettings, Failure> {
             .map_err(|why| Failure::new(Kind::Usage, format!("{url}/sign-in does not answer as a Muster server does ({why})"))),
         Err(failure) if failure.kind() == Kind::NotFound => Err(Failure::new(Kind::Usage, format!("{url} has no sign-in for people"))
             .then("An operator turns it on with the setting PAGE_CLIENT_ID. If you have an API token, set MUSTER_TOKEN to it.")),
+        // An old server asks for a token on each path that it does not know.
+        Err(failure) if failure.kind() == Kind::SignIn => Err(client.explain_by_version(failure).await),
         Err(failure) => Err(failure),
     }
 }
