@@ -60,7 +60,7 @@ const HISTORY_TABLE: &str = "refinery_schema_history";
 /// The expression of the slot's column, without blanks, quotes and brackets, which each server writes differently.
 const SLOT: &str = "casewhenstatusin1,4then1end";
 
-const MIGRATE: &str = "restore the schema with the SQL of Muster's migrations before the rounds continue";
+const MIGRATE: &str = "restore the schema as Muster's migrations/schema.sql shows it, before the rounds continue";
 
 type ColumnRow = (String, String, String, Option<String>, String, String);
 
@@ -194,7 +194,16 @@ fn wrong_keys(expected: &Blueprint, found: &[(String, String, i64, String)], inv
         let is_invisible = invisible.iter().any(|(table, name)| table == want.table && name == want.name);
         is_invisible.then(|| format!("the {what} {at} is invisible, so statements that name it fail"))
     };
-    expected.keys.iter().filter_map(problem).collect()
+    let mut problems: Vec<String> = expected.keys.iter().filter_map(problem).collect();
+
+    for (table, name, non_unique, _) in found {
+        let is_ours = expected.tables.iter().any(|ours| table == ours);
+        let is_wanted = expected.keys.iter().any(|want| want.unique && table == want.table && name == want.name);
+        if is_ours && *non_unique == 0 && !is_wanted {
+            problems.push(format!("the key {table}.{name} must not be unique: the database refuses rows that it must accept"));
+        }
+    }
+    problems
 }
 
 fn wrong_checks(expected: &Blueprint, found: &[(String,)], unenforced: &[(String, String)]) -> Vec<String> {

@@ -227,6 +227,19 @@ async fn every_schema_defect_is_reported() {
 }
 
 #[tokio::test]
+async fn an_added_key_is_a_defect_only_if_it_is_unique() {
+    let mut patient = Patient::new("added").await;
+    let add = "ALTER TABLE merge_batch ADD UNIQUE KEY added (partition_key), ADD KEY harmless (status)";
+    patient.session.query_drop(add).await.expect("the keys are added");
+
+    let checks = patient.checks(&[]).await;
+
+    let found = wrong(&checks);
+    assert!(matches!(found[..], [("schema.keys", text)] if text.contains("merge_batch.added must not be unique")), "{found:?}");
+    patient.end().await;
+}
+
+#[tokio::test]
 async fn every_wrong_session_setting_is_reported() {
     let patient = Patient::new("session").await;
     let mut said = Said::default();
