@@ -2718,6 +2718,27 @@
   replacement: ""
   killers: [sweep::forge_circuit::a_pause_of_forge_calls_can_be_extended_but_not_shortened]
 
+- id: S-budget-low
+  what: "a request names only a budget that holds rounds back"
+  statement: waits.read_situation
+  text: " AND detail IS NOT NULL"
+  replacement: ""
+  killers: [sweep::forge_circuit::a_waiting_request_names_a_low_budget_and_promises_no_time]
+
+- id: S-budget-closed
+  what: "the cause of an outage is no low budget"
+  statement: waits.read_situation
+  text: "state = 1 AND detail"
+  replacement: "detail"
+  killers: [sweep::forge_circuit::a_waiting_request_names_a_low_budget_and_promises_no_time]
+
+- id: S-budget-age
+  what: "an old budget does not count"
+  statement: waits.read_situation
+  text: "noted_at >= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND"
+  replacement: "? IS NOT NULL"
+  killers: [sweep::forge_circuit::a_waiting_request_names_a_low_budget_and_promises_no_time]
+
 - id: R-forge-duplicate
   what: "a process that loses the race for the row writes into it"
   file: shared/src/transactions/sweep/note_forge.rs
@@ -4308,6 +4329,20 @@
   text: "<= CURRENT_TIMESTAMP(6)"
   replacement: "IS NULL"
   killers: [operate::ops::partitions::a_paused_partition_claims_nothing_until_it_is_resumed]
+
+- id: R-doctor-row-count
+  what: "the doctor compares the count of changed rows in a packet"
+  file: shared/src/read/operate/doctor.rs
+  text: "typed::<i64>(COUNT_CHANGED, answers.pop().unwrap_or_default())? != [1]"
+  replacement: "false"
+  killers: [operate::ops::doctoring::the_doctor_finds_a_proxy_that_loses_the_count_of_changed_rows]
+
+- id: S-rules-second-copy
+  what: "new rules remove the second copy of the old ones"
+  statement: store_rules.replace_read_rules
+  text: " full_content = NULL,"
+  replacement: ""
+  killers: [access::reviews::deciding::the_second_copy_of_the_rules_counts_if_a_release_has_stored_one]
 
 - id: S-doctor-probe
   what: "the probe of the doctor matches a row without a change"

@@ -193,4 +193,7 @@ async fn the_second_copy_of_the_rules_counts_if_a_release_has_stored_one() {
     let replace = "UPDATE rule_set SET blob_id = 'another file', full_blob_id = 'another file', full_content = ?";
     company.world.sql(replace, (json!(Rules::default()).to_string(),)).await;
     assert_eq!(company.due("bob", "").await, NONE);
+
+    company.world.set_rules(RULES).await;
+    assert_eq!(company.world.count("rule_set WHERE full_content IS NULL").await, 1);
 }
