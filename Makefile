@@ -157,7 +157,7 @@ plans: ## Check statement plans and transaction locks with a history of 200,000 
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(/^database::plans::/)' $(ARGS)
 
 # This takes half an hour, with one build of a copy. ARGS='S-claim' runs only the mutants whose ids begin with S-claim.
-mutants: ## Remove each guard of the SQL and Rust code, one at a time, and check that tests fail
+mutants: ## Remove the guards that tests/mutants.yaml lists, one at a time, and check that tests fail
 	@$(MUSTER) with-mysql -- $(MUSTER) mutants $(ARGS)
 
 # `cargo test`, not nextest, so that the summary is the last line. CRASH_PARALLEL cells (default 8) run at the same time.

@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       all:
-        description: Run every check, not only those of a change
+        description: Run every step, not only those of a change
         type: boolean
         required: true
 

@@ -52,7 +52,7 @@ PARTS = {
     "release": ["test-release"],  # the previous release beside the new binary
     "fuzz": ["fuzz"],  # generated inputs for the readers of Git packs and of files
     "mariadb": ["test-mariadb"],  # the tests of the database on MariaDB 10.11
-    "mutants": ["mutants"],  # the code without each of its guards
+    "mutants": ["mutants"],  # the code without one guard, for each entry of tests/mutants.yaml
     "package": ["package"],  # the build of the release archive
     "plans": ["plans"],  # query plans and locks behind a long history
     "review-races": ["review-races"],  # an objection of a code owner just before a merge

@@ -44,13 +44,7 @@ macro_rules! for_each_release {
     )+};
 }
 
-for_each_release!(v3: V3, v14: V14, v19: V19);
-
-mod quick {
-    use super::*;
-
-    for_each_release!(v29: V29);
-}
+for_each_release!(v3: V3, v14: V14, v19: V19, v29: V29);
 
 /// The files of a request as that version stored them.
 fn files(content: &str) -> Vec<(String, Option<String>)> {
