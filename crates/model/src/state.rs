@@ -158,8 +158,9 @@ states!(
 );
 
 states!(
-    /// Why a move is sure or doubtful. `same_texts`: no text has changed, except tags and versions. `several_files`: another file fits as
-    /// well. `path_reused`: the old path still has a file. `name_taken`: the target of the new path exists already.
+    /// Why a move is sure or doubtful. `same_texts`: the service has the same name, and no text has changed except tags and versions.
+    /// `several_files`: another file fits as well. `path_reused`: the old path still has a file. `name_taken`: the target of the new path
+    /// exists already.
     MoveEvidence {
         SameContent = 1 "same_content",
         TwoCommits = 2 "two_commits",

@@ -1,13 +1,16 @@
 //! Decides which deleted file has become which added one. In doubt, a file has not moved.
 
 mod outline;
+mod teams;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::values::environments::{Location, locate, stage};
 use crate::request::blob_id;
 use crate::state::MoveEvidence;
 pub use outline::Outline;
+pub use teams::{Member, lines_beside_entries, members_of};
 
 /// A deleted file has at most so many possible new paths.
 const CANDIDATES_MAX: usize = 300;
@@ -34,6 +37,17 @@ type Likeness = (usize, usize);
 pub struct Unpaired {
     pub deleted: BTreeMap<String, String>,
     pub added: BTreeMap<String, String>,
+}
+
+/// Whether both paths name one service, by the name of the file or of its folders. They may name two stages, such as `qa` and `prod`.
+pub fn is_same_service(one: &str, other: &str) -> bool {
+    let name = |path: &str| {
+        let Location { service, environment } = locate(&[(path, "")]).pop()?;
+        // A folder such as `overlays/fax/` may be a service, too.
+        let unknown_environment = environment.filter(|name| stage(name).is_none());
+        (!service.contains('*')).then_some((service, unknown_environment))
+    };
+    name(one).is_some_and(|own| name(other) == Some(own))
 }
 
 impl Unpaired {
@@ -113,7 +127,7 @@ impl Unpaired {
                 (MoveEvidence::SeveralFiles, usize::MAX)
             } else {
                 let (before, after) = (old_outline?, outlines.get(new_id)?);
-                (before.evidence(after, same_names() > 0)?, before.share(after))
+                (before.evidence(after, old, new)?, before.share(after))
             };
             Some((Pair { from: old.to_owned(), to: new.clone(), evidence }, (same_names(), share)))
         };
@@ -184,10 +198,12 @@ mod tests {
             ("-a=x +b=x +c=x", "a?b a?c"),
             ("-a=x -b=x +c=x", "a?c b?c"),
             ("-a= +b=", ""),
-            ("-a=xyz +b=xyw", "a>b"),
+            ("-a=Axy +b=Axw", "a>b"),
+            ("-a=xyz +b=xyw", "a?b"),
             ("-a=xy +b=xw", ""),
-            ("-p/a=xy +q/a=xw", "p/a>q/a"),
-            ("-a=xyz +b=xyv +c=xyw", "a?b a?c"),
+            ("-qa/a=xy +prod/a=xw", "qa/a>prod/a"),
+            ("-p/a=xy +q/a=xw", "p/a?q/a"),
+            ("-a=Axy +b=Axv +c=Axw", "a?b a?c"),
             ("-a=Axyz +b=Bxyz", "a?b"),
             ("-a=Axyz +b=Bxyz +c=Axvw", "a>c"),
             ("-a=x | +b=x", "a>b"),
@@ -199,6 +215,22 @@ mod tests {
             ("-a=xyz | +b=xyw", ""),
         ] {
             assert_eq!(moves_in(commits), expected, "{commits}");
+        }
+    }
+
+    #[test]
+    fn only_a_name_in_both_paths_shows_one_service() {
+        for (one, other, expected) in [
+            ("envs/qa/lark.yaml", "envs/prod/lark.yaml", true),
+            ("apps/fax/values.yaml", "services/fax/values-prod.yaml", true),
+            ("apps/fax.yaml", "apps/chat.yaml", false),
+            ("apps/fax/values.yaml", "apps/chat/values.yaml", false),
+            ("apps/fax/eu/config.yaml", "apps/chat/eu/config.yaml", false),
+            ("overlays/fax/kustomization.yaml", "overlays/chat/kustomization.yaml", false),
+            ("shop/overlays/fax/kustomization.yaml", "shop/overlays/chat/kustomization.yaml", false),
+            ("qa/values.yaml", "prod/values.yaml", false),
+        ] {
+            assert_eq!(is_same_service(one, other), expected, "{one} {other}");
         }
     }
 }

@@ -25,7 +25,7 @@ pub(super) use carry::carry;
 pub(crate) use carry::carry_batch;
 pub(super) use replaced::with_moved_contents;
 pub use texts::has_returned;
-pub(crate) use texts::{is_other_file, moved_text};
+pub(crate) use texts::{has_changed_more_than_entries, is_other_file, moved_text};
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
 const COMPARED_TEXTS_MAX: usize = 300;
@@ -105,7 +105,7 @@ async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comp
     let mut search = Search { relay, project, partitions, comparison, texts, left, added, rows: Vec::new(), possible: Vec::new() };
 
     Box::pin(search.pair_replaced_files()).await?;
-    search.pair_equal_files();
+    search.pair_equal_files().await?;
     search.pair_edited_files().await?;
     search.find_reused_paths().await?;
     let ended_halves = search.complete_halves().await?;
@@ -176,10 +176,12 @@ impl Search<'_> {
         }
     }
 
-    fn pair_equal_files(&mut self) {
+    async fn pair_equal_files(&mut self) -> ForgeResult<()> {
+        let first = self.rows.len();
         for (from, to) in self.left.take_equal() {
             self.add(Pair { from, to, evidence: MoveEvidence::SameContent });
         }
+        self.texts.doubt_equal_by_chance(self.comparison.after, &mut self.rows[first..]).await
     }
 
     async fn pair_edited_files(&mut self) -> ForgeResult<()> {

@@ -1,5 +1,8 @@
 //! Finds the grants whose target was renamed after their admission, and which must not follow it.
 
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
 use model::decide::order::CHANGED_BY_OTHERS;
 use model::decide::render::{Expelled, Members};
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
@@ -16,6 +19,7 @@ use shared::read::rules::{self, RenamedGrant};
 use shared::store::Store;
 
 use super::{DraftScope, EffectError, Relay};
+use crate::branch;
 use crate::contents::{file_ids, texts};
 use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
 use crate::sources::matched_files_of_targets;
@@ -30,14 +34,19 @@ pub(super) async fn refused(relay: &Relay, at: At<'_>, scope: &DraftScope<'_>, m
     }
     let present = present_rules(relay, at, scope.partition).await?;
 
+    let mut edited = BTreeMap::new();
     let mut expelled = Vec::new();
     for grant in renamed {
         let Some((_, change)) = members.iter().find(|(operation, _)| *operation == grant.operation) else { continue };
         let rename = format!("{} was renamed to {}", grant.first_target, grant.target);
 
+        let moves = Box::pin(later_moves(relay, at, scope.places, change, grant.sent_at)).await?;
+
         let reason = if let Some(why) = present.as_ref().and_then(|rules| objection(rules, &grant)) {
             format!("{rename}, and {why}; ask again for the new name")
-        } else if Box::pin(may_mean_next_file(relay, at, scope.places, change, grant.sent_at)).await? {
+        } else if Box::pin(is_edited(relay, at, &moves, &mut edited)).await? {
+            format!("{rename}, and more than the entries of its file has changed; ask again for the new name, if you mean that team")
+        } else if Box::pin(may_mean_next_file(at, &moves, grant.sent_at)).await? {
             format!(
                 "{rename} by a commit that is older than this grant, and another file has got the old name; ask again for the one you mean"
             )
@@ -49,10 +58,10 @@ pub(super) async fn refused(relay: &Relay, at: At<'_>, scope: &DraftScope<'_>, m
     Ok(expelled)
 }
 
-/// Whether the grant was sent after a commit that gave the path of its file to another one, and before Muster read that commit.
-async fn may_mean_next_file(relay: &Relay, head: At<'_>, places: &Places, change: &Change, sent_at: Moment) -> Result<bool, EffectError> {
+/// The moves of the files of a grant that Muster has found after its admission.
+async fn later_moves(relay: &Relay, head: At<'_>, places: &Places, change: &Change, sent_at: Moment) -> Result<Vec<FileMove>, EffectError> {
     // The return of an earlier role belongs to its access, and not to a name.
-    let Some(grant) = change.as_grant().filter(|grant| !grant.is_restore) else { return Ok(false) };
+    let Some(grant) = change.as_grant().filter(|grant| !grant.is_restore) else { return Ok(Vec::new()) };
     let wishes = change.wishes(places);
     let mut sources = matched_files_of_targets(head, places, &wishes).await?;
     sources.extend(wishes.iter().flat_map(|wish| places.sources(Some(wish)).paths));
@@ -60,8 +69,27 @@ async fn may_mean_next_file(relay: &Relay, head: At<'_>, places: &Places, change
     paths.extend(sources.iter().map(String::as_str));
 
     let chains = moves::backwards(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
-    let later: Vec<FileMove> = chains.into_values().flatten().filter(|moved| moved.found_at > sent_at).collect();
-    for moved in &later {
+    Ok(chains.into_values().flatten().filter(|moved| moved.found_at > sent_at).collect())
+}
+
+/// Whether one of the moves has changed more than entries. `known`: the earlier answers, by the ids of the moves.
+async fn is_edited(relay: &Relay, head: At<'_>, moves: &[FileMove], known: &mut BTreeMap<u64, bool>) -> Result<bool, EffectError> {
+    for moved in moves {
+        let Entry::Vacant(unknown) = known.entry(moved.id) else { continue };
+        let places = branch::places_of(&relay.store, head.project).await?;
+        let is_edited = match branch::moves::has_changed_more_than_entries(head, &places, moved).await {
+            // A force-push has removed the commit, so nothing shows that it is the same team.
+            Err(ForgeError::NotFound { .. }) => true,
+            answer => answer?,
+        };
+        unknown.insert(is_edited);
+    }
+    Ok(moves.iter().any(|moved| known[&moved.id]))
+}
+
+/// Whether the grant was sent after a commit that gave the path of its file to another one, and before Muster read that commit.
+async fn may_mean_next_file(head: At<'_>, moves: &[FileMove], sent_at: Moment) -> Result<bool, EffectError> {
+    for moved in moves {
         match was_replaced_before(head, moved, sent_at).await {
             // A force-push has removed the commit.
             Ok(false) | Err(ForgeError::NotFound { .. }) => {}

@@ -83,6 +83,42 @@ async fn only_the_edit_in_a_renamed_file_is_by_hand() {
 }
 
 #[tokio::test]
+async fn a_new_team_without_members_does_not_continue_a_retired_one() {
+    let journey = adopted("kim: admin").await;
+    assert_eq!(ended(&journey, revoke("kim", "core")).await, "MERGED");
+    let empty = file(&journey, CORE);
+    commit(&journey, &[(CORE, None)]).await;
+    commit(&journey, &[(BILLING, Some(&empty))]).await;
+    assert_eq!(journey.world.count("binding WHERE target_key = 'billing'").await, 0);
+
+    commit(&journey, &[(BILLING, Some(&team("kim: reader")))]).await;
+    assert_eq!(problem(&journey, "returned_entries").await, "");
+}
+
+#[tokio::test]
+async fn a_waiting_grant_follows_an_edited_team_only_if_nothing_but_entries_has_changed() {
+    const MEMBERS: &str = "ann: reader, ben: writer";
+    let described = |about: &str, members: &str| format!("description: {about}\n{}", team(members));
+    for (new_text, renames, end) in [
+        (described("Hack day", "ann: reader, ben: writer, eve: reader"), 1, "MERGED"),
+        (described("Production", MEMBERS), 1, "REJECTED renamed_target_refused: core was renamed to billing"),
+        (described("Production", "ann: admin, ben: admin"), 0, "REJECTED"),
+    ] {
+        let journey = adopted(MEMBERS).await;
+        commit(&journey, &[(CORE, Some(&described("Hack day", MEMBERS)))]).await;
+        let waiting = journey.world.admitted(with_role("cy", "core", "admin")).await;
+
+        commit(&journey, &[(CORE, None), (BILLING, Some(&new_text))]).await;
+        finish(&journey).await;
+
+        let found = end_of(&journey, &waiting).await;
+        assert!(found.starts_with(end), "{new_text}: {found}");
+        assert_eq!(file(&journey, BILLING).contains("cy: admin"), end == "MERGED", "{new_text}");
+        assert_eq!(journey.world.count("audit_record WHERE action = 'rename'").await, renames, "{new_text}");
+    }
+}
+
+#[tokio::test]
 async fn a_typing_error_in_a_renamed_file_ends_no_access() {
     let journey = adopted("ann: reader, ben: reader").await;
     assert_eq!(ended(&journey, admin_for_a_time("ann")).await, "MERGED");

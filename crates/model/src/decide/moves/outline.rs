@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde_json::Value;
 
+use super::{Member, is_same_service};
 use crate::state::MoveEvidence;
 
 /// The share of equal lines, in thousandths, from which two texts are similar. Git uses the same number.
@@ -28,7 +29,8 @@ type Values = BTreeMap<u64, BTreeSet<u64>>;
 pub struct Outline {
     lines: BTreeSet<u64>,
     is_parsed: bool,
-    persons: BTreeSet<String>,
+    members: BTreeSet<Member>,
+    has_version: bool,
     images: BTreeSet<String>,
     charts: BTreeSet<String>,
     tags: BTreeSet<u64>,
@@ -38,10 +40,10 @@ pub struct Outline {
 }
 
 impl Outline {
-    /// `persons`: those who have an access by this file.
-    pub fn of(path: &str, text: &str, persons: BTreeSet<String>) -> Self {
+    /// `members`: those who have an access by this file.
+    pub fn of(path: &str, text: &str, members: BTreeSet<Member>) -> Self {
         let lines = text.lines().map(str::trim).filter(|line| line.contains(char::is_alphanumeric));
-        let mut outline = Self { lines: lines.take(LINES_MAX).map(hash).collect(), persons, ..Self::default() };
+        let mut outline = Self { lines: lines.take(LINES_MAX).map(hash).collect(), members, ..Self::default() };
 
         for document in edits::documents_as_written(path, text, None).unwrap_or_default() {
             outline.is_parsed = true;
@@ -63,9 +65,20 @@ impl Outline {
                 }
             }
             Value::Array(items) => items.iter().for_each(|item| self.add(item, keys)),
-            Value::String(text) => self.add_text(text, keys),
-            Value::Null | Value::Bool(_) | Value::Number(_) => {}
+            Value::String(text) => {
+                self.note_version(text, keys);
+                self.add_text(text, keys);
+            }
+            Value::Number(number) => self.note_version(&number.to_string(), keys),
+            Value::Null | Value::Bool(_) => {}
         }
+    }
+
+    fn note_version(&mut self, value: &str, keys: &[String]) {
+        let names_version = |key: &String| TAG_KEYS.iter().chain(&VERSION_KEYS).any(|end| key.trim_end_matches('s').ends_with(end));
+        // Each Kubernetes object has an `apiVersion`.
+        let is_version = keys.iter().any(|key| key != "apiversion" && names_version(key));
+        self.has_version |= is_version && !value.is_empty() && value != "latest";
     }
 
     fn add_text(&mut self, text: &str, keys: &[String]) {
@@ -111,6 +124,15 @@ impl Outline {
         }
     }
 
+    /// Other files can be equal by chance, such as two teams without members.
+    pub fn has_entries_or_versions(&self) -> bool {
+        !self.members.is_empty() || !self.images.is_empty() || self.has_version
+    }
+
+    pub fn persons(&self) -> BTreeSet<&str> {
+        self.members.iter().map(|member| member.person.as_str()).collect()
+    }
+
     /// The share of equal lines, in thousandths.
     pub(super) fn share(&self, other: &Self) -> usize {
         share(&self.lines, &other.lines)
@@ -127,44 +149,56 @@ impl Outline {
 
     /// Whether `new` is for another image, another chart or mostly other persons.
     pub fn is_other_than(&self, new: &Self) -> bool {
-        let is_other_team = !self.persons.is_empty() && new.is_parsed && share(&self.persons, &new.persons) <= SIMILAR_SHARE;
-        is_other_team || self.compare_values(new) == MoveEvidence::OtherImage
+        let is_other_team = !self.members.is_empty() && new.is_parsed && !self.shares_most_persons(new);
+        is_other_team || self.has_other_image(new)
     }
 
-    /// What speaks for or against a move of this file to `new`. `None`: their texts are not similar.
-    pub fn evidence(&self, new: &Self, has_same_name: bool) -> Option<MoveEvidence> {
-        let evidence = self.compare_values(new);
+    fn shares_most_persons(&self, new: &Self) -> bool {
+        share(&self.persons(), &new.persons()) > SIMILAR_SHARE
+    }
+
+    fn has_other_image(&self, new: &Self) -> bool {
+        is_replaced(&self.images, &new.images) || is_replaced(&self.charts, &new.charts)
+    }
+
+    /// What speaks for or against a move of this file at `from` to `new` at `to`. `None`: their texts are not similar.
+    pub fn evidence(&self, new: &Self, from: &str, to: &str) -> Option<MoveEvidence> {
         // One line can have all persons of a team, so its lines say nothing.
-        if evidence == MoveEvidence::SamePersons && self.persons.intersection(&new.persons).count() > 1 {
-            return Some(evidence);
-        }
+        let is_like_team = self.shares_most_persons(new);
+        let has_same_team = is_like_team && self.persons().intersection(&new.persons()).count() > 1;
 
-        let is_related = has_same_name || matches!(evidence, MoveEvidence::SameImages | MoveEvidence::SamePersons);
+        let has_same_name = from.rsplit('/').next() == to.rsplit('/').next();
+        let is_related = has_same_name || is_like_team || self.has_same_images(new);
         let needed = if is_related { SIMILAR_SHARE } else { SIMILAR_SHARE_OF_STRANGERS };
-        (self.share(new) >= needed).then_some(evidence)
+
+        (has_same_team || self.share(new) >= needed).then(|| self.compare_values(new, from, to))
     }
 
-    fn compare_values(&self, new: &Self) -> MoveEvidence {
-        if is_replaced(&self.images, &new.images) || is_replaced(&self.charts, &new.charts) {
+    /// Two services can run one image. Many run one chart, so a chart proves nothing.
+    fn has_same_images(&self, new: &Self) -> bool {
+        !self.images.is_empty() && self.images == new.images && !has_replaced(&self.names, &new.names)
+    }
+
+    fn compare_values(&self, new: &Self, from: &str, to: &str) -> MoveEvidence {
+        if self.has_other_image(new) {
             return MoveEvidence::OtherImage;
         }
 
-        if !self.persons.is_empty() && !new.persons.is_empty() {
-            let keeps_most = share(&self.persons, &new.persons) > SIMILAR_SHARE;
-            return if keeps_most { MoveEvidence::SamePersons } else { MoveEvidence::SimilarLines };
+        if !self.members.is_empty() && !new.members.is_empty() {
+            let is_same_team = self.members.is_subset(&new.members) && self.shares_most_persons(new);
+            return if is_same_team { MoveEvidence::SamePersons } else { MoveEvidence::SimilarLines };
         }
 
-        // Two services can run one image. Many run one chart, so a chart proves nothing.
-        let has_same_images = !self.images.is_empty() && self.images == new.images;
-        if has_same_images && !has_replaced(&self.names, &new.names) {
-            MoveEvidence::SameImages
-        } else if !self.tags.is_empty() && self.tags == new.tags {
-            MoveEvidence::SameTags
-        } else if self.is_parsed && new.is_parsed && !has_replaced(&self.texts, &new.texts) {
-            MoveEvidence::SameTexts
-        } else {
-            MoveEvidence::SimilarLines
+        if self.has_same_images(new) {
+            return MoveEvidence::SameImages;
         }
+        if !self.tags.is_empty() && self.tags == new.tags {
+            return MoveEvidence::SameTags;
+        }
+
+        let keeps_texts = self.is_parsed && new.is_parsed && !has_replaced(&self.texts, &new.texts);
+        let keeps_name = self.has_version && !self.names.is_empty() && self.names == new.names;
+        if keeps_texts && (keeps_name || is_same_service(from, to)) { MoveEvidence::SameTexts } else { MoveEvidence::SimilarLines }
     }
 }
 
@@ -206,20 +240,45 @@ mod tests {
             ("image: nginx:v8\nnameOverride: fax", "image: nginx:v1\nnameOverride: chat", SimilarLines),
             ("imageTag: v8\nhost: fax", "imageTag: v8\nhost: telefax", SameTags),
             ("imageTag: latest\nhost: fax", "imageTag: latest\nhost: chat", SimilarLines),
-            ("imageTag: v8\nhost: fax", "imageTag: v9\nhost: fax\nteam: a", SameTexts),
+            ("imageTag: v8\nname: fax", "imageTag: v9\nname: fax\nteam: a", SameTexts),
+            ("imageTag: v8\nhost: fax", "imageTag: v9\nhost: fax", SimilarLines),
+            ("image: {tag: fax-812}", "image: {tag: chat-1}", SimilarLines),
             ("imageTag: v8\nhost: fax", "imageTag: v1\nhost: chat", SimilarLines),
             ("chart: app\nversion: 1\nname: fax", "chart: app\nversion: 1\nname: chat", SimilarLines),
             ("imagePullSecrets: [{name: a}]\nhost: fax", "imagePullSecrets: [{name: a}]\nhost: chat", SimilarLines),
         ] {
             let outline = |text: &str| Outline::of("values.yaml", &format!("{TEMPLATE}{text}\n"), BTreeSet::new());
-            assert_eq!(outline(old).evidence(&outline(new), true), Some(expected), "{old} to {new}");
+            assert_eq!(outline(old).evidence(&outline(new), "fax/values.yaml", "chat/values.yaml"), Some(expected), "{old} to {new}");
         }
     }
 
     #[test]
-    fn a_team_is_the_same_one_if_most_persons_stay() {
-        let team = |names: &str| Outline::of("team.yaml", TEMPLATE, names.split(' ').map(str::to_owned).collect());
-        assert_eq!(team("ann ben").evidence(&team("ann ben eve"), false), Some(MoveEvidence::SamePersons));
-        assert_eq!(team("ann ben").evidence(&team("ann eve"), false), Some(MoveEvidence::SimilarLines));
+    fn an_edited_team_needs_its_persons_with_the_same_roles() {
+        use MoveEvidence::{SamePersons, SimilarLines};
+        let member = |entry: &str| entry.split_once(':').map(|(person, role)| Member { person: person.into(), role: role.into() });
+        let team = |entries: &str| Outline::of("team.yaml", TEMPLATE, entries.split(' ').filter_map(member).collect());
+
+        for (new, expected) in [
+            ("ann:admin ben:reader cy:reader eve:admin", SamePersons),
+            ("ann:admin ben:reader cy:admin", SimilarLines),
+            ("ann:admin ben:reader", SimilarLines),
+            ("ann:admin dan:reader eve:reader", SimilarLines),
+        ] {
+            assert_eq!(team("ann:admin ben:reader cy:reader").evidence(&team(new), "a.yaml", "b.yaml"), Some(expected), "{new}");
+        }
+    }
+
+    #[test]
+    fn a_file_needs_an_entry_or_a_version_to_prove_a_move() {
+        for (text, expected) in [
+            ("members: {}", false),
+            ("apiVersion: v1\nreplicas: 2", false),
+            ("image: {tag: latest}", false),
+            ("image: {tag: 812}", true),
+            ("image: fax", true),
+            ("versions: {cart: 1.2.0}", true),
+        ] {
+            assert_eq!(Outline::of("values.yaml", text, BTreeSet::new()).has_entries_or_versions(), expected, "{text}");
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::moves::{Move, Pair, Unpaired};
+use model::decide::moves::{Pair, Unpaired};
 use model::state::MoveEvidence;
 use shared::read::moves::{self as stored, FileMove};
 use shared::transactions::values::record_moves::NewMove;
@@ -10,7 +10,7 @@ use shared::transactions::values::record_moves::NewMove;
 use super::{COMPARED_TEXTS_MAX, Search};
 use crate::branch::position;
 use crate::contents::file_ids;
-use crate::forge::{ForgeResult, PathQuery};
+use crate::forge::{ForgeError, ForgeResult, PathQuery};
 use crate::relay::EffectError;
 
 /// The halves of so many comparisons count, for so long.
@@ -41,16 +41,20 @@ impl Search<'_> {
         }
 
         let deleted_by: BTreeMap<&String, &FileMove> = recent.iter().map(|half| (&half.from, *half)).collect();
-        let mut copied_first = Vec::new();
+        let added_by: BTreeMap<&String, &FileMove> = recent.iter().map(|half| (&half.to, *half)).collect();
+        let first = self.rows.len();
+        let mut copies = Vec::new();
         for (from, to) in open.continue_with(own.clone()) {
             if own.deleted.contains_key(&from) {
-                copied_first.push((from, to));
+                copies.extend(added_by.get(&to).map(|copy| FileMove { from, ..(*copy).clone() }));
             } else if let Some(half) = deleted_by.get(&from) {
                 let pair = Pair { from, to, evidence: MoveEvidence::TwoCommits };
                 self.add_row(NewMove { pair, before_sha: half.before_sha.clone(), blob_id: half.blob_id.clone() });
             }
         }
-        self.check_copies(copied_first, &own).await?;
+        let edited = self.add_unchanged_copies(copies).await?;
+        self.texts.doubt_equal_by_chance(self.comparison.after, &mut self.rows[first..]).await?;
+        self.add_edited_copies(edited).await?;
         self.add_halves(&own, &open);
 
         let is_open = |half: &&FileMove| {
@@ -61,29 +65,62 @@ impl Search<'_> {
         Ok(all.iter().map(|half| half.id).filter(|id| !staying.contains(id)).collect())
     }
 
-    /// A copy may have been the template of another service. So its present text decides.
-    async fn check_copies(&mut self, copies: Vec<Move>, own: &Unpaired) -> ForgeResult<()> {
-        let (before, after) = (self.comparison.before, self.comparison.after);
-        let queries: Vec<PathQuery> = copies.iter().map(|(_, to)| PathQuery { path: to.clone(), hash: false }).collect();
-        let present = file_ids(self.project.at(&*self.relay.forge, after), &queries).await?;
-        let copies: Vec<Move> = copies.into_iter().filter(|(_, to)| present.contains_key(to)).collect();
+    /// `copies`: their halves, with the paths of the originals. Returns the edited ones, each with the id of its present content.
+    async fn add_unchanged_copies(&mut self, copies: Vec<FileMove>) -> ForgeResult<Vec<(FileMove, String)>> {
+        let queries: Vec<PathQuery> = copies.iter().map(|copy| PathQuery { path: copy.to.clone(), hash: false }).collect();
+        let mut present = file_ids(self.project.at(&*self.relay.forge, self.comparison.after), &queries).await?;
 
-        let edited: Vec<&Move> = copies.iter().filter(|(from, to)| own.deleted[from] != present[to]).take(COMPARED_TEXTS_MAX).collect();
-        self.texts.read(before, edited.iter().map(|(from, _)| (from.clone(), own.deleted[from].clone())).collect()).await?;
-        self.texts.read(after, edited.iter().map(|(_, to)| (to.clone(), present[to].clone())).collect()).await?;
+        let mut edited = Vec::new();
+        for copy in copies {
+            match present.remove(&copy.to) {
+                Some(id) if id == copy.blob_id => self.add_copy(copy, id, MoveEvidence::TwoCommits),
+                Some(id) => edited.push((copy, id)),
+                None => {}
+            }
+        }
+        Ok(edited)
+    }
 
-        for (from, to) in copies {
-            let (old_id, new_id) = (&own.deleted[&from], &present[&to]);
-            let outlines = self.texts.outlines.get(old_id).zip(self.texts.outlines.get(new_id));
-            let evidence = match outlines.and_then(|(old, new)| old.evidence(new, true)) {
-                _ if old_id == new_id => MoveEvidence::TwoCommits,
-                Some(evidence) if evidence.is_sure() => MoveEvidence::TwoCommits,
-                Some(evidence) => evidence,
-                None => MoveEvidence::SimilarLines,
-            };
-            self.add_row(NewMove { pair: Pair { from, to, evidence }, before_sha: before.to_owned(), blob_id: new_id.clone() });
+    /// A copy may have been the template of another service, or may have got a life of its own beside the original.
+    async fn add_edited_copies(&mut self, edited: Vec<(FileMove, String)>) -> Result<(), EffectError> {
+        if edited.is_empty() {
+            return Ok(());
+        }
+        let compared = || edited.iter().take(COMPARED_TEXTS_MAX);
+        self.texts.read(self.comparison.before, compared().map(|(copy, _)| (copy.from.clone(), copy.blob_id.clone())).collect()).await?;
+        self.texts.read(self.comparison.after, compared().map(|(copy, id)| (copy.to.clone(), id.clone())).collect()).await?;
+        let holds = self.holds().await?;
+
+        for (copy, id) in edited {
+            let outlines = self.texts.outlines.get(&copy.blob_id).zip(self.texts.outlines.get(&id));
+            let mut evidence =
+                outlines.and_then(|(old, new)| old.evidence(new, &copy.from, &copy.to)).unwrap_or(MoveEvidence::SimilarLines);
+            if evidence.is_sure() {
+                let original = (copy.from.clone(), copy.blob_id.clone());
+                let has_own_life = self.has_original_changed(&copy).await?
+                    || self.differ_in_held_value(&holds, original, (copy.to.clone(), id.clone())).await?;
+                evidence = if has_own_life { MoveEvidence::SimilarLines } else { MoveEvidence::TwoCommits };
+            }
+            self.add_copy(copy, id, evidence);
         }
         Ok(())
+    }
+
+    /// The original is deleted with the content that was copied, but it may have had others in between.
+    async fn has_original_changed(&self, copy: &FileMove) -> ForgeResult<bool> {
+        let forge = &self.relay.forge;
+        let at_copy = forge.commits_of_file(self.project, &copy.commit_sha, &copy.from, 1).await;
+        let at_deletion = forge.commits_of_file(self.project, self.comparison.before, &copy.from, 1).await?;
+        match at_copy {
+            Ok(at_copy) => Ok(at_copy.first().map(|commit| &commit.id) != at_deletion.first().map(|commit| &commit.id)),
+            // A force-push has removed the commit of the copy.
+            Err(ForgeError::NotFound { .. }) if !forge.is_on_target(self.project, &copy.commit_sha).await? => Ok(true),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn add_copy(&mut self, FileMove { from, to, .. }: FileMove, blob_id: String, evidence: MoveEvidence) {
+        self.add_row(NewMove { pair: Pair { from, to, evidence }, before_sha: self.comparison.before.to_owned(), blob_id });
     }
 
     /// `open`: all files that still have no partner.

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::moves::{Pair, Unpaired};
+use model::decide::moves::{Outline, Pair, Unpaired};
 use model::state::MoveEvidence;
 use shared::transactions::values::record_moves::NewMove;
 
@@ -54,7 +54,7 @@ impl Search<'_> {
         }
 
         // A revoke or an expiry must still find a person who stays in an overwritten file. So that commit counts as edits.
-        if displaced.deleted.iter().any(|(path, old_id)| self.share_a_person(old_id, &replaced.added[path])) {
+        if displaced.deleted.iter().any(|(path, old_id)| !self.persons(old_id).is_disjoint(&self.persons(&replaced.added[path]))) {
             self.left = unpaired;
             return Ok(());
         }
@@ -85,7 +85,7 @@ impl Search<'_> {
         let mut replaced = Unpaired::default();
         for ((path, old_id), (_, new_id)) in before.into_iter().zip(after) {
             // A person who changes teams looks like a move of such a file.
-            if [&old_id, &new_id].into_iter().any(|id| self.texts.members.get(id).is_some_and(|members| members.len() == 1)) {
+            if [&old_id, &new_id].into_iter().any(|id| self.persons(id).len() == 1) {
                 continue;
             }
             let outlines = self.texts.outlines.get(&old_id).zip(self.texts.outlines.get(&new_id));
@@ -97,8 +97,8 @@ impl Search<'_> {
         Ok(replaced)
     }
 
-    fn share_a_person(&self, one_id: &str, other_id: &str) -> bool {
-        self.texts.members.get(one_id).zip(self.texts.members.get(other_id)).is_some_and(|(one, other)| !one.is_disjoint(other))
+    fn persons(&self, blob_id: &str) -> BTreeSet<&str> {
+        self.texts.outlines.get(blob_id).map(Outline::persons).unwrap_or_default()
     }
 
     fn take_out(&mut self, pairs: &[Pair]) {

@@ -5,6 +5,7 @@
 use model::decide::moves::{Outline, Pair};
 use model::decide::order::Mark;
 use model::state::MoveEvidence;
+use shared::StoreError;
 use shared::read::marks;
 
 use super::texts::{File, text};
@@ -28,8 +29,7 @@ impl Search<'_> {
             return Ok(());
         }
 
-        let mut holds = marks::holds(&self.relay.store).await?;
-        holds.retain(|hold| self.partitions.iter().any(|partition| partition.key == hold.partition_key));
+        let holds = self.holds().await?;
         let has_secret = |path: &str| self.partitions.iter().any(|partition| partition.settings.secrets.names_file(path));
         edited.retain(|file| has_secret(&file.path) || holds.iter().any(|hold| hold.path == file.path));
 
@@ -70,22 +70,41 @@ impl Search<'_> {
 
     /// It does not if the file was only edited beside the held keys.
     async fn puts_a_hold_in_doubt(&self, file: &Edited, holds: &[Mark]) -> ForgeResult<bool> {
-        let holds: Vec<&Mark> = holds.iter().filter(|hold| hold.path == file.path).collect();
-        if holds.is_empty() {
+        if holds.iter().all(|hold| hold.path != file.path) {
             return Ok(false);
         }
 
         let outlines = self.texts.outlines.get(&file.old_id).zip(self.texts.outlines.get(&file.new_id));
-        let is_same_file = outlines.is_some_and(|(old, new)| old.evidence(new, true).is_some_and(|seen| seen != MoveEvidence::OtherImage));
-        if !is_same_file || holds.iter().any(|hold| hold.places.is_none()) {
+        let evidence = outlines.and_then(|(old, new)| old.evidence(new, &file.path, &file.path));
+        if evidence.is_none_or(|seen| seen == MoveEvidence::OtherImage) {
+            return Ok(true);
+        }
+        self.differ_in_held_value(holds, (file.path.clone(), file.old_id.clone()), (file.path.clone(), file.new_id.clone())).await
+    }
+
+    /// Those of the branch.
+    pub(super) async fn holds(&self) -> Result<Vec<Mark>, StoreError> {
+        let mut holds = marks::holds(&self.relay.store).await?;
+        holds.retain(|hold| self.partitions.iter().any(|partition| partition.key == hold.partition_key));
+        Ok(holds)
+    }
+
+    /// Whether `new`, after the commits, has another value than `old` had before them, at a place that is held in `old`.
+    pub(super) async fn differ_in_held_value(&self, holds: &[Mark], old: File, new: File) -> ForgeResult<bool> {
+        let path = old.0.clone();
+        let holds: Vec<&Mark> = holds.iter().filter(|hold| hold.path == path).collect();
+        if holds.is_empty() {
+            return Ok(false);
+        }
+        if holds.iter().any(|hold| hold.places.is_none()) {
             return Ok(true);
         }
 
         let forge = &*self.relay.forge;
-        let before = text(self.project.at(forge, self.comparison.before), (file.path.clone(), file.old_id.clone())).await?;
-        let after = text(self.project.at(forge, self.comparison.after), (file.path.clone(), file.new_id.clone())).await?;
+        let before = text(self.project.at(forge, self.comparison.before), old).await?;
+        let after = text(self.project.at(forge, self.comparison.after), new).await?;
         let places: Vec<_> = holds.iter().flat_map(|hold| hold.places.iter().flatten()).collect();
-        let values = |text: &str| edits::entries_at(&file.path, text, &places).into_iter().map(Result::ok).collect::<Vec<_>>();
+        let values = |text: &str| edits::entries_at(&path, text, &places).into_iter().map(Result::ok).collect::<Vec<_>>();
         Ok(values(&before) != values(&after))
     }
 }

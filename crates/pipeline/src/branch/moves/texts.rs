@@ -1,11 +1,13 @@
 //! Reads the texts of files that may have moved, and keeps only their outlines.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use model::decide::moves::{Outline, Outlines};
+use model::decide::moves::{Member, Outline, Outlines, Pair, is_same_service, lines_beside_entries, members_of};
+use model::state::MoveEvidence;
 use places::Places;
 use shared::read::moves::FileMove;
 use shared::read::partitions::Partition;
+use shared::transactions::values::record_moves::NewMove;
 
 use super::replaced::temporary_suffix;
 use crate::contents::{each_text, file_ids, texts};
@@ -20,55 +22,56 @@ pub(super) struct Texts<'t> {
     project: &'t ProjectRef,
     places: Vec<Places>,
     /// Those who have an access by the texts that were read so far.
-    persons: BTreeSet<String>,
+    members: BTreeSet<Member>,
     pub outlines: Outlines,
-    /// By the id of a content: those to whom it gives access.
-    pub members: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl<'t> Texts<'t> {
     pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
         let places = partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect();
-        Self { relay, project, places, persons: BTreeSet::new(), outlines: Outlines::new(), members: BTreeMap::new() }
+        Self { relay, project, places, members: BTreeSet::new(), outlines: Outlines::new() }
     }
 
     /// Reads each content once. A file that is no text gets no outline.
     pub async fn read(&mut self, commit: &str, mut files: Vec<File>) -> ForgeResult<()> {
-        let Self { relay, project, places, persons: known, outlines, members } = self;
+        let Self { relay, project, places, members: known, outlines } = self;
         let mut seen = BTreeSet::new();
         files.retain(|(_, id)| !outlines.contains_key(id) && seen.insert(id.clone()));
 
         each_text(project.at(&*relay.forge, commit), &files, |number, text| {
             let (path, id) = &files[number];
             if let Ok(text) = text {
-                let persons = persons_of(places, path, &text, known);
-                known.extend(persons.iter().cloned());
-                members.insert(id.clone(), persons.clone());
-                outlines.insert(id.clone(), Outline::of(path, &text, persons));
+                let members = members_of(places, path, &text, known);
+                known.extend(members.iter().cloned());
+                outlines.insert(id.clone(), Outline::of(path, &text, members));
+            }
+        })
+        .await
+    }
+
+    /// These moves have kept the content, which `commit` has at the new paths. Makes those doubtful that only this content speaks for,
+    /// if it has no entry and no version.
+    pub async fn doubt_equal_by_chance(&self, commit: &str, moves: &mut [NewMove]) -> ForgeResult<()> {
+        let proves_move = |pair: &Pair, text: &str| {
+            [&pair.from, &pair.to].into_iter().any(|path| outline(&self.places, path, text).has_entries_or_versions())
+        };
+        // The path of an own file is its entry.
+        let needs_text = |row: &&mut NewMove| !is_same_service(&row.pair.from, &row.pair.to) && !proves_move(&row.pair, "");
+        let mut open: Vec<&mut NewMove> = moves.iter_mut().filter(needs_text).collect();
+
+        let files: Vec<File> = open.iter().map(|row| (row.pair.to.clone(), row.blob_id.clone())).collect();
+        each_text(self.project.at(&*self.relay.forge, commit), &files, |number, text| {
+            let pair = &mut open[number].pair;
+            if !text.is_ok_and(|text| proves_move(pair, &text)) {
+                pair.evidence = MoveEvidence::SimilarLines;
             }
         })
         .await
     }
 }
 
-/// A typing error can make a renamed team file unreadable. It then has those of the `known` persons whom its text names.
-fn persons_of(places: &[Places], path: &str, text: &str, known: &BTreeSet<String>) -> BTreeSet<String> {
-    let mut persons = BTreeSet::new();
-    let mut is_unreadable = false;
-    for reading in places.iter().map(|places| places.read(path, text)) {
-        persons.extend(reading.entries.iter().map(|entry| entry.access.subject.to_lowercase()));
-        is_unreadable |= !reading.unreadable.is_empty();
-    }
-
-    if is_unreadable && persons.is_empty() {
-        let words = text.split(|letter: char| !letter.is_alphanumeric() && !"@._+-".contains(letter));
-        persons.extend(words.map(str::to_lowercase).filter(|word| known.contains(word)));
-    }
-    persons
-}
-
 fn outline(places: &[Places], path: &str, text: &str) -> Outline {
-    Outline::of(path, text, persons_of(places, path, text, &BTreeSet::new()))
+    Outline::of(path, text, members_of(places, path, text, &BTreeSet::new()))
 }
 
 /// Whether the new text of a path is for another image, another chart or mostly other persons. So another file may have arrived there.
@@ -89,7 +92,21 @@ pub async fn has_returned(head: At<'_>, places: &[Places], moved: &FileMove) -> 
 
     let before = outline(places, &moved.from, &moved_text(head, moved).await?);
     let now = outline(places, &moved.from, &text(head, (moved.from.clone(), id.clone())).await?);
-    Ok(before.evidence(&now, true).is_some() && !before.is_other_than(&now))
+    Ok(before.evidence(&now, &moved.from, &moved.from).is_some() && !before.is_other_than(&now))
+}
+
+/// Whether the move has changed more of its file than the entries.
+pub(crate) async fn has_changed_more_than_entries(at: At<'_>, places: &[Places], moved: &FileMove) -> ForgeResult<bool> {
+    if moved.evidence == MoveEvidence::SameContent {
+        return Ok(false);
+    }
+    let before = At { commit: &moved.before_sha, ..at };
+    let old_file = file_ids(before, &[PathQuery { path: moved.from.clone(), hash: false }]).await?.pop_first();
+    let Some(old_file) = old_file.filter(|(_, id)| *id != moved.blob_id) else { return Ok(false) };
+
+    let old = lines_beside_entries(places, &moved.from, &text(before, old_file).await?);
+    let new = lines_beside_entries(places, &moved.to, &moved_text(at, moved).await?);
+    Ok(old != new)
 }
 
 /// The text of a file just after its move. No commit has a file at a temporary path.

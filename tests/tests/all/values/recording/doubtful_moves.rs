@@ -35,6 +35,51 @@ async fn a_new_service_from_the_same_template_gets_no_number_and_no_history() {
 }
 
 #[tokio::test]
+async fn a_new_service_gets_nothing_of_a_deleted_one_if_the_files_name_no_image() {
+    let overlay = |tag: &str| format!("tag: {tag}\nreplicaCount: 2\nport: 80\n");
+    let journey = shop().await;
+    push(&journey, &[(SHOP, &overlay("fax-811"))]).await;
+    landed(&journey, job(812, &[("tag", "fax-812")])).await;
+
+    commit(&journey, &[(SHOP, None), (STORE, Some(&overlay("chat-1")))]).await;
+    landed(&journey, build(2, STORE)).await;
+
+    let page = get(&journey.world, "/values/history", &format!("path={STORE}&key=tag")).await;
+    assert!(!page.to_string().contains("fax"), "{page}");
+    assert_eq!(get(&journey.world, "/values/rollback", &format!("path={STORE}")).await["values"][0]["new"], "chat-1");
+}
+
+#[tokio::test]
+async fn an_edited_copy_continues_its_original_only_if_that_was_at_rest() {
+    #[derive(Debug, PartialEq)]
+    enum Original {
+        AtRest,
+        ChangedAndRestored,
+        HeldBeforeTheCopy,
+    }
+
+    for original in [Original::AtRest, Original::ChangedAndRestored, Original::HeldBeforeTheCopy] {
+        let journey = shop().await;
+        push(&journey, &[(SHOP, &service("image: lark", "v0"))]).await;
+        let first = if original == Original::HeldBeforeTheCopy { hold(&[("tag", "v1")]) } else { job(1, &[("tag", "v1")]) };
+        landed(&journey, first).await;
+
+        push(&journey, &[(STORE, &service("image: lark", "v1"))]).await;
+        if original == Original::ChangedAndRestored {
+            landed(&journey, job(2, &[("tag", "bad")])).await;
+            landed(&journey, by_person(&[("tag", "v1")])).await;
+        }
+        landed(&journey, build(3, STORE)).await;
+        commit(&journey, &[(SHOP, None)]).await;
+
+        landed(&journey, build(4, STORE)).await;
+        let page = get(&journey.world, "/values/history", &format!("path={STORE}&key=tag")).await;
+        assert_eq!(page["moves"].is_array(), original == Original::AtRest, "{original:?}: {page}");
+        assert!(!page.to_string().contains("bad"), "{original:?}: {page}");
+    }
+}
+
+#[tokio::test]
 async fn a_copy_that_has_become_another_service_completes_no_move() {
     let journey = shop().await;
     push(&journey, &[(SHOP, &service("image: fax", "v1"))]).await;

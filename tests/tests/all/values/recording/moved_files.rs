@@ -26,6 +26,21 @@ pub(super) async fn move_file(journey: &Journey, from: &str, to: &str, tag: &str
     commit(journey, &[(from, None), (to, Some(&text(tag, "one")))]).await;
 }
 
+/// The file names its service. So it is the same file after a move with another tag.
+pub(super) fn named(tag: &str, replicas: &str) -> String {
+    format!("name: shop\n{}", text(tag, replicas))
+}
+
+pub(super) async fn named_shop() -> Journey {
+    let journey = Journey::new().await;
+    push(&journey, &[(SHOP, &named("v40", "one"))]).await;
+    journey
+}
+
+pub(super) async fn move_named(journey: &Journey, from: &str, to: &str, tag: &str) {
+    commit(journey, &[(from, None), (to, Some(&named(tag, "one")))]).await;
+}
+
 pub(super) fn build(number: u64, path: &str) -> Request {
     let edits = json!([{ "path": path, "at": ["tag"], "set": format!("v{number}") }]);
     let own = request(&json!({ "subject_id": "store", "action": "change", "change": { "edits": edits } }));
@@ -46,13 +61,13 @@ pub(super) async fn held(journey: &Journey) -> String {
 
 #[tokio::test]
 async fn holds_numbers_and_history_go_to_another_partition_and_back() {
-    let journey = shop().await;
+    let journey = named_shop().await;
     landed(&journey, job(42, &[("tag", "v42")])).await;
     let operation = landed(&journey, hold(&[("tag", "v40")])).await;
     let split = order(&journey, "split_partition", json!({ "partition": "new", "from": "default", "folders": ["access/new/"] })).await;
     assert_eq!(split["outcome"], "done", "{split}");
-    by_hand(&journey, "main", &text("hot", "one")).await;
-    move_file(&journey, SHOP, STORE, "edited").await;
+    by_hand(&journey, "main", &named("hot", "one")).await;
+    move_named(&journey, SHOP, STORE, "edited").await;
     assert_eq!(held(&journey).await, format!("new {STORE}"));
     assert!(matches!(journey.world.run(&admit(build(43, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
     assert_eq!(history(&journey).await.len(), 0);
@@ -69,11 +84,11 @@ async fn holds_numbers_and_history_go_to_another_partition_and_back() {
     );
 
     // This build is admitted before Muster has seen the move.
-    move_file(&journey, STORE, SHOP, "edited").await;
+    move_named(&journey, STORE, SHOP, "edited").await;
     let early = journey.world.admitted(build(44, SHOP)).await;
     assert_ends(&journey, &early, "REJECTED held").await;
     assert_eq!(history(&journey).await, ["tag hot edited", "tag v40 hot", "tag v42 v40", "tag v40 v42"]);
-    move_file(&journey, SHOP, STORE, "edited").await;
+    move_named(&journey, SHOP, STORE, "edited").await;
     follow_all(&journey.relay).await;
     journey.world.run(&ReleaseHold { operation, actor: principal(OPERATOR), reason: None }).await;
     assert!(matches!(journey.world.run(&admit(build(41, STORE))).await, AdmitOutcome::StaleSequence { sequence: 42, .. }));

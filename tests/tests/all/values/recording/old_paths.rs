@@ -10,7 +10,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::values::redirect_change::{RedirectChange, RedirectChangeOutcome};
 use shared::transactions::values::release_hold::ReleaseHold;
 
-use super::moved_files::{STORE, build, commit, held, move_file};
+use super::moved_files::{STORE, build, commit, held, move_file, move_named, named, named_shop};
 use super::*;
 use crate::places::{CORE, file, grant_with, order, teams, with_places};
 
@@ -40,15 +40,15 @@ async fn a_job_is_told_the_new_path_and_cannot_create_the_old_file_past_a_hold()
 
 #[tokio::test]
 async fn a_waiting_change_follows_its_file_unless_the_move_has_changed_its_key() {
-    let journey = shop().await;
+    let journey = named_shop().await;
     let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
     let replicas = sent(&journey, hold(&[("replicas", "two")])).await;
-    move_file(&journey, SHOP, "access/between.yaml", "v40").await;
-    move_file(&journey, "access/between.yaml", STORE, "hotfix").await;
+    move_named(&journey, SHOP, "access/between.yaml", "v40").await;
+    move_named(&journey, "access/between.yaml", STORE, "hotfix").await;
 
     assert_ends(&journey, &tag, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
     assert_ends(&journey, &replicas, "MERGED").await;
-    assert_eq!((file(&journey, STORE), held(&journey).await), (text("hotfix", "two"), format!("default {STORE}")));
+    assert_eq!((file(&journey, STORE), held(&journey).await), (named("hotfix", "two"), format!("default {STORE}")));
     journey.world.assert_invariants().await;
 }
 
@@ -91,17 +91,17 @@ async fn a_waiting_change_lands_in_a_file_that_has_moved_away_and_back() {
 
 #[tokio::test]
 async fn a_value_that_a_person_has_set_while_the_file_was_away_stays() {
-    let journey = shop().await;
+    let journey = named_shop().await;
     let tag = sent(&journey, job(41, &[("tag", "v41")])).await;
     let replicas = sent(&journey, hold(&[("replicas", "two")])).await;
     for (from, to, tag) in [(SHOP, STORE, "hotfix"), (STORE, SHOP, "v40")] {
-        move_file(&journey, from, to, tag).await;
+        move_named(&journey, from, to, tag).await;
         follow_all(&journey.relay).await;
     }
 
     assert_ends(&journey, &tag, "REJECTED changed_by_others").await;
     assert_ends(&journey, &replicas, "MERGED").await;
-    assert_eq!(file(&journey, SHOP), text("v40", "two"));
+    assert_eq!(file(&journey, SHOP), named("v40", "two"));
 }
 
 #[tokio::test]
