@@ -82,6 +82,28 @@ async fn an_unread_commit_makes_history_warn_and_stops_a_rollback() {
 }
 
 #[tokio::test]
+async fn a_rollback_exits_5_while_the_forge_does_not_list_a_commit_and_then_reads_it_first() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.deploy("tag=v2").await;
+    shop.expect("olga", "rollback FILE --dry-run", 0, "v2 → v1").await;
+
+    let before = shop.journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    for query in [format!("from={before}"), "/repository/tree".to_owned()] {
+        shop.journey.forge.inject(local::gitlab::Fault::bad_gateway("GET", &query).times(u32::MAX));
+    }
+    shop.push("tag: v3\n").await;
+    until("a position without a list", async || {
+        pipeline::branch::follow_all(&shop.journey.relay).await;
+        (shop.journey.world.count("unread_work").await > 0).then_some(())
+    })
+    .await;
+    shop.expect("olga", "rollback FILE --dry-run", 5, "nothing was sent: Muster has not read the commits").await;
+
+    shop.journey.forge.clear_faults();
+    shop.expect("olga", "rollback FILE --dry-run", 0, "v3 → v2").await;
+}
+
+#[tokio::test]
 async fn each_rollback_goes_further_back_and_holds_the_key() {
     let shop = Shop::new("tag: v1\n").await;
     shop.deploy("tag=v2 --sequence 2").await;

@@ -13,8 +13,6 @@ use super::line::Line;
 use super::{Moved, values};
 use crate::forge::Commit;
 
-/// More series of commits count as one.
-const SERIES_MAX: usize = 24;
 /// So many merges that the head has left behind are compared with it.
 const PASSED_MERGES_MAX: usize = 4;
 
@@ -48,7 +46,7 @@ impl Found<'_> {
         let series = self.series(&line);
         let mut needs_all_files = position.has_skipped_files;
         let mut work = Vec::new();
-        if moved.is_complete && series.len() <= SERIES_MAX {
+        if moved.is_complete {
             work.extend(series.into_iter().map(|(before, after)| self.row(WorkKind::Commits, after, line.id(before), line.id(after))));
         } else {
             work.push(self.row(WorkKind::Commits, line.last_number(), from, moved.head));

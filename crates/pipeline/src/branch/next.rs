@@ -11,6 +11,8 @@ const LEASE_S: i64 = 60;
 /// The same for a reader that a request waits for. Each step can be repeated, so a wrong guess only costs calls.
 const SHORT_LEASE_S: i64 = 15;
 const PAUSE_MAX_S: u32 = 60;
+/// After so many attempts, a refusal of the forge counts as final. The sweep needs at least five minutes for them.
+pub(super) const REFUSALS_MAX: u32 = 10;
 
 /// The files of a request.
 #[derive(Clone, Copy)]
@@ -42,10 +44,15 @@ impl<'g> Goal<'g> {
         }
     }
 
-    /// Whether the row names one of the files. A row without a list names none.
+    /// Whether the row names one of the files. Commits without a list name none.
     pub fn is_named_by(self, row: &Unread) -> bool {
         let Some(own) = self.own_files() else { return true };
-        row.work.paths().any(|path| own.paths.contains(path) || (own.matches)(path))
+        self.needs_all_files(row) || row.work.paths().any(|path| own.paths.contains(path) || (own.matches)(path))
+    }
+
+    /// While all files must be read again, any history may be out of date.
+    fn needs_all_files(self, row: &Unread) -> bool {
+        matches!(self, Self::History(_)) && row.work.kind == WorkKind::AllFiles
     }
 
     fn is_free(self, row: &Unread) -> bool {
@@ -110,6 +117,7 @@ impl<'g> Run<'g> {
         let is_wanted = |index: usize, row: &Unread| match self.goal {
             Goal::Due => row.is_due,
             Goal::Everything => true,
+            _ if self.goal.needs_all_files(row) => true,
             _ if is_unlisted(row) => row.is_due || self.doubtful.contains(&row.id),
             Goal::Files(_) | Goal::History(_) | Goal::DueTargets(_) => may_move(row) && index < needed,
         };

@@ -118,7 +118,7 @@ pub(super) async fn recent_batches(store: &Store, project: &ProjectRef, read_at:
 }
 
 /// Whether the commits themselves may cause this error, so that it never ends.
-fn may_last(error: &ForgeError) -> bool {
+pub(super) fn may_last(error: &ForgeError) -> bool {
     !matches!(error, ForgeError::RateLimited { .. } | ForgeError::Unauthorized { .. } | ForgeError::Busy { .. })
 }
 
@@ -151,7 +151,9 @@ impl<'r> Reading<'r> {
         Evidence { moved: &moved, recent: &self.recent, answered_at }.note(relay, &self.unnoted).await?;
         let has_lost = lost_batches::pause_for(relay, &moved).await?;
         let has_searched = self.search_lost_merges(&moved).await?;
-        self.tell_of_omitted(head).await?;
+        if !self.omitted.is_empty() {
+            tell_of_skipped(&relay.store, project, from, head, &self.omitted.join("; ")).await?;
+        }
         Box::pin(values::first::drop_renamed(&relay.store, project, from, &self.recent)).await?;
 
         let has_new_merge = self.recent.iter().any(|batch| batch.merge_sha.is_some() && batch.ended_at >= Some(position.read_at));
@@ -210,19 +212,21 @@ impl<'r> Reading<'r> {
             searched => searched.map(|()| true),
         }
     }
+}
 
-    async fn tell_of_omitted(&self, head: &str) -> Result<(), StoreError> {
-        if self.omitted.is_empty() {
-            return Ok(());
-        }
-        let ProjectRef { path, target_branch, .. } = self.project;
-        let from = self.position.head_sha.as_deref();
-        let skipped = self.omitted.join("; ");
-        tracing::warn!(event = "commits_skipped", project = path, branch = target_branch, from, head, skipped);
+/// `skipped`: what Muster could not read, in words.
+pub(super) async fn tell_of_skipped(
+    store: &Store,
+    project: &ProjectRef,
+    from: Option<&str>,
+    head: &str,
+    skipped: &str,
+) -> Result<(), StoreError> {
+    let ProjectRef { path, target_branch, .. } = project;
+    tracing::warn!(event = "commits_skipped", project = path, branch = target_branch, from, head, skipped);
 
-        let command = Command::new("commits_skipped", Principal::muster(), format!("Muster could not read all that happened up to {head}"));
-        let after = json!({ "project": path, "target_branch": target_branch, "head": head, "skipped": skipped });
-        let change = Change { before: json!({ "head": from }), after };
-        self.relay.store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await.map(drop)
-    }
+    let command = Command::new("commits_skipped", Principal::muster(), format!("Muster could not read all that happened up to {head}"));
+    let after = json!({ "project": path, "target_branch": target_branch, "head": head, "skipped": skipped });
+    let change = Change { before: json!({ "head": from }), after };
+    store.run(&RecordCommand { command, concerns: Concerns::default(), change }).await.map(drop)
 }

@@ -8,7 +8,7 @@ use shared::read::sweep::branches::Position;
 use shared::read::sweep::unread::{self, Unread, Work, WorkKind};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
-use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
+use super::next::{self, FileRows, Goal, REFUSALS_MAX, Run, is_unlisted, may_move};
 use super::read::{self, CommitList, Occasion};
 use super::series::Compared;
 use super::{Moved, accesses, own, places_of, position};
@@ -31,7 +31,6 @@ pub struct Reader<'r> {
     /// The last answers of the forge. The next row often needs the same ones.
     list: Option<CommitList>,
     pub(super) compared: Option<Compared>,
-    pub(super) comparisons: usize,
     /// In a row.
     failures: usize,
     pub(super) error: Option<ForgeError>,
@@ -52,7 +51,7 @@ impl<'r> Reader<'r> {
     /// If the database or the forge does not answer. The position then stays.
     pub async fn at_head(relay: &'r Relay, project: &'r ProjectRef, occasion: Occasion) -> Result<Self, EffectError> {
         let read::Read { head, asked_at, list } = Box::pin(read::read(relay, project, occasion)).await?;
-        Ok(Self { relay, project, head, read_at: asked_at, asked_at, list, compared: None, comparisons: 0, failures: 0, error: None })
+        Ok(Self { relay, project, head, read_at: asked_at, asked_at, list, compared: None, failures: 0, error: None })
     }
 
     pub fn head(&self) -> &str {
@@ -76,7 +75,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    pub(super) fn has_spare_calls(&self) -> bool {
+    fn has_spare_calls(&self) -> bool {
         self.relay.forge.spare_calls() == SpareCalls::Available
     }
 
@@ -142,7 +141,7 @@ impl<'r> Reader<'r> {
             files.truncate(next::PART_FILES);
             let paths: BTreeSet<String> = files.iter().map(|file| file.path.clone()).collect();
             match self.differing(row, &paths).await {
-                Ok(differing) => files.retain(|file| !differing.contains(file.path)),
+                Ok(differing) => files.retain(|file| differing.iter().all(|other| other.path != *file.path)),
                 Err(error) => {
                     self.error = Some(error);
                     return Vec::new();
@@ -236,7 +235,7 @@ impl<'r> Reader<'r> {
         accesses::record_due(self.relay, &Moved::new(self.project, Some(&self.head), &self.head), self.asked_at).await
     }
 
-    /// The commits from the start of a row up to `head`. They only give authors, so a second attempt goes on without them.
+    /// The commits from the start of a row up to `head`. None if the forge refuses their list for good.
     pub(super) async fn commits_since<'m>(&mut self, row: &'m Unread, head: &'m str) -> Result<Moved<'m>, EffectError>
     where
         'r: 'm,
@@ -250,7 +249,7 @@ impl<'r> Reader<'r> {
         let list = match self.list.take().filter(|list| list.start == since && list.head == head) {
             Some(list) => list,
             None => match CommitList::read(self.relay, self.project, since, head).await {
-                Err(_) if row.attempts > 0 => return Ok(moved),
+                Err(error) if read::may_last(&error) && self.has_given_up_list(row).await? => return Ok(moved),
                 list => list?,
             },
         };
@@ -260,6 +259,12 @@ impl<'r> Reader<'r> {
         let recent = read::recent_batches(&self.relay.store, self.project, row.work.since_at).await?;
         own::identify(&self.relay.store, &mut moved, &recent).await?;
         Ok(moved)
+    }
+
+    /// The position may have moved without the list. The log says so, and a second attempt of the row then needs none either.
+    async fn has_given_up_list(&self, row: &Unread) -> Result<bool, StoreError> {
+        let has_gap = position(&self.relay.store, self.project).await?.skipped_at >= Some(row.work.since_at);
+        Ok(row.attempts >= if has_gap { 1 } else { REFUSALS_MAX })
     }
 }
 

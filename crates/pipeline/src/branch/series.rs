@@ -10,18 +10,14 @@ use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 
 use super::line::{Line, parts};
 use super::moves::{self, Comparison};
-use super::next::{PART_FILES, is_unlisted};
+use super::next::{PART_FILES, REFUSALS_MAX, is_unlisted};
 use super::reader::Reader;
-use super::{Moved, accesses, own, partitions_of, rewrites, values};
-use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
+use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
+use crate::forge::{FileDifference, ForgeError, ForgeResult};
 use crate::relay::EffectError;
 
-/// After so many comparisons, a reader divides no more series. A comparison counts once more for each part of its files.
-const COMPARISONS_MAX: usize = 24;
 /// A longer series is halved. A shorter one is divided into its commits.
 const SHORT_SERIES: usize = 4;
-/// So many attempts of the sweep take at least five minutes.
-const REFUSALS_MAX: u32 = 10;
 /// The columns for a path have this size.
 const PATH_BYTES_MAX: usize = 1_024;
 
@@ -55,8 +51,7 @@ impl Reader<'_> {
     pub(super) async fn list_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
         let work = &row.work;
         let files = match self.compare(work).await {
-            Ok(Some(files)) => files,
-            Ok(None) => return Ok(all_files(work)),
+            Ok(files) => files,
             Err(error) => return self.go_on_without_list(row, error).await,
         };
         let partitions = partitions_of(&self.relay.store, self.project).await?;
@@ -73,24 +68,33 @@ impl Reader<'_> {
         }
     }
 
-    /// The forge may refuse a very large comparison for good. Then all files are read, unless a held one may have moved.
+    /// The forge may refuse a very large comparison for good, or may have lost a commit. Then all files are read, unless a held one may
+    /// have moved.
     async fn go_on_without_list(&self, row: &Unread, error: ForgeError) -> Result<Vec<Work>, EffectError> {
-        let is_refused = matches!(error, ForgeError::Refused { .. } | ForgeError::Unexpected { .. });
-        if !is_refused || row.attempts < REFUSALS_MAX || self.may_continue(row, &BTreeSet::new()).await? {
+        let is_refused = match error {
+            ForgeError::Refused { .. } | ForgeError::Unexpected { .. } => true,
+            // A replica may only lag, and an outage may have used up the attempts.
+            ForgeError::NotFound { .. } => row.last_error == Some(EffectError::Forge(error.clone()).to_string()),
+            _ => false,
+        };
+        if !is_refused || row.attempts < REFUSALS_MAX {
             return Err(error.into());
         }
-        let ProjectRef { path, target_branch, .. } = self.project;
+        match self.may_continue(row, &BTreeSet::new()).await {
+            Ok(false) | Err(EffectError::Forge(ForgeError::NotFound { .. })) => {}
+            Ok(true) => return Err(error.into()),
+            Err(other) => return Err(other),
+        }
+
         let Work { before_sha, after_sha, .. } = &row.work;
         let skipped = format!("the search for moved files ({error})");
-        tracing::warn!(event = "commits_skipped", project = path, branch = target_branch, from = before_sha, head = after_sha, skipped);
-        Ok(all_files(&row.work))
+        read::tell_of_skipped(&self.relay.store, self.project, Some(before_sha), after_sha, &skipped).await?;
+        // The forge would not list these commits either.
+        Ok(vec![Work { kind: WorkKind::AllFiles, files: None, since_sha: after_sha.clone(), ..row.work.clone() }])
     }
 
     /// Single commits show a move more clearly. Returns nothing if the series stays whole.
     async fn divide(&mut self, row: &Unread, listed: &Work) -> Result<Vec<Work>, EffectError> {
-        if self.comparisons >= COMPARISONS_MAX || !self.has_spare_calls() {
-            return Ok(Vec::new());
-        }
         let head = self.head.clone();
         let moved = self.commits_since(row, &head).await?;
         let line = Line::of(&moved);
@@ -120,7 +124,10 @@ impl Reader<'_> {
             }
         }
 
-        let Some(files) = self.compare(work).await? else { return Ok(all_files(work)) };
+        let files = match self.compare(work).await {
+            Ok(files) => files,
+            Err(error) => return self.go_on_without_list(row, error).await,
+        };
         let head = self.head.clone();
         let moved = self.commits_since(row, &head).await?;
         let author = Line::of(&moved).author_between(&work.before_sha, &work.after_sha);
@@ -148,11 +155,7 @@ impl Reader<'_> {
 
         for part in open.chunks(PART_FILES) {
             let left: BTreeSet<&str> = part.iter().map(|found| found.from.as_str()).collect();
-            match self.record_before_move(row, rows, &left).await {
-                // The new path gets the present values, and its holds must not wait for earlier ones.
-                Ok(()) | Err(EffectError::Forge(_)) => {}
-                Err(error) => return Err(error),
-            }
+            self.record_before_move(row, rows, &left).await?;
             let landed = own::landed(&self.relay.store, &Moved::new(self.project, Some(&self.head), &self.head)).await?;
             moves::carry(self.relay, self.project, part, &landed.unsettled).await?;
         }
@@ -196,18 +199,13 @@ impl Reader<'_> {
         Ok(Vec::new())
     }
 
-    /// `None`: the forge has lost one of the two commits.
-    async fn compare(&mut self, work: &Work) -> ForgeResult<Option<Vec<FileDifference>>> {
+    async fn compare(&mut self, work: &Work) -> ForgeResult<Vec<FileDifference>> {
         if let Some(last) = self.compared.as_ref().filter(|last| last.before == work.before_sha && last.after == work.after_sha) {
-            return Ok(Some(last.files.clone()));
+            return Ok(last.files.clone());
         }
-        let files = match self.relay.forge.changed_files(self.project, &work.before_sha, &work.after_sha).await {
-            Err(ForgeError::NotFound { .. }) => return Ok(None),
-            files => files?,
-        };
-        self.comparisons += 1 + files.len() / PART_FILES;
+        let files = self.relay.forge.changed_files(self.project, &work.before_sha, &work.after_sha).await?;
         self.compared = Some(Compared { before: work.before_sha.clone(), after: work.after_sha.clone(), files: files.clone() });
-        Ok(Some(files))
+        Ok(files)
     }
 }
 
@@ -222,10 +220,6 @@ fn may_be_end_of_move(file: &FileDifference) -> bool {
 
 fn with_ids(file: &FileDifference) -> UnreadFile {
     UnreadFile { ids: Some([file.before.clone(), file.after.clone()]), ..UnreadFile::at(file.path.clone()) }
-}
-
-fn all_files(work: &Work) -> Vec<Work> {
-    vec![Work { kind: WorkKind::AllFiles, files: None, ..work.clone() }]
 }
 
 /// One row for each file that a partition has.

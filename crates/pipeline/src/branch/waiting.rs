@@ -68,7 +68,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// `harmless`: the rows without a list that have not moved the own files.
+    /// `harmless`: the rows without a list that do not concern the own files.
     async fn obstacle(&self, run: &mut Run<'_>, rows: &[Unread], harmless: &mut BTreeSet<u64>) -> Result<Obstacle, EffectError> {
         if matches!(run.goal, Goal::DueTargets(_)) {
             let is_underway = rows.iter().any(|row| row.taken_for_s.is_some() && (may_move(row) || run.goal.is_named_by(row)));
@@ -80,9 +80,9 @@ impl Reader<'_> {
                 if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
                     continue;
                 }
-                let is_doubtful = match self.possibly_moved(row, own.paths).await {
+                let is_doubtful = match self.is_concerned(run.goal, row, own.paths).await {
                     Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
-                    answer => !answer?.is_empty(),
+                    answer => answer?,
                 };
                 if is_doubtful {
                     run.doubtful.insert(row.id);
@@ -109,6 +109,14 @@ impl Reader<'_> {
             (Goal::Everything, _) if rows.iter().any(is_taken) => Obstacle::Taken(None),
             _ => Obstacle::None,
         })
+    }
+
+    /// Whether the goal needs these commits without a list. A history needs each edit of its files, and a request only their moves.
+    async fn is_concerned(&self, goal: Goal<'_>, row: &Unread, paths: &BTreeSet<String>) -> Result<bool, EffectError> {
+        if matches!(goal, Goal::History(_)) {
+            return Ok(!self.differing(row, paths).await?.is_empty());
+        }
+        Ok(!self.possibly_moved(row, paths).await?.is_empty())
     }
 
     fn must_wait(&self, row: &Unread, why: &str) -> ForgeError {

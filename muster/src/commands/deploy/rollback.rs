@@ -166,9 +166,13 @@ async fn checked_plan(
         return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
     }
     let mut trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
-    if trial.as_ref().is_ok_and(|trial| trial.plan_again) {
-        plan = read_plan(client, query.clone(), None).await.map_err(with_next_step)?;
-        trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
+    if trial.as_ref().is_ok_and(|trial| trial.rejection.is_some()) {
+        // The trial may have read commits that the plan did not know. A new plan has them, or names the one that is in the way.
+        let newer = read_plan(client, query, None).await.map_err(with_next_step)?;
+        if newer.change != plan.change {
+            plan = newer;
+            trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
+        }
     }
     let failed = |one: &ChangedValue| {
         format!("Passing over {} {}, which failed to apply.", one.file_and_key(), one.new.as_deref().unwrap_or("(not shown)"))
@@ -180,8 +184,6 @@ async fn checked_plan(
     match trial {
         Ok(TriedRollback { rejection: None, later_keys, .. }) => rollback.check_newest(&plan, &later_keys, to)?,
         Ok(TriedRollback { rejection: Some(why), .. }) => {
-            // The trial has read the newest commits, so a new plan can name the one that is in the way.
-            read_plan(client, query, None).await.map_err(with_next_step)?;
             return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));
         }
         // A commit has changed the file, so the plan may have the wrong values.

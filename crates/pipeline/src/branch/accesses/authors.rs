@@ -11,20 +11,19 @@ use super::touched::Touched;
 use crate::accesses::{Finding, folded};
 use crate::branch::Moved;
 use crate::contents::{file_ids, texts};
-use crate::forge::{At, ForgeResult, PathQuery, SpareCalls};
+use crate::forge::{At, ForgeResult, PathQuery};
 use crate::survey::{Known, Selection};
 
 /// Each commit costs about two calls. An edit in an older one gets no author.
 const COMMITS_MAX: usize = 10;
 
-/// A forge that fails only ends the search, because the entries matter more than their authors.
-pub(super) async fn find(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Selection<'_>, open: Vec<&mut Finding>) {
-    if let Err(error) = search(at, moved, touched, whole, open).await {
-        tracing::warn!(event = "authors_not_found", project = moved.project.path, %error);
-    }
-}
-
-async fn search(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Selection<'_>, mut open: Vec<&mut Finding>) -> ForgeResult<()> {
+pub(super) async fn find(
+    at: At<'_>,
+    moved: &Moved<'_>,
+    touched: &Touched,
+    whole: &Selection<'_>,
+    mut open: Vec<&mut Finding>,
+) -> ForgeResult<()> {
     if !moved.is_complete {
         return Ok(());
     }
@@ -34,7 +33,7 @@ async fn search(at: At<'_>, moved: &Moved<'_>, touched: &Touched, whole: &Select
 
     let mut passed_moves: Vec<&FileMove> = Vec::new();
     for commit in commits.into_iter().take(COMMITS_MAX) {
-        if open.is_empty() || at.forge.spare_calls() != SpareCalls::Available {
+        if open.is_empty() {
             break;
         }
         let Some(parent) = commit.parents.first() else { break };

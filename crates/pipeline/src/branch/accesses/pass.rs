@@ -114,7 +114,7 @@ impl<'p> Pass<'p> {
         if !findings.is_empty() || !pending.findings.is_empty() {
             if touched.has_new_commits() {
                 let edited = findings.iter_mut().chain(&mut pending.findings).collect();
-                Box::pin(authors::find(at, moved, touched, &selection, edited)).await;
+                Box::pin(authors::find(at, moved, touched, &selection, edited)).await?;
             }
             let newest = relay.forge.target_head(project).await?;
             if newest != head {

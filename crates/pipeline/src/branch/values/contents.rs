@@ -6,9 +6,9 @@ use model::decide::render::{BaseFile, BaseFiles, Kind};
 
 use crate::branch::line::{Line, Step, parts};
 use crate::contents::{exist, read_texts};
-use crate::forge::{Forge, ForgeResult, PathQuery, ProjectRef, SpareCalls};
+use crate::forge::{Forge, ForgeResult, PathQuery, ProjectRef};
 
-/// After so many halvings, a range counts as one commit without an author.
+/// After so many halvings for one file, each of its older ranges counts as one commit without an author.
 const HALVINGS_MAX: usize = 40;
 /// The same holds if the texts in memory could grow beyond this size.
 const TEXT_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -81,12 +81,12 @@ impl<'c> Contents<'c> {
 
     /// The steps within the ranges, the oldest first. It reads the texts before and after each.
     ///
-    /// The newest range comes first, and needs only its two ends. All else is left out if it is too costly: a range then stays whole, or
-    /// there are no steps, and the caller only compares the head.
+    /// The newest range comes first. If the texts get too large, a range stays whole, or there are no steps, and the caller only compares
+    /// the head.
     pub async fn steps(&mut self, line: &Line<'_>, ranges: Vec<(usize, usize)>, paths: Vec<String>) -> ForgeResult<Vec<Step>> {
         let mut open = Vec::new();
         for (number, (before, after)) in ranges.into_iter().rev().enumerate() {
-            if number > 0 && !self.can_afford(0) {
+            if number > 0 && !self.has_room_for(0) {
                 return Ok(Vec::new());
             }
             let changed = self.read_ends(line.id(before), line.id(after), &paths).await?;
@@ -94,20 +94,23 @@ impl<'c> Contents<'c> {
         }
         open.reverse();
 
-        let mut halvings = 0;
+        let mut halvings = BTreeMap::<String, usize>::new();
         let mut steps = Vec::new();
         while let Some((before, after, changed)) = open.pop() {
-            let has_several_commits = !changed.is_empty() && before + 1 < after;
-            if has_several_commits && halvings < HALVINGS_MAX && self.can_afford(self.bytes_of(line.id(after), &changed)) {
-                if let Ok(halves) = self.halve(line, before, after, &changed).await {
-                    halvings += 1;
-                    open.extend(halves);
-                    continue;
+            let may_halve = before + 1 < after && self.has_room_for(self.bytes_of(line.id(after), &changed));
+            let mut searched = Vec::new();
+            for path in changed {
+                let count = halvings.entry(path.clone()).or_default();
+                if may_halve && *count < HALVINGS_MAX {
+                    *count += 1;
+                    searched.push(path);
+                } else {
+                    steps.push(Step { path, before, after });
                 }
-                // A present value must not wait for its author.
-                halvings = HALVINGS_MAX;
             }
-            steps.extend(changed.into_iter().map(|path| Step { path, before, after }));
+            if !searched.is_empty() {
+                open.extend(self.halve(line, before, after, &searched).await?);
+            }
         }
         steps.reverse();
         Ok(steps)
@@ -132,10 +135,10 @@ impl<'c> Contents<'c> {
         Ok(changed)
     }
 
-    fn can_afford(&self, more_bytes: usize) -> bool {
+    fn has_room_for(&self, more_bytes: usize) -> bool {
         let texts = self.files.values().flat_map(BaseFiles::values).filter_map(|file| file.text.as_ref()?.as_ref().ok());
         let bytes: usize = texts.map(String::len).sum();
-        bytes + more_bytes <= TEXT_BYTES_MAX && self.forge.spare_calls() == SpareCalls::Available
+        bytes + more_bytes <= TEXT_BYTES_MAX
     }
 
     fn bytes_of(&self, commit: &str, paths: &[String]) -> usize {

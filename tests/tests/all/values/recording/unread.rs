@@ -231,15 +231,86 @@ async fn a_request_waits_for_a_failing_file_until_its_partition_moves() {
 }
 
 #[tokio::test]
-async fn a_value_is_recorded_without_its_author_if_the_commits_before_it_cannot_be_read() {
+async fn a_failing_commit_delays_the_history_and_skips_no_version() {
     let journey = with_apps(1).await;
     let between = journey.forge.push_as("emil", "main", &[(app(0).as_str(), Some("imageTag: try\n"))], "Try").await.expect("a push");
     set_all(&journey, 1, "v2").await;
     journey.forge.inject(Fault::broken("GET", &format!("ref={between}")).times(u32::MAX));
 
     follow_all(&journey.relay).await;
-    assert_eq!(journey.world.count("value_change WHERE new_value LIKE '%v2%' AND author IS NULL").await, 1);
-    assert_eq!(rows(&journey).await.len(), 0);
+    assert_eq!((journey.world.count("value_change").await, rows(&journey).await.len()), (1, 1));
+
+    journey.forge.clear_faults();
+    follow_all(&journey.runner_in(300).await).await;
+    assert_eq!(planned_rollback(&journey, &app(0)).await, "try");
+}
+
+async fn planned_rollback(journey: &Journey, path: &str) -> Value {
+    get(&journey.world, "/values/rollback", &format!("path={path}")).await["values"][0]["new"].take()
+}
+
+#[tokio::test]
+async fn without_calls_to_spare_a_rollback_skips_no_version() {
+    let journey = with_apps(1).await;
+    journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 1_000, ..RateLimits::FREE_PLAN }));
+    journey.forge.use_calls(530);
+    for tag in ["v2", "v3"] {
+        set_all(&journey, 1, tag).await;
+    }
+
+    let answer = crate::places::order(&journey, "try_rollback", json!({ "target_key": "default", "path": app(0) })).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
+    assert_eq!(planned_rollback(&journey, &app(0)).await, "v2");
+}
+
+#[tokio::test]
+async fn without_calls_to_spare_a_round_finds_a_move_before_an_edit() {
+    let journey = shop().await;
+    landed(&journey, hold(&[("tag", "v41")])).await;
+    follow_all(&journey.relay).await;
+    journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 1_000, ..RateLimits::FREE_PLAN }));
+    journey.forge.use_calls(530);
+    move_file(&journey, SHOP, STORE, "v41").await;
+    push(&journey, &[(STORE, "tag: v40\nother: text\n")]).await;
+
+    assert_ends(&journey, &sent(&journey, build(43, STORE)).await, "REJECTED held").await;
+}
+
+/// The forge answers so many comparisons of the next commit with 404. Before that, Muster has seen the commit.
+async fn move_unknown_to_forge(journey: &Journey, times: u32) {
+    landed(journey, hold(&[("tag", "v41")])).await;
+    follow_all(&journey.relay).await;
+    move_file(journey, SHOP, STORE, "v41").await;
+    let main = pipeline::forge::ProjectRef::new("acme/access", Some(forge::PROJECT_ID), "main");
+    pipeline::branch::head(&journey.relay, &main).await.expect("a head");
+
+    let unknown = FaultEffect::json(404, r#"{"message":"404 Ref Not Found"}"#);
+    journey.forge.inject(Fault::new("GET", "/repository/compare", unknown).times(times));
+}
+
+#[tokio::test]
+async fn a_lagging_replica_loses_no_move() {
+    let journey = shop().await;
+    move_unknown_to_forge(&journey, 1).await;
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+
+    assert_ends(&journey, &sent(&journey, build(43, STORE)).await, "REJECTED held").await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+}
+
+#[tokio::test]
+async fn the_log_names_a_commit_that_the_forge_has_lost_for_good() {
+    let journey = shop().await;
+    move_unknown_to_forge(&journey, u32::MAX).await;
+    let lost = rows(&journey).await.remove(0).work.before_sha;
+    let unknown = FaultEffect::json(404, r#"{"message":"404 Commit Not Found"}"#);
+    journey.forge.inject(Fault::new("GET", &format!("ref={lost}"), unknown).times(u32::MAX));
+
+    for attempt in 0..=10 {
+        assert_eq!(journey.world.count("audit_record WHERE action = 'commits_skipped'").await, 0);
+        follow_all(&journey.runner_in(attempt * 400).await).await;
+    }
+    assert_eq!((journey.world.count("audit_record WHERE action = 'commits_skipped'").await, rows(&journey).await.len()), (1, 0));
 }
 
 #[tokio::test]
