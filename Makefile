@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page check-openapi test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page check-openapi test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames new-files plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -151,6 +151,9 @@ histories: ## Let a random team use the real program, and judge it by the manual
 # CELLS='held aftermerge' plays only the cells whose names have these words.
 renames: ## Rename files in each state of an access or a key, and compare with the same stories without a rename; some minutes
 	@$(MUSTER) with-mysql -- cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::renames::each_story_ends_as_without_its_move
+
+new-files: ## Add unrelated files beside deleted ones, and compare with the same stories without a deletion; some minutes
+	@$(MUSTER) with-mysql -- cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::renames::each_new_file_ends_as_without_a_deletion
 
 plans: ## Check statement plans and transaction locks with a history of 200,000 requests; half an hour
 	@$(MUSTER) tools nextest

@@ -74,7 +74,7 @@ impl Reader<'_> {
         let is_refused = match error {
             ForgeError::Refused { .. } | ForgeError::Unexpected { .. } => true,
             // A replica may only lag, and an outage may have used up the attempts.
-            ForgeError::NotFound { .. } => row.last_error == Some(EffectError::Forge(error.clone()).to_string()),
+            ForgeError::NotFound { .. } => row.last_error == Some(error.to_string()),
             _ => false,
         };
         if !is_refused || row.attempts < REFUSALS_MAX {

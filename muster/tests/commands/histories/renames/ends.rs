@@ -9,6 +9,7 @@ use model::state::{Action, OperationStatus};
 use serde_json::{Value, json};
 
 use super::stories::{Move, Story};
+use super::strangers::wanted_line;
 use crate::histories::files::Files;
 use crate::histories::installation::Installation;
 use crate::histories::judge::by_hand::is_record;
@@ -171,6 +172,14 @@ impl Ends {
     pub fn surprises(&self) -> Vec<String> {
         let mut surprises = self.stops.clone();
         for (story, end) in &self.stories {
+            if story.is_unrelated() {
+                let file = end.get(&(Moment::AfterMove, Aspect::File));
+                if !file.is_some_and(|lines| lines.concat().contains(wanted_line(*story))) {
+                    surprises.push(format!("{story} has no line `{}`: {file:?}", wanted_line(*story)));
+                }
+                continue;
+            }
+
             for (moment, wanted) in [Moment::AfterMove, Moment::AtEnd].into_iter().zip(story.wanted()) {
                 let found = end.get(&(moment, Aspect::Value)).map(|values| values.join(", "));
                 if found.as_deref() != wanted {

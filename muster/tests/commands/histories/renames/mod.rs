@@ -6,6 +6,7 @@
 mod ends;
 mod stage;
 mod stories;
+mod strangers;
 
 use std::collections::BTreeSet;
 
@@ -48,11 +49,16 @@ fn differences(story: Story, end: &End, of_twin: &End) -> Vec<String> {
     let aspects: BTreeSet<_> = end.keys().chain(of_twin.keys()).filter(|(_, aspect)| story.kind.keeps(*aspect)).collect();
     let differing = aspects.into_iter().filter(|key| end.get(*key) != of_twin.get(*key));
     let words = |end: &End, key| end.get(key).map_or("nothing".to_owned(), |lines: &Vec<String>| lines.join("; "));
-    differing.map(|key| format!("{key:?}: {}\n        without the move: {}", words(end, key), words(of_twin, key))).collect()
+    differing.map(|key| format!("{key:?}: {}\n        in the twin: {}", words(end, key), words(of_twin, key))).collect()
 }
 
 /// The faults that belong to no single story.
 fn common_faults(moved: &Ends, twins: &Ends) -> Vec<String> {
+    // `doctor` rightly names what a deleted file has left behind.
+    if moved.stories.keys().all(|story| story.is_unrelated()) {
+        return moved.stops.clone();
+    }
+
     let added = moved.failed_checks.iter().filter(|(check, _)| !twins.failed_checks.contains_key(*check));
     let added = added.map(|(check, problem)| format!("only with the moves, `doctor` fails {check:?}: {problem}"));
     let has_alarm = |ends: &Ends| ends.failed_checks.keys().any(|(_, name)| name == "returned_entries");
@@ -85,7 +91,9 @@ fn check(columns: &[(Read, Vec<Story>)]) {
 
         for story in stories {
             let mut lines = differences(*story, &moved.stories[story], &twins.stories[&story.twin()]);
-            lines.extend(moved.checks_that_name(*story, &twins));
+            if !story.is_unrelated() {
+                lines.extend(moved.checks_that_name(*story, &twins));
+            }
             if !lines.is_empty() {
                 failing += 1;
                 lines.truncate(SHOWN_DIFFERENCES);
@@ -97,25 +105,46 @@ fn check(columns: &[(Read, Vec<Story>)]) {
     faults.iter().for_each(|fault| println!("FAULT {fault}"));
     let cells: usize = columns.iter().map(|(_, stories)| stories.len()).sum();
     println!("renames: {failing} of {cells} cells fail, and there are {} other faults", faults.len());
-    assert!(failing == 0 && faults.is_empty(), "To play some cells again: make renames CELLS=WORDS");
+    assert!(failing == 0 && faults.is_empty(), "To play some cells again: make renames CELLS=WORDS, or make new-files CELLS=WORDS");
 }
 
-/// One column is enough for the sample, because each installation costs more than its stories.
-#[test]
-fn a_few_stories_end_as_without_their_moves() {
-    let mut stories: Vec<Story> = Story::all().collect();
+/// One column is enough for a sample, because each installation costs more than its stories.
+fn check_sample(mut stories: Vec<Story>) {
     stories.shuffle(&mut StdRng::seed_from_u64(SEED));
     stories.truncate(STORIES_IN_SAMPLE);
     check(&[(Read::AfterRequest, stories)]);
 }
 
 #[test]
-#[ignore = "long: `make renames`"]
-fn each_story_ends_as_without_its_move() {
+fn a_few_stories_end_as_without_their_moves() {
+    check_sample(Story::all().collect());
+}
+
+#[test]
+fn a_few_new_files_end_as_without_a_deletion() {
+    check_sample(strangers::stories());
+}
+
+/// The columns with the cells that `CELLS` asks for.
+fn wanted_columns(reads: &[Read], stories: &[Story]) -> Vec<(Read, Vec<Story>)> {
     let wanted = variable("CELLS").unwrap_or_default();
     let is_wanted = |name: String| wanted.split_whitespace().all(|word| name.contains(word));
-    let column = |read| (read, Story::all().filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
-    let columns: Vec<_> = READS.into_iter().map(column).filter(|(_, stories)| !stories.is_empty()).collect();
+    let column = |&read| (read, stories.iter().copied().filter(|story| is_wanted(name_of(*story, read))).collect::<Vec<_>>());
+
+    let columns: Vec<_> = reads.iter().map(column).filter(|(_, stories)| !stories.is_empty()).collect();
     assert!(!columns.is_empty(), "no cell has all words of CELLS");
-    check(&columns);
+    columns
+}
+
+#[test]
+#[ignore = "long: `make renames`"]
+fn each_story_ends_as_without_its_move() {
+    check(&wanted_columns(&READS, &Vec::from_iter(Story::all())));
+}
+
+/// Git merges no batch into a deleted file, so `AfterMerge` has no column.
+#[test]
+#[ignore = "long: `make new-files`"]
+fn each_new_file_ends_as_without_a_deletion() {
+    check(&wanted_columns(&[Read::AtOnce, Read::AfterRequest], &strangers::stories()));
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use serde_json::{Value, json};
 
 use super::ends::Aspect;
+use super::strangers::{Deletion, Stranger, first_grant};
 use crate::histories::files::Files;
 
 use self::State::*;
@@ -62,9 +63,9 @@ pub enum State {
     RolledBack,
 }
 
-const OF_ACCESSES: [State; 13] =
+pub const OF_ACCESSES: [State; 13] =
     [NoAccess, Proposed, GrantWaits, GrantInBatch, Active, Temporary, Expiring, RevokeWaits, RevokeInBatch, Ended, LockedOut, Full, Closed];
-const OF_KEYS: [State; 5] = [ChangeWaits, ChangeInBatch, Numbered, Held, RolledBack];
+pub const OF_KEYS: [State; 5] = [ChangeWaits, ChangeInBatch, Numbered, Held, RolledBack];
 /// In the other states, the person has no entry to rename, or the rename conflicts with the open batch.
 const WITH_LOGIN: [State; 6] = [Active, Temporary, Expiring, RevokeWaits, Ended, LockedOut];
 
@@ -82,6 +83,8 @@ pub enum Move {
     OtherPartition,
     /// The file stays, and the person's entry gets a linked login.
     Login,
+    /// No move: a new file appears.
+    Unrelated(Stranger, Deletion),
     /// The twins of the stories have this kind and the next ones.
     Stays,
     StaysEdited,
@@ -127,7 +130,11 @@ pub struct Story {
 
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&format!("{:?}-{:?}", self.state, self.kind).to_lowercase())
+        let kind = match self.kind {
+            Move::Unrelated(stranger, deletion) => format!("{stranger:?}-{deletion:?}"),
+            kind => format!("{kind:?}"),
+        };
+        f.write_str(&format!("{:?}-{kind}", self.state).to_lowercase())
     }
 }
 
@@ -152,6 +159,7 @@ impl Story {
     pub fn twin(self) -> Self {
         let kind = match (self.kind, self.state) {
             (Move::Edited, _) => Move::StaysEdited,
+            (Move::Unrelated(stranger, _), _) => Move::Unrelated(stranger, Deletion::Never),
             (Move::OtherPartition, ChangeWaits | ChangeInBatch) => Move::StaysAlone,
             _ => Move::Stays,
         };
@@ -162,9 +170,13 @@ impl Story {
         !OF_ACCESSES.contains(&self.state)
     }
 
-    /// Whether the text has a path or a target of this story.
+    pub fn is_unrelated(self) -> bool {
+        matches!(self.kind, Move::Unrelated(..))
+    }
+
+    /// Whether the text has a path or a target of this story. Beside an unrelated file, the old one does not count.
     pub fn is_in(self, text: &str) -> bool {
-        text.contains(&format!("{self}-"))
+        text.contains(&if self.is_unrelated() { self.after().target } else { format!("{self}-") })
     }
 
     fn names(self, folder: &str, suffix: &str) -> Names {
@@ -184,7 +196,7 @@ impl Story {
     pub fn after(self) -> Names {
         let before = self.before();
         match self.kind {
-            Move::Plain | Move::Edited | Move::CopyFirst | Move::DeleteFirst => self.names(self.folder(), "new"),
+            Move::Plain | Move::Edited | Move::CopyFirst | Move::DeleteFirst | Move::Unrelated(..) => self.names(self.folder(), "new"),
             Move::OtherPartition => self.names(if self.is_about_key() { "apps/us" } else { "people" }, "new"),
             Move::Login => Names { person: login_of(&before.person), ..before },
             Move::AwayAndBack | Move::OutAndBack | Move::Stays | Move::StaysEdited | Move::StaysAlone => before,
@@ -203,13 +215,21 @@ impl Story {
             NoAccess | Proposed | GrantWaits | Full | Closed => String::new(),
             _ => format!("  {}: reader\n", self.before().person),
         };
-        let template = if self.is_about_key() { APP } else { TEAM };
+        let usual = if self.is_about_key() { APP } else { TEAM };
+        let template = match self.kind {
+            Move::Unrelated(stranger, _) => stranger.old_template(self.state).unwrap_or(usual),
+            _ => usual,
+        };
         template.replace("NAME", &self.to_string()).replace("ENTRY", &entry)
     }
 
     /// The files of this story after each of the two commits of its move.
     pub fn commits(self, text: &str) -> [Vec<(String, String)>; 2] {
         let (before, after) = (self.before(), self.after());
+        if let Move::Unrelated(stranger, deletion) = self.kind {
+            return deletion.commits((before.path, text.to_owned()), (after.path, stranger.text(text)));
+        }
+
         let new_text = match self.kind {
             Move::Edited | Move::StaysEdited => text.replace("tag: w1", "tag: w2").replace("members:\n", "members:\n  abby: reader\n"),
             Move::Login => text.replace(&format!("{}:", before.person), &format!("{}:", after.person)),
@@ -229,7 +249,7 @@ impl Story {
     }
 
     pub fn has_returning_entry(self) -> bool {
-        matches!(self.state, Ended | LockedOut)
+        matches!(self.state, Ended | LockedOut) && !self.is_unrelated()
     }
 
     /// A person reverts the revoke.
@@ -254,6 +274,9 @@ impl Story {
         let build = |number: u64| with(set(format!("v{number}")), "sequence", json!(number));
 
         let request = match (self.state, turn) {
+            (_, Turn::Next) if self.is_unrelated() && self.is_about_key() => build(5),
+            (_, Turn::Next) if self.is_unrelated() => first_grant(&target),
+
             (NoAccess | Full | Closed, Turn::Next) | (Proposed, Turn::Proposal) | (Active, Turn::First) => grant("writer"),
             (GrantWaits, Turn::Waiting) | (Expiring, Turn::First) => until("writer"),
             (GrantInBatch, Turn::InBatch) | (Temporary, Turn::First) | (Active, Turn::Next) => admin_for(8),
