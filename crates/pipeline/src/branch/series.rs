@@ -68,22 +68,18 @@ impl Reader<'_> {
         }
     }
 
-    /// The forge may refuse a very large comparison for good, or may have lost a commit. Then all files are read, unless a held one may
-    /// have moved.
+    /// The forge may have lost a commit, or may refuse a very large comparison for good. Then all files are read.
     async fn go_on_without_list(&self, row: &Unread, error: ForgeError) -> Result<Vec<Work>, EffectError> {
-        let is_refused = match error {
-            ForgeError::Refused { .. } | ForgeError::Unexpected { .. } => true,
+        let gives_up = match error {
+            _ if row.attempts < REFUSALS_MAX => false,
             // A replica may only lag, and an outage may have used up the attempts.
             ForgeError::NotFound { .. } => row.last_error == Some(error.to_string()),
+            // The row stays if a held file may have moved.
+            ForgeError::Refused { .. } | ForgeError::Unexpected { .. } => !self.may_continue(row, &BTreeSet::new()).await?,
             _ => false,
         };
-        if !is_refused || row.attempts < REFUSALS_MAX {
+        if !gives_up {
             return Err(error.into());
-        }
-        match self.may_continue(row, &BTreeSet::new()).await {
-            Ok(false) | Err(EffectError::Forge(ForgeError::NotFound { .. })) => {}
-            Ok(true) => return Err(error.into()),
-            Err(other) => return Err(other),
         }
 
         let Work { before_sha, after_sha, .. } = &row.work;

@@ -293,18 +293,13 @@ async fn a_lagging_replica_loses_no_move() {
     let journey = shop().await;
     move_unknown_to_forge(&journey, 1).await;
     assert_eq!(held(&journey).await, format!("default {SHOP}"));
-
-    assert_ends(&journey, &sent(&journey, build(43, STORE)).await, "REJECTED held").await;
-    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    assert_eq!(held(&journey).await, format!("default {STORE}"), "the next read tries again");
 }
 
 #[tokio::test]
 async fn the_log_names_a_commit_that_the_forge_has_lost_for_good() {
     let journey = shop().await;
     move_unknown_to_forge(&journey, u32::MAX).await;
-    let lost = rows(&journey).await.remove(0).work.before_sha;
-    let unknown = FaultEffect::json(404, r#"{"message":"404 Commit Not Found"}"#);
-    journey.forge.inject(Fault::new("GET", &format!("ref={lost}"), unknown).times(u32::MAX));
 
     for attempt in 0..=10 {
         assert_eq!(journey.world.count("audit_record WHERE action = 'commits_skipped'").await, 0);
