@@ -286,7 +286,7 @@ Parameters:
       function notify.
   NotifyEvents:
     Type: String
-    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused
+    Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused,partition.resumed
     Description: Event types to send, separated by commas. docs/reference/EVENTS.md lists them. Only with NotifyForm.
   PublicUrl:
     Type: String

@@ -2612,7 +2612,8 @@ components:
                       by: { type: string }
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { type: string, enum: [revokes], description: Rounds still claim revokes. }
-                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
+                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges`, `pipeline_fails` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
+                      next_trial_at: { type: string, format: date-time, description: "Only with `pipeline_fails`: from this time on, a round tries one request. If it passes, the pause ends." }
                   - type: "null"
               frozen:
                 description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.

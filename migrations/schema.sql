@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 57
+-- Newest migration: 60
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -338,6 +338,10 @@ CREATE TABLE merge_partition (
   secret_patterns      MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the lists secret and plain
   pause_cause          VARCHAR(32) COLLATE ascii_bin NULL,         -- the name of a PauseCause
   pause_checksum       BIGINT NULL,                                -- of pause_by and pause_reason when the cause was written
+  outage_since         DATETIME(6) NULL,                           -- the pipeline fails for everybody since then; NULL: it works
+  outage_reason        VARCHAR(255) COLLATE utf8mb4_bin NULL,
+  outage_failures      INT UNSIGNED NOT NULL DEFAULT 0,            -- each one doubles the pause before the next trial
+  outage_trial_at      DATETIME(6) NULL,                           -- no round claims before this time
 
   PRIMARY KEY (partition_key),
   -- The gates of a branch have one order. If two first partitions are created at once, both take position 0, and one is refused.
@@ -843,6 +847,13 @@ CREATE TABLE due_comparison (
   edit_role     MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- the role of the entry, as JSON
 
   PRIMARY KEY (operation_id, partition_key, target_key)
+) ENGINE = InnoDB;
+
+-- A revoke that has replaced the return of a role, perhaps because the pipeline was broken. After its merge, the role is granted again.
+CREATE TABLE due_return (
+  operation_id VARCHAR(36) COLLATE ascii_bin NOT NULL,     -- the revoke
+
+  PRIMARY KEY (operation_id)
 ) ENGINE = InnoDB;
 
 -- Each file that has moved, or may have moved.

@@ -2312,11 +2312,95 @@
   replacement: "false"
   killers: [scenarios::stale_reads::actions::a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile]
 
+- id: S-outage-claim
+  what: "no round claims before the next trial"
+  statement: claim.lock_free_gate
+  text: "outage_trial_at > CURRENT_TIMESTAMP(6)"
+  replacement: "FALSE"
+  killers: [settle::outages::no_round_claims_before_the_next_trial]
+
+- id: S-outage-active-batch
+  what: "only the batch in the slot changes an outage"
+  statement: note_outage.find_active_batch
+  text: " AND active_slot = 1"
+  replacement: ""
+  killers: [settle::outages::a_late_runner_of_an_ended_batch_ends_no_outage]
+
+- id: S-outage-clears
+  what: "the end of an outage clears all suspects"
+  statement: note_outage.clear_waiting_rows
+  text: "waiting.suspect_of = NULL, waiting.peer_limit = NULL, "
+  replacement: ""
+  killers: [settle::outages::no_round_claims_before_the_next_trial]
+
+- id: R-outage-once
+  what: "the failure of a batch counts once"
+  file: shared/src/transactions/operate/note_outage.rs
+  text: "is_recorded || !tx.exists(FIND_ACTIVE_BATCH, (self.batch,)).await?"
+  replacement: "!tx.exists(FIND_ACTIVE_BATCH, (self.batch,)).await?"
+  killers: [settle::outages::the_failure_of_a_batch_counts_once]
+
+- id: S-outage-returns
+  what: "the failed returns of one role begin no outage"
+  statement: convictions.read_convicted
+  text: " AND request.requested_by <> 'muster:expiry'"
+  replacement: ""
+  killers: [places::e2e::failed_returns::quick::a_broken_pipeline_does_not_remove_a_permanent_access]
+
+- id: S-return-pipeline
+  what: "a batch without a pipeline does not count against a return"
+  statement: returns.find_next_pass
+  text: "COALESCE(code, '') <> ?"
+  replacement: "? IS NOT NULL"
+  killers: [places::e2e::failed_returns::a_batch_without_a_pipeline_does_not_count_against_a_return]
+
+- id: S-return-newest
+  what: "a role does not return over a newer request"
+  statement: returns.list_due_returns
+  text: " AND binding.operation_id = due.operation_id"
+  replacement: ""
+  killers: [places::e2e::failed_returns::the_role_does_not_return_over_a_newer_grant]
+
+- id: S-return-row
+  what: "a role returns only while its row exists"
+  statement: admit.pin_due_return
+  text: "COUNT(*) = 1"
+  replacement: "COUNT(*) >= 0"
+  killers: [places::e2e::failed_returns::a_revoke_wins_against_a_return_that_the_sweep_has_already_read]
+
+- id: S-return-overtaken
+  what: "a refused revoke reads again if the role has been granted meanwhile"
+  statement: admit.expect_newest_revoke
+  text: " AND binding.operation_id = request.operation_id"
+  replacement: ""
+  killers: [places::e2e::failed_returns::a_revoke_overtakes_a_return_that_was_admitted_after_its_read]
+
+- id: S-return-prevented
+  what: "a person's revoke prevents the return"
+  statement: admit.find_due_return
+  text: "operation_id = ?"
+  replacement: "operation_id = ? AND FALSE"
+  killers: [places::e2e::failed_returns::the_role_does_not_return_if_a_person_has_removed_the_access_meanwhile]
+
+- id: S-return-ends
+  what: "a return that is no longer due loses its row"
+  statement: due_return.delete
+  text: "operation_id = ?"
+  replacement: "? IS NULL"
+  killers: [places::e2e::failed_returns::the_role_does_not_return_over_a_newer_grant]
+
+- id: R-return-lockout
+  what: "a role does not return to a person who is locked out"
+  file: shared/src/transactions/admit/lockouts.rs
+  text: "super::due_return::is_return(member)"
+  replacement: "false"
+  killers: [places::e2e::failed_returns::the_role_does_not_return_if_a_person_has_removed_the_access_meanwhile]
+
 - id: R-restore-limit
   what: "a restore that keeps failing ends the access"
   file: shared/src/read/sweep/expiry.rs
-  text: "failures < RESTORES_MAX"
-  replacement: "true"
+  text: "failures >= RESTORES_MAX"
+  replacement: "false"
   killers: [places::slow::returning::all_access_ends_if_the_earlier_state_cannot_return]
 
 - id: R-chain-by-hand-stays
@@ -3958,9 +4042,9 @@
 
 - id: R-convictions-window
   what: "a larger setting of convictions reads more batches"
-  file: shared/src/read/settle/convictions.rs
-  text: "(batch.convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN)"
-  replacement: "(batch.convictions * BATCHES_FOR_CONVICTION).min(BATCHES_MIN)"
+  file: shared/src/read/claim/failures.rs
+  text: "(convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN)"
+  replacement: "(convictions * BATCHES_FOR_CONVICTION).min(BATCHES_MIN)"
   killers: [values::returning::a_large_setting_of_convictions_counts_a_failure_before_200_other_batches]
 
 - id: S-waits-without-limit
@@ -4483,7 +4567,7 @@
 - id: R-target-moved-attempt
   what: "a moved target uses up no attempt"
   file: shared/src/transactions/settle/members.rs
-  text: "matches!(\n            end.code.as_deref(),\n            Some(\n                HELD | MEMBER_WITHDRAWN\n                    | VALUE_REPLACED\n                    | COMMIT_TOO_SLOW\n                    | TARGET_MOVED\n                    | SIBLING_MERGED\n                    | TARGET_RED\n                    | PIPELINE_FAILED\n                    | FILE_UNREAD\n            )\n        )"
+  text: "matches!(\n            end.code.as_deref(),\n            Some(\n                HELD | MEMBER_WITHDRAWN\n                    | VALUE_REPLACED\n                    | COMMIT_TOO_SLOW\n                    | TARGET_MOVED\n                    | SIBLING_MERGED\n                    | TARGET_RED\n                    | PIPELINE_FAILED\n                    | FAILS_EVERYBODY\n                    | FILE_UNREAD\n            )\n        )"
   replacement: "end.code.as_deref() == Some(COMMIT_TOO_SLOW)"
   killers: [settle::slow_commits::a_moved_target_starts_a_round_at_once_and_uses_up_no_attempt]
 

@@ -112,6 +112,10 @@ GRANT INSERT ON muster.merge_batch_request TO 'muster_claim_round'@'%', 'muster_
 -- An admitted request ends the open proposal of its access. sweep and ops also end proposals that cannot be approved any more.
 GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
+-- sweep notes the roles that return after their revoke. Each other revoke of such an access prevents that return.
+GRANT INSERT ON muster.due_return TO 'muster_sweep'@'%';
+GRANT DELETE ON muster.due_return TO 'muster_admit'@'%', 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+
 -- ops replaces a person's name by a pseudonym.
 GRANT UPDATE (actor, person, reason, before_state, after_state) ON muster.audit_record TO 'muster_ops'@'%';
 GRANT UPDATE (subject_id, actor) ON muster.binding_history TO 'muster_ops'@'%';

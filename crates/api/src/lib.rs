@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 pub use behind::Behind;
 pub use model::decide::job_output::FailedJob;
 pub use older::pauses::{AUDIT_REASON, reports_fault};
-pub use pauses::PauseCause;
+pub use pauses::{FailedChange, PIPELINE_FAILS, PauseCause};
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
 /// Answer of `GET /status`.
@@ -139,6 +139,9 @@ pub struct Paused {
     /// `None`: the pause or the answer is from 0.3.0 or earlier, or the caller may not read the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<PauseCause>,
+    /// Only while the pipeline fails for everybody: from this time on, a round tries one request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_trial_at: Option<String>,
 }
 
 impl Paused {
@@ -211,6 +214,10 @@ impl Waits {
     #[must_use]
     pub fn with_pause(self, pause: &Paused) -> Self {
         let paused = Self { paused_until: pause.until.clone(), ..self };
+        if pause.next_trial_at.is_some() {
+            // Commands read `paused_by` without an end as a wait for an operator.
+            return paused;
+        }
         if pause.reports_fault() {
             let reason = "it has found a fault, which an operator must check".to_owned();
             return Self { paused_by: Some("Muster".to_owned()), pause_reason: Some(reason), ..paused };

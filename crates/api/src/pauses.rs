@@ -1,6 +1,19 @@
 //! Why a partition is paused. The reason of a pause is only for people.
 
+use model::ids::OperationId;
 use serde::{Deserialize, Serialize};
+
+/// The reason of a pause with [`PauseCause::PipelineFails`] begins with these words. Every caller may read them.
+pub const PIPELINE_FAILS: &str = "the pipeline fails for everybody";
+
+/// A change that became FAILED before Muster knew that the pipeline fails for everybody. It stays so, because its job has reported that.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedChange {
+    pub operation_id: OperationId,
+    pub subject_id: String,
+    /// Lets it wait again.
+    pub command: String,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "&'static str", from = "String")]
@@ -12,6 +25,8 @@ pub enum PauseCause {
     LostBatches,
     /// A force-push has removed merged requests.
     LostMerges,
+    /// The pipeline fails for everybody. This pause ends when a trial batch passes.
+    PipelineFails,
     /// Any other fault that a settlement or an audit has found. An unknown cause of a newer release also counts as one.
     Fault,
 }
@@ -24,6 +39,7 @@ impl PauseCause {
             Self::Removal => "removal",
             Self::LostBatches => "lost_batches",
             Self::LostMerges => "lost_merges",
+            Self::PipelineFails => "pipeline_fails",
             Self::Fault => "fault",
         }
     }
@@ -31,7 +47,7 @@ impl PauseCause {
     pub fn is_fault(self) -> bool {
         match self {
             Self::Operator | Self::Removal => false,
-            Self::LostBatches | Self::LostMerges | Self::Fault => true,
+            Self::LostBatches | Self::LostMerges | Self::PipelineFails | Self::Fault => true,
         }
     }
 }
@@ -44,7 +60,7 @@ impl From<PauseCause> for &'static str {
 
 impl From<String> for PauseCause {
     fn from(name: String) -> Self {
-        let others = [Self::Operator, Self::Removal, Self::LostBatches, Self::LostMerges];
+        let others = [Self::Operator, Self::Removal, Self::LostBatches, Self::LostMerges, Self::PipelineFails];
         others.into_iter().find(|cause| cause.name() == name).unwrap_or(Self::Fault)
     }
 }

@@ -10,7 +10,7 @@ use model::freeze::Frozen;
 use model::state::FILE_UNREAD;
 use serde::Deserialize;
 
-use crate::{ActiveBatch, Paused, Waits};
+use crate::{ActiveBatch, PIPELINE_FAILS, Paused, Waits};
 
 /// The stored state of a partition and of one of its requests. Times are RFC 3339, in UTC.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -196,6 +196,9 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
     let left_s = batch.zip(usual_s).map(|(batch, usual_s)| usual_s.saturating_sub(batch.age_s));
     let note = if situation.is_member { situation.batch.as_ref().and_then(|(_, details)| details.wait_note.as_deref()) } else { None };
     match wait {
+        Wait::Pause(Paused { next_trial_at: Some(_), .. }) => {
+            say(format!("{PIPELINE_FAILS}; Muster tries one request at a time, and continues by itself when one passes"), None)
+        }
         Wait::Pause(pause) => {
             let pause_s = situation.pause_s.and_then(|seconds| u64::try_from(seconds).ok());
             let end = if pause_s.is_some() { "the pause ends by itself" } else { "until an operator resumes it" };

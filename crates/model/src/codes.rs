@@ -32,10 +32,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("not_started_in_time", "Muster could not open the batch on the forge within the limit not_started_s"),
     ("pipeline_canceled", "the pipeline was cancelled"),
     ("pipeline_cannot_rerun", "the forge cannot run the failed jobs again"),
-    (
-        "pipeline_fails_everybody",
-        "the pipeline failed for several requests in a row, so Muster takes it as broken and pauses the partition",
-    ),
+    ("pipeline_fails_everybody", "the pipeline fails for everybody, so Muster blames no request, and tries one at a time until one passes"),
     ("pipeline_skipped", "the pipeline was skipped, and the project does not merge without one"),
     ("requeued", "an operator ended the batch and let its requests wait again"),
     ("sibling_merged", "another partition merges into the same branch, and the forge merges only branches that are up to date"),

@@ -21,11 +21,12 @@ mod waiting;
 use std::time::{Duration, Instant};
 
 use model::batch_step::BatchStep;
-use model::decide::settlement::{FAILED_ALONE, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED};
+use model::decide::settlement::{
+    FAILED_ALONE, FAILS_EVERYBODY, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
+};
 use model::ids::{BatchId, Principal};
 use model::state::{BatchStatus, FailCause};
 use shared::read::settle::batch::{self, Batch};
-use shared::read::settle::convictions::FAILS_EVERYBODY;
 use shared::store::Store;
 use shared::transactions::command::{Command, REASON_MAX};
 use shared::transactions::deliveries::clip;
@@ -171,6 +172,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
                 tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, members = members.len());
             }
             implied::record(store, batch, &members).await?;
+            convictions::end_outage(store, batch, observed.facts.as_ref()).await?;
             let missing = Missing { members, is_accepted: false };
             let transaction = Succeed { batch: batch.id, by: signature("settlement"), merge_sha: decided.merge_sha, code: None, missing };
             (store.run(&transaction).await?, Some(Progress::Succeeded))
@@ -247,20 +249,14 @@ async fn check_landed(forge: &dyn Forge, batch: &Batch, facts: Option<&MrFacts>)
 pub(crate) async fn pause(store: &Store, batch: &Batch) -> Result<(), StoreError> {
     let url = batch.mr_url.as_deref().unwrap_or("its address is unknown");
     let reason = format!("batch {} was merged with different content than Muster committed: {url}", batch.id);
-    let command = once_for(batch, "pause", &reason);
-    if !command.is_recorded(store).await? {
-        tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, reason = command.reason);
-        pause_rounds(store, batch, command).await?;
+    let reason: String = reason.chars().take(REASON_MAX).collect();
+    // With the token of the batch, the partition is paused only once for this batch, and a person can resume the rounds.
+    let command = Command { token: batch.token.0, ..Command::new("pause", Principal::muster(), reason) };
+    if command.is_recorded(store).await? {
+        return Ok(());
     }
-    Ok(())
-}
 
-/// A command with the token of the batch. So the partition is paused only once for this batch, and a person can resume the rounds.
-fn once_for(batch: &Batch, action: &'static str, reason: &str) -> Command {
-    Command { token: batch.token.0, ..Command::new(action, Principal::muster(), reason.chars().take(REASON_MAX).collect::<String>()) }
-}
-
-async fn pause_rounds(store: &Store, batch: &Batch, command: Command) -> Result<(), StoreError> {
+    tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, reason = command.reason);
     let rounds = Rounds::Paused { until: None, spares_revokes: false };
     let paused = store.run(&Pause { partition: batch.partition.clone(), rounds, command }).await?;
     tracing::info!(event = "partition_paused", partition = %batch.partition, outcome = ?paused);

@@ -25,6 +25,7 @@ function awaitsReview(batch) {
 function stateOf(partition, lane) {
   if (partition.closed_at) return state("closed", "none");
   if (partition.active_batch?.status === "BLOCKED") return state("blocked", "bad");
+  if (partition.paused?.next_trial_at) return state("the pipeline fails", "bad");
   if (partition.paused) return state("paused", "wait");
   if (partition.frozen) return state("frozen", "wait");
   if (awaitsReview(partition.active_batch)) return state("waits for a code review", "wait");
@@ -127,7 +128,9 @@ function stops({ paused, frozen, active_batch: batch, revokes, target_branch }, 
   const notice = (colour, action, ...parts) => element("p", { class: `notice ${colour}` }, element("strong", {}, action), " ", ...parts);
   const isBlocked = batch?.status === "BLOCKED" && !batch.fail_code;
   return [
-    paused && notice("", paused.until ? "The pause ends by itself, or an operator resumes earlier." : "An operator must resume the rounds.",
+    paused?.next_trial_at && notice("bad", "A developer must repair the pipeline.", linked(paused.reason),
+      ". Muster tries one request from ", time(paused.next_trial_at), " on, and continues when it passes."),
+    paused && !paused.next_trial_at && notice("", paused.until ? "The pause ends by itself, or an operator resumes earlier." : "An operator must resume the rounds.",
       `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], paused.except && ", except for revokes",
       paused.by === HIDDEN_OPERATOR ? "." : [": ", linked(paused.reason)]),
     frozen && notice("", `The freeze ends by itself on ${frozen.until_local}.`,

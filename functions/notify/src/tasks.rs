@@ -1,4 +1,4 @@
-//! Messages about work that waits for people: the review of a merge request, due reviews of accesses, and a pause after a fault.
+//! Messages about work that waits for people: the review of a merge request, due reviews of accesses, and a pause after a fault with its end.
 
 use model::forge_words::ForgeWords;
 use serde_json::Value;
@@ -12,7 +12,7 @@ const NAMES_MAX: usize = 10;
 
 /// Such an event has its own summary, so that no list hides it.
 pub fn is_task(event: &Value) -> bool {
-    matches!(field(event, "type"), "batch.review_needed" | "review.due" | "partition.paused")
+    matches!(field(event, "type"), "batch.review_needed" | "review.due" | "partition.paused" | "partition.resumed")
 }
 
 /// What waits, and what to do.
@@ -21,6 +21,18 @@ pub fn lines(event: &Value, escape: Escape) -> Vec<String> {
     // The relay of release 0.2.0 adds no repository.
     let repository = text(if event["repository"].is_string() { "repository" } else { "partition" });
     match field(event, "type") {
+        "partition.paused" if field(event, "cause") == "pipeline_fails" => vec![
+            format!("Muster has paused the partition {} of {repository}: {}", text("partition"), text("reason")),
+            "Repair the pipeline. Muster tries one request at a time, and continues by itself when one passes.".to_owned(),
+        ],
+        "partition.resumed" => {
+            let mut lines = vec![format!("The partition {} of {repository} runs again: {}.", text("partition"), text("reason"))];
+            for change in event["failed_changes"].as_array().into_iter().flatten() {
+                let of_change = |name| plain(field(change, name), escape, NAME_BYTES_MAX);
+                lines.push(format!("{} stays FAILED. Run its job again, or: {}", of_change("subject_id"), of_change("command")));
+            }
+            lines
+        }
         "partition.paused" => vec![
             format!("Muster has paused the partition {} of {repository}: {}.", text("partition"), text("reason").trim_end_matches('.')),
             "No new batch starts until an operator resumes it. Begin with: muster status".to_owned(),

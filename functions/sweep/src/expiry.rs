@@ -12,7 +12,7 @@ use pipeline::relay::{EffectError, Relay, project_of};
 use pipeline::settlement::{carried, merge_request_of, reconcile};
 use shared::StoreError;
 use shared::read::settle::{batch, failed};
-use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess};
+use shared::read::sweep::expiry::{self, AtEnd, ExpiredAccess, FailedAttempts};
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::settle::close_failed::{CloseFailed, CloseFailedOutcome};
@@ -37,19 +37,37 @@ pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepRep
     let mut rows = Rows::until(stop_at);
     let mut edited = Edited::new();
     while let Some(access) = rows.next(expiry::expired_accesses(&relay.store, rows.page())).await? {
-        let must_end = match noted(expiry::at_end(&relay.store, &access).await.map(Some), report)? {
-            // The access stays in the list until that grant is merged.
-            Some(AtEnd::Return(earlier)) => {
-                !must_wait(relay, &access, &mut edited).await? && !restore_earlier(relay, &access, *earlier, report).await?
+        let revoke = Request::expiry_revoke(access.subject.clone(), access.target.clone());
+        let revoke = match noted(expiry::at_end(&relay.store, &access).await.map(Some), report)? {
+            Some(AtEnd::Return(earlier, failed)) => {
+                // The access stays in the list until that grant is merged.
+                let waits =
+                    must_wait(relay, &access, &mut edited).await? || restore_earlier(relay, &access, *earlier, failed, report).await?;
+                if waits { None } else { Some(instead_of_return(revoke, failed.batches > 0)) }
             }
-            Some(AtEnd::Revoke) => true,
+            Some(AtEnd::ReturnAfterRevoke) => Some(instead_of_return(revoke, true)),
+            Some(AtEnd::GiveUpReturn) => Some(instead_of_return(revoke, false)),
+            Some(AtEnd::Revoke) => Some(revoke),
             // The next sweep reads it again.
-            Some(AtEnd::Changed) | None => false,
+            Some(AtEnd::Wait | AtEnd::Changed) | None => None,
         };
-        let is_revoked = must_end && revoke_expired(relay, &access, report).await?;
+        let is_revoked = match revoke {
+            Some(revoke) => revoke_expired(relay, &access, revoke, report).await?,
+            None => false,
+        };
         rows.note(if is_revoked { Handled::Counted } else { Handled::Left });
     }
     Ok(rows.counted())
+}
+
+/// `owes_return`: the pipeline may be the reason why the earlier state has not returned.
+fn instead_of_return(revoke: Request, owes_return: bool) -> Request {
+    let reason = if owes_return {
+        "the temporary role has ended, and the pipeline fails its return; after this revoke, Muster grants the earlier role again"
+    } else {
+        "the temporary role has ended, and the earlier role could not return"
+    };
+    Request { reason: Some(reason.to_owned()), owes_return, ..revoke }
 }
 
 /// By target: the persons with an edited or unreadable entry, or a missing file. `None`: the forge did not answer.
@@ -88,10 +106,26 @@ async fn admit_if_unchanged(relay: &Relay, access: &ExpiredAccess, key: String, 
 
 /// Returns whether the revoke must wait: the earlier state is on its way, or the next sweep must decide again. If Muster refuses to
 /// restore that state, the whole access must end.
-async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, earlier: Earlier, report: &mut SweepReport) -> Result<bool, StoreError> {
+async fn restore_earlier(
+    relay: &Relay,
+    access: &ExpiredAccess,
+    earlier: Earlier,
+    failed: FailedAttempts,
+    report: &mut SweepReport,
+) -> Result<bool, StoreError> {
     let key = format!("restore-{}", access.idempotency_key());
     let request = Request::restoring(access.subject.clone(), access.target.clone(), earlier);
     Ok(match noted(admit_if_unchanged(relay, access, key, request).await.map(Some), report)? {
+        Some(AdmitOutcome::Admitted(admission)) if failed.batches > 0 => {
+            tracing::error!(
+                event = "alarm",
+                alarm = "access_not_revoked",
+                operation = %admission.operation,
+                age_s = failed.since_first_s,
+                retries = failed.batches - 1,
+            );
+            true
+        }
         Some(AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_)) => true,
         None | Some(AdmitOutcome::AccessChanged | AdmitOutcome::Preempted | AdmitOutcome::Unknown) => true,
         // The earlier state has ended since it was read. A state before it may still return.
@@ -101,12 +135,13 @@ async fn restore_earlier(relay: &Relay, access: &ExpiredAccess, earlier: Earlier
 }
 
 /// Returns whether the revoke was admitted now.
-async fn revoke_expired(relay: &Relay, access: &ExpiredAccess, report: &mut SweepReport) -> Result<bool, StoreError> {
-    let request = Request::expiry_revoke(access.subject.clone(), access.target.clone());
+async fn revoke_expired(relay: &Relay, access: &ExpiredAccess, request: Request, report: &mut SweepReport) -> Result<bool, StoreError> {
     match noted(admit_if_unchanged(relay, access, access.idempotency_key(), request).await.map(Some), report)? {
         Some(AdmitOutcome::Admitted(_)) => return Ok(true),
         // Another request for the access came first.
         Some(AdmitOutcome::Replayed(_) | AdmitOutcome::BindingHeld { .. } | AdmitOutcome::AccessChanged | AdmitOutcome::Preempted) => {}
+        // Another sweep has sent this revoke with another reason.
+        Some(AdmitOutcome::KeyReused { .. }) => {}
         // The next sweep tries again.
         None | Some(AdmitOutcome::Unknown) => {}
         Some(other) => {

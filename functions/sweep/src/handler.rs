@@ -163,6 +163,8 @@ async fn passes(
     report.retried_revokes = noted(retried, report)?;
     let retried = retries::retry_doubtful_grants(relay, report, until(EXPIRED)).await;
     report.retried_grants = noted(retried, report)?;
+    let returned = retries::retry_returns(relay, report, until(EXPIRED)).await;
+    noted(returned, report)?;
     report.check_deadline(until(EXPIRED));
 
     let changed = branches::read_all(relay, branches, report, until(BRANCHES_READ)).await;

@@ -2,11 +2,15 @@
 
 use std::time::Instant;
 
-use model::ids::{OperationId, Principal};
+use model::ids::{OperationId, Principal, RequestKey};
+use model::request::Request;
 use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::read::settle::convictions::doubtful_grants;
 use shared::read::sweep::expiry::failed_revokes;
+use shared::read::sweep::returns::{DueReturn, due_returns};
+use shared::transactions::admit::due_return::EndDueReturn;
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::settle::recover::{Recover, RecoverOutcome, RecoverTo};
 
 use super::pages::{Handled, Rows};
@@ -36,6 +40,39 @@ pub(super) async fn retry_doubtful_grants(relay: &Relay, report: &mut SweepRepor
         rows.note(retry(relay, operation, version, report).await?);
     }
     Ok(rows.counted())
+}
+
+/// Grants the earlier role again after a revoke that has replaced its return. That revoke has shown that the pipeline works.
+pub(super) async fn retry_returns(relay: &Relay, report: &mut SweepReport, stop_at: Instant) -> Result<(), StoreError> {
+    let mut rows = Rows::until(stop_at);
+    while let Some(due) = rows.next(due_returns(&relay.store, rows.page())).await? {
+        rows.note(noted(retry_return(relay, due).await.map(Some), report)?.unwrap_or(Handled::Left));
+    }
+    Ok(())
+}
+
+async fn retry_return(relay: &Relay, due: DueReturn) -> Result<Handled, StoreError> {
+    if let Some(earlier) = due.earlier()? {
+        let reason = format!("the earlier role returns after the revoke {}", due.revoke);
+        let member = Member {
+            principal: Principal::muster(),
+            key: RequestKey::parse(format!("return:{}", due.revoke))?,
+            operation: OperationId::new(),
+            request: Request { reason: Some(reason), ..Request::restoring(due.subject_id, due.target_key, earlier) },
+            is_operator: true,
+            caller: None,
+            read_version: due.version,
+        };
+        match admit_one(&relay.store, member, Terms::STRICT_TARGETS).await? {
+            // The row stays until the next sweep. So a revoke that has just read the ended access still finds it, and reads again.
+            AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) => return Ok(Handled::Left),
+            AdmitOutcome::AccessChanged | AdmitOutcome::Preempted | AdmitOutcome::Unknown => return Ok(Handled::Left),
+            refused => tracing::error!(event = "alarm", alarm = "role_not_returned", operation = %due.revoke, outcome = refused.name()),
+        }
+    }
+
+    relay.store.run(&EndDueReturn { revoke: due.revoke }).await?;
+    Ok(Handled::Gone)
 }
 
 async fn retry(relay: &Relay, operation: OperationId, version: u64, report: &mut SweepReport) -> Result<Handled, StoreError> {

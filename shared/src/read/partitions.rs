@@ -23,6 +23,7 @@ pub struct Partition {
     pub key: PartitionKey,
     pub settings: Settings,
     pub pause: Option<Pause>,
+    pub outage: Option<Outage>,
     pub closed_at: Option<String>,
     pub created_at: String,
     pub updated_at: String,
@@ -66,6 +67,16 @@ pub struct Pause {
     pub spares_revokes: bool,
 }
 
+/// The pipeline fails for everybody, so only trial batches run. A [`Pause`] stops those, too.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Outage {
+    /// The claim of the first batch that failed.
+    pub since: Moment,
+    pub reason: String,
+    /// The batch that has begun the outage, and the failed trials.
+    pub failures: u64,
+}
+
 macro_rules! select_partition {
     ($name:literal, $rest:literal) => {
         sql!(
@@ -79,6 +90,7 @@ macro_rules! select_partition {
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
              IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL) AS pause_cause, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
+             outage_since, outage_reason, outage_failures, \
              closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
              COALESCE(former_projects, '[]') AS former_projects \
              FROM merge_partition ",
@@ -127,6 +139,9 @@ pub(crate) struct Row {
     pause_spares_revokes: bool,
     pause_cause: Option<String>,
     pause_holds: bool,
+    outage_since: Option<Moment>,
+    outage_reason: Option<String>,
+    outage_failures: u64,
     closed_at: Option<Moment>,
     created_at: Moment,
     updated_at: Moment,
@@ -180,6 +195,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             holds: row.pause_holds,
             spares_revokes: row.pause_spares_revokes,
         }),
+        outage: row.outage_since.zip(row.outage_reason).map(|(since, reason)| Outage { since, reason, failures: row.outage_failures }),
         settings: Settings {
             project: row.project,
             target_branch: row.target_branch,
@@ -236,7 +252,7 @@ impl Partition {
             plain_values: settings.secrets.plain,
             freeze_windows: texts(settings.freeze.listed()),
             freeze_time_zone: settings.freeze.time_zone,
-            paused: self.pause.as_ref().map(Pause::view),
+            paused: self.shown_pause(),
             split_from: self.position.split_from.as_ref().map(PartitionKey::to_string),
             closed_at: self.closed_at.clone(),
             created_at: self.created_at.clone(),
@@ -244,6 +260,21 @@ impl Partition {
             version: self.version,
             max_requests: settings.limits.max_requests,
             others: limits.map(|(name, value)| ((*name).to_owned(), value.into())).collect(),
+        }
+    }
+
+    /// An outage is shown as a pause, unless another pause holds.
+    fn shown_pause(&self) -> Option<PauseView> {
+        let pause = self.pause.as_ref().map(Pause::view);
+        match &self.outage {
+            Some(outage) if pause.as_ref().is_none_or(|pause| !pause.holds) => Some(PauseView {
+                reason: outage.reason.clone(),
+                by: model::ids::Principal::muster().to_string(),
+                holds: true,
+                cause: Some(PauseCause::PipelineFails),
+                ..PauseView::default()
+            }),
+            Some(_) | None => pause,
         }
     }
 

@@ -41,7 +41,7 @@ outcomes! {
         NothingToClaim = "nothing_to_claim",
         /// Fewer than min_requests wait, and none of them longer than max_wait_s.
         HeldBack = "held_back",
-        /// The partition is paused or frozen.
+        /// The partition is paused or frozen, or its pipeline fails for everybody.
         Paused { reason: String } = "paused",
         /// Another claim or settlement holds the gate.
         Contended = "contended",
@@ -52,13 +52,15 @@ outcomes! {
 
 const LOCK_FREE_GATE: &str = "/* claim.lock_free_gate */ \
     SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
-           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes \
+           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes, \
+           IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) AS outage \
     FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE SKIP LOCKED";
 
 /// After an unanswered COMMIT the claim waits for the gate: its own earlier transaction may still hold it.
 const LOCK_GATE: &str = "/* claim.lock_gate */ \
     SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
-           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes \
+           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes, \
+           IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) AS outage \
     FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
 
 /// The settings of the partition that a claim needs.
@@ -74,6 +76,8 @@ struct Gate {
     /// Reason of the pause; `None`: the partition is not paused.
     pause: Option<String>,
     spares_revokes: bool,
+    /// The pipeline fails for everybody, and the next trial is not due yet.
+    outage: Option<String>,
 }
 
 const READ_PARTITION: &str = "/* claim.read_partition */ SELECT 1 FROM merge_partition WHERE partition_key = ?";
@@ -133,6 +137,9 @@ impl Guarded for Claim {
         {
             return refuse(ClaimOutcome::Paused { reason });
         }
+        if let Some(reason) = gate.outage.clone() {
+            return refuse(ClaimOutcome::Paused { reason });
+        }
         // From here on, a freeze is a pause that excepts revokes and some holds.
         let frozen = Freeze { windows: gate.freeze_windows.clone(), time_zone: gate.freeze_time_zone.clone() }.at(gate.now_s)?;
         let pause = gate.pause.clone().or(frozen.map(|frozen| frozen.reason()));
@@ -182,9 +189,9 @@ impl Claim {
 
     /// Whether a round of new requests waits for more requests. A round that a person started does not, nor a round of holds.
     fn is_held_back(&self, gate: &Gate, seen: &Seen) -> bool {
-        let Chosen { members, suspect_of, .. } = &seen.chosen;
+        let members = &seen.chosen.members;
         let is_early = (members.len() as u64) < gate.min_requests && members.iter().all(|one| one.waited_s < gate.max_wait_s);
-        is_early && suspect_of.is_none() && !seen.has_only_holds && self.trigger != Trigger::Manual
+        is_early && seen.may_gather() && self.trigger != Trigger::Manual
     }
 
     async fn choose_waiting(&self, tx: &mut Tx<'_>, gate: &Gate, batch: BatchId, claimable: Claimable) -> Result<Seen, StoreError> {

@@ -142,6 +142,10 @@ macro_rules! commands {
             RedirectChange: "redirect_change",
             ResetSequence: "reset_sequence",
             Pause: "pause",
+            BeginOutage: "note_outage",
+            /// Clears a waiting suspect.
+            EndOutage: "note_outage",
+            EndDueReturn: "end_due_return",
             /// Closes the partition.
             SetPartition: "set_partition",
             /// Moves a folder with a waiting change.

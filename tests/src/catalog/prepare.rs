@@ -151,6 +151,12 @@ impl Command {
             Self::LeaseBranch | Self::NoteComparison | Self::AdvanceBranch => {
                 world.sql("INSERT INTO branch_position (project, target_branch) VALUES ('acme/access', 'main')", ()).await;
             }
+            Self::EndOutage => {
+                let outage = "outage_since = '2020-01-01', outage_reason = 'a test', outage_failures = 1, outage_trial_at = '2020-01-01'";
+                world.sql(&format!("UPDATE merge_partition SET {outage} WHERE partition_key = 'default'"), ()).await;
+                world.sql("UPDATE merge_batch_request SET content_attempts = 1 WHERE operation_id = ?", (&cast.waiting,)).await;
+            }
+            Self::EndDueReturn => world.sql("INSERT INTO due_return (operation_id) VALUES (?)", (&cast.member,)).await,
             Self::FinishWork => {
                 let row = "INSERT INTO unread_work (id, project, target_branch, kind, number, step, since_sha, since_at, before_sha, after_sha, \
                            files, found_at) VALUES (1, 'acme/access', 'main', 'commits', 0, 0, 'c', NOW(), 'c', 'd', 'null', NOW())";

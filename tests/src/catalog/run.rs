@@ -32,11 +32,13 @@ use shared::transactions::access::note_comparison::NoteComparison;
 use shared::transactions::access::rename_target::{RenameTarget, Share};
 use shared::transactions::access::review::{Review, Seen};
 use shared::transactions::access::set_lockout::SetLockout;
+use shared::transactions::admit::due_return::EndDueReturn;
 use shared::transactions::admit::proposals::Decide;
 use shared::transactions::admit::{Member, ReplaceWaiting, SendAgain};
 use shared::transactions::command::{Change, Command as Order, Concerns};
 use shared::transactions::deliveries::{DeliveryOutcome, LeaseDeliveries, LeaseToken, RecordDeliveries, Scope};
 use shared::transactions::operate::commanded::{Commanded, Subject};
+use shared::transactions::operate::note_outage::{NoteOutage, PipelineResult};
 use shared::transactions::operate::pause::{Pause, Rounds};
 use shared::transactions::operate::record_command::RecordCommand;
 use shared::transactions::operate::set_partition::{RemovalStep, RemovePartition, SetPartition, SplitPartition};
@@ -300,6 +302,13 @@ impl Command {
                 let command = ordered("reset_sequence");
                 spawned(store, ResetSequence { partition: partition_key("default"), path, document: None, keys: Vec::new(), command })
             }
+            Self::BeginOutage | Self::EndOutage => {
+                let pipeline =
+                    if self == Self::EndOutage { PipelineResult::Passed } else { PipelineResult::Failed { url: None, since: None } };
+                let token = model::ids::ClaimToken(u128::from(batch.0).to_be_bytes());
+                spawned(store, NoteOutage { partition: partition_key("default"), batch, token, pipeline })
+            }
+            Self::EndDueReturn => spawned(store, EndDueReturn { revoke: cast.member.clone() }),
             Self::Pause => {
                 let rounds = Rounds::Paused { until: None, spares_revokes: false };
                 spawned(store, Pause { partition: partition_key("default"), rounds, command: ordered("pause") })

@@ -4,7 +4,7 @@ use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
-pub const USUAL_EVENTS: [&str; 19] = [
+pub const USUAL_EVENTS: [&str; 20] = [
     "request.merged",
     "request.rejected",
     "request.failed",
@@ -24,6 +24,7 @@ pub const USUAL_EVENTS: [&str; 19] = [
     "review.due",
     "batch.review_needed",
     "partition.paused",
+    "partition.resumed",
 ];
 /// All other events that Muster publishes.
 pub const OTHER_EVENTS: [&str; 7] =

@@ -149,6 +149,9 @@ pub struct Resumed {
     /// The other open partitions that are paused.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub still_paused: Vec<String>,
+    /// Only if the pipeline has failed for everybody.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failed_changes: Vec<crate::FailedChange>,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]

@@ -86,6 +86,24 @@ pub fn choose(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touche
     choose_among(candidates, paths, limits, turn, |one| !one.waits_for_reader)
 }
 
+/// The candidates that a round could take alone, because no older one touches their places.
+pub fn unblocked<'c>(candidates: &'c [Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>) -> Vec<&'c Candidate> {
+    let mut by_age: Vec<&Candidate> = candidates.iter().collect();
+    by_age.sort_by_key(|candidate| candidate.admission());
+
+    let mut reserved = Reserved::default();
+    by_age.retain(|candidate| reserve(&mut reserved, paths.get(&candidate.operation)) && !candidate.waits_for_reader);
+    by_age
+}
+
+/// Reserves the places of a request, and returns whether all were free.
+fn reserve(reserved: &mut Reserved, touched: Option<&Vec<Touched>>) -> bool {
+    let touched = touched.map(Vec::as_slice).unwrap_or_default();
+    let is_free = touched.iter().all(|place| !reserved.touches(place));
+    touched.iter().for_each(|place| reserved.insert(place));
+    is_free
+}
+
 type Filter = fn(&Candidate) -> bool;
 
 fn choose_among(
@@ -138,9 +156,7 @@ fn take(
         while is_free[at].is_none()
             && let Some(next) = oldest_first.next()
         {
-            let touched = touched_by(&candidates[next]);
-            is_free[next] = Some(touched.iter().all(|one| !reserved.touches(one)));
-            touched.iter().for_each(|one| reserved.insert(one));
+            is_free[next] = Some(reserve(&mut reserved, paths.get(&candidates[next].operation)));
         }
         if is_free[at] == Some(true) && is_wanted(candidate) {
             free.push((at, candidate));

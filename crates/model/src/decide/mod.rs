@@ -12,6 +12,7 @@ pub mod likeness;
 pub mod message;
 pub mod moves;
 pub mod order;
+pub mod outage;
 pub mod render;
 pub mod reserved;
 pub mod route;

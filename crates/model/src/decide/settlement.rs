@@ -22,6 +22,9 @@ pub const LOCKED_PAST_DEADLINE: &str = "locked_past_deadline";
 /// Code of a batch if its pipeline failed by its content.
 pub const PIPELINE_FAILED: &str = "pipeline_failed";
 
+/// Code of a batch that has shown that the pipeline fails for everybody, or still does. It blames no request.
+pub const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
+
 /// Code of a batch whose only request is tried again in a new batch, because the forge cannot run its jobs again.
 pub const FAILED_ALONE: &str = "failed_alone";
 
@@ -77,7 +80,7 @@ pub enum Next {
         code: &'static str,
     },
     Fail,
-    /// The pipeline fails for every request: pause the partition, and let the requests that were convicted in a row wait again.
+    /// The pipeline fails for every request: note the outage, and let the requests that were convicted in a row wait again.
     HoldPartition,
     Block {
         code: &'static str,
@@ -305,6 +308,7 @@ fn script_failed(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> N
         Some(Target::Red) => Next::WaitForTarget,
         // Allowed even after the last attempt: a new batch starts from the present head of the branch.
         Some(Target::Recovered) => Next::BeginFail { cause: FailCause::Infrastructure, code: "target_was_red" },
+        Some(Target::Green) if batch.is_trial => Next::HoldPartition,
         Some(Target::Green) if batch.members > 1 => Next::BeginFail { cause: FailCause::Content, code: PIPELINE_FAILED },
         Some(Target::Green) => convict(batch, asked, script_runs),
     }
@@ -312,12 +316,11 @@ fn script_failed(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> N
 
 /// Decides about a request that failed alone. A job may fail once by chance, and a pipeline that fails for every request is broken.
 fn convict(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> Next {
-    if script_runs <= batch.job_retries {
-        return within_limits(batch, Next::RunAgain);
-    }
     match asked.convicted_in_a_row {
         None => Next::AskConvictions,
+        // This blames no request, so the jobs need no second run.
         Some(before) if before + 1 >= batch.convictions => Next::HoldPartition,
+        Some(_) if script_runs <= batch.job_retries => within_limits(batch, Next::RunAgain),
         Some(_) => Next::BeginFail { cause: FailCause::Content, code: PIPELINE_FAILED },
     }
 }

@@ -96,6 +96,9 @@ pub struct Request {
     /// The operator whose order made Muster send this request.
     #[serde(skip)]
     pub ordered_by: Option<SubjectId>,
+    /// Only for Muster's revoke at the end of a temporary role: after its merge, the earlier role is granted again.
+    #[serde(skip)]
+    pub owes_return: bool,
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
@@ -175,6 +178,7 @@ impl Request {
             reason: None,
             is_break_glass: false,
             ordered_by: None,
+            owes_return: false,
             asked: None,
         }
     }

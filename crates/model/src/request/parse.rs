@@ -136,6 +136,7 @@ impl Request {
             reason: parsed.reason.map(Self::callers_reason),
             is_break_glass: parsed.break_glass,
             ordered_by: None,
+            owes_return: false,
             asked: None,
         };
         if let Some((change, written_in)) = request.change.as_mut().zip(written_in) {

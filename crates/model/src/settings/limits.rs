@@ -81,7 +81,7 @@ limits! {
     infra_attempts: 5 in 1..=1_000,
     /// How often the failed jobs of one request alone run again before it is convicted.
     job_retries: 1 in 0..=10,
-    /// After this many convictions in a row, without a success between them, the partition is paused.
+    /// After this many convictions in a row, without a success between them, the pipeline counts as broken.
     convictions: 3 in 2..=1_000,
     /// Most lines of a failed job that a FAILED request shows.
     log_lines: 10 in 0..=30,

@@ -17,7 +17,7 @@ use crate::outbound::Outbound;
 /// States for which an event gives the reason.
 const WITH_REASON: [&str; 5] = ["REJECTED", "FAILED", "WITHDRAWN", "CLOSED", "BLOCKED"];
 /// Events that name their repository even if Muster has only one.
-const WITH_REPOSITORY: [&str; 3] = ["batch.review_needed", "review.due", "partition.paused"];
+const WITH_REPOSITORY: [&str; 4] = ["batch.review_needed", "review.due", "partition.paused", "partition.resumed"];
 
 /// Publishes the events and returns the result of each.
 pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Delivery>) -> Result<Vec<(Delivery, Performed)>, StoreError> {

@@ -1,38 +1,34 @@
-//! Detects a broken pipeline: it fails each request that is tried alone. The partition is paused, and the convicted grants and revokes
-//! wait again. A convicted change stays FAILED, because its job has reported the failure.
+//! Notices that the pipeline fails for everybody, and that it works again.
+//!
+//! It counts as broken when it has failed several requests in a row, each alone. The convicted grants and revokes then wait again.
+//! A convicted change stays FAILED, because its job has reported the failure.
 
 use model::ids::Principal;
 use model::state::Action;
 use shared::StoreError;
+use shared::read::claim::failures::{Convicted, since_last_pass};
 use shared::read::settle::batch::Batch;
-use shared::read::settle::convictions::in_a_row;
 use shared::store::Store;
+use shared::transactions::command::CommandOutcome;
+use shared::transactions::operate::note_outage::{NoteOutage, PipelineResult};
 use shared::transactions::settle::recover::{Recover, RecoverTo};
 
-use super::{once_for, pause_rounds};
-use crate::forge::MrFacts;
+use crate::forge::{MrFacts, PipelineState};
 
 /// Consecutive convictions before this batch.
 pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreError> {
-    // If a runner died after it had paused the partition, this runner continues with the requests that do not wait again yet.
-    if once_for(batch, "hold", "").is_recorded(store).await? {
-        return Ok(batch.convictions);
-    }
-    Ok(in_a_row(store, batch).await?.len() as u64)
+    Ok(since_last_pass(store, &batch.partition, batch.convictions).await?.convicted.len() as u64)
 }
 
+/// Begins or prolongs the outage. If the runner dies halfway, the batch is a trial, so the next runner comes here again.
 pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
-    let url = facts.and_then(|facts| facts.pipeline_url.as_deref()).unwrap_or("of an unknown address");
-    let reason = format!(
-        "the pipeline failed for {} single requests in a row, and passed for none: {url}. Repair it, then resume; the requests wait again, but failed deploy jobs must run again",
-        batch.convictions
-    );
-    let command = once_for(batch, "hold", &reason);
-    if !command.is_recorded(store).await? {
+    let failures = since_last_pass(store, &batch.partition, batch.convictions).await?;
+    let url = facts.and_then(|facts| facts.pipeline_url.clone());
+    if note(store, batch, PipelineResult::Failed { url: url.clone(), since: failures.since }).await? {
         tracing::error!(event = "alarm", alarm = "pipeline_fails_everybody", batch = %batch.id, partition = %batch.partition, url);
-        pause_rounds(store, batch, command).await?;
     }
-    for (operation, version, action) in in_a_row(store, batch).await? {
+
+    for Convicted { operation_id: operation, version, action } in failures.convicted {
         if action == Action::Change {
             continue;
         }
@@ -41,4 +37,19 @@ pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) 
         tracing::info!(event = "conviction_taken_back", %operation, ?outcome);
     }
     Ok(())
+}
+
+/// Ends the outage after a trial has merged. A person can merge it although its pipeline has failed, and that shows nothing.
+pub(super) async fn end_outage(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
+    let has_failed = facts.is_some_and(|facts| facts.pipeline == PipelineState::Failed);
+    if batch.is_trial && !has_failed && note(store, batch, PipelineResult::Passed).await? {
+        tracing::info!(event = "pipeline_works_again", batch = %batch.id, partition = %batch.partition);
+    }
+    Ok(())
+}
+
+/// Returns whether this call has stored the result.
+async fn note(store: &Store, batch: &Batch, pipeline: PipelineResult) -> Result<bool, StoreError> {
+    let transaction = NoteOutage { partition: batch.partition.clone(), batch: batch.id, token: batch.token, pipeline };
+    Ok(matches!(store.run(&transaction).await?, CommandOutcome::Done { .. }))
 }

@@ -58,6 +58,10 @@ pub(crate) fn batch(sight: &Sight<'_>, mut batch: BatchAnswer) -> BatchAnswer {
 pub(crate) fn status(sight: &Sight<'_>, mut status: StatusView) -> StatusView {
     let hidden = status.partitions.iter_mut().filter(|partition| !sight.reads_all_of(&partition.partition));
     for Paused { reason, by, cause, .. } in hidden.filter_map(|partition| partition.paused.as_mut()) {
+        if *cause == Some(api::PauseCause::PipelineFails) {
+            *reason = api::PIPELINE_FAILS.to_owned();
+            continue;
+        }
         *reason = "an operator paused this partition; operators can read why".to_owned();
         *by = Paused::UNNAMED.to_owned();
         *cause = None;

@@ -82,6 +82,7 @@ pub async fn of_settings(
         key: key.clone(),
         settings: settings.clone(),
         pause: None,
+        outage: None,
         closed_at: None,
         created_at: String::new(),
         updated_at: String::new(),

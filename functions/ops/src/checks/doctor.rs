@@ -134,6 +134,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
         checks.extend(persons::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
+            checks.extend(outage(partition));
             checks.extend(holds::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
@@ -152,6 +153,16 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
     // Failed checks first, then those that could not be made, then warnings.
     checks.sort_by_key(|check| (!check.is_wrong(), check.ok, check.problem.is_none()));
     Ok(OpsAnswer::done(&DoctorAnswer { doctor: Findings::of(checks) }))
+}
+
+fn outage(partition: &Partition) -> Option<Check> {
+    let outage = partition.outage.as_ref()?;
+    let key = &partition.key;
+    let problem = format!("since {}, {}", outage.since.to_rfc3339(), outage.reason);
+    let todo = format!(
+        "repair the pipeline; Muster then continues within 15 minutes, or at once after `muster resume --partition {key} -m REASON`"
+    );
+    Some(Check::failed(format!("pipeline.{key}"), problem, todo))
 }
 
 /// A log may contain `problem`, but not `todo`. So the name is in `todo`.

@@ -8,6 +8,7 @@ use model::moment::Moment;
 use pipeline::relay::Relay;
 use serde::Deserialize;
 use serde_json::Value;
+use shared::read::claim::failures::failed_changes;
 use shared::read::partitions::{EXCEPT_REVOKES, Partition, partitions};
 use shared::read::siblings;
 use shared::transactions::command::{Command, CommandOutcome};
@@ -110,9 +111,13 @@ pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
     // This comes first, so that an audit between the two steps does not pause the partition again.
     let accepted_batches = rewritten::accept(relay, &command, &partition).await?;
     let mut others = partitions(&relay.store).await?;
+    let failed_changes = match others.iter().find(|own| own.key == partition).and_then(|own| own.outage.as_ref()) {
+        Some(outage) => failed_changes(&relay.store, &partition, outage.since).await?,
+        None => Vec::new(),
+    };
     others.retain(|one| one.key != partition && !one.settings.closed && is_paused(one));
     let answer = run(relay, Pause { partition, rounds: Rounds::Resumed, command }).await?;
-    Ok(answer.and(&Resumed { accepted_batches, still_paused: texts(others.iter().map(|one| &one.key)) }))
+    Ok(answer.and(&Resumed { accepted_batches, failed_changes, still_paused: texts(others.iter().map(|one| &one.key)) }))
 }
 
 fn is_paused(partition: &Partition) -> bool {

@@ -70,9 +70,10 @@ fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {
 
 /// Everything that stops the requests of a partition, on one line.
 fn notes(one: &PartitionStatus) -> String {
-    let paused = one.paused.as_ref().map(|paused| match paused.by.as_str() {
-        Paused::UNNAMED => "paused; for a request of yours, `muster why ID` has the reason".to_owned(),
-        _ => format!("paused: {}", paused.reason),
+    let paused = one.paused.as_ref().map(|paused| match &paused.next_trial_at {
+        Some(next) => format!("paused: {}; Muster tries one request from {} on", paused.reason, at(next)),
+        None if paused.by == Paused::UNNAMED => "paused; for a request of yours, `muster why ID` has the reason".to_owned(),
+        None => format!("paused: {}", paused.reason),
     });
     let closed = one.closed_at.as_ref().map(|_| "closed".to_owned());
     let frozen = one.frozen.as_ref().map(|frozen| format!("frozen until {}", frozen.until_local));

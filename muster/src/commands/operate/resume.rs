@@ -36,6 +36,9 @@ pub async fn resume(client: &Client, resume: Resume, screen: &Screen) -> Done {
             format!("resume `{name}`."),
             format!("`{name}` is not paused. `muster status` shows which partitions are."),
         ));
+        for change in &answer.more.failed_changes {
+            screen.say(&format!("{} stays FAILED. Run its job again, or: {}", change.subject_id, change.command));
+        }
         for other in &answer.more.still_paused {
             screen.say(&format!("`{other}` is still paused. `muster resume{} -m REASON` ends that pause.", partition_option(other)));
         }

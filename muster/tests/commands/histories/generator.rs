@@ -17,7 +17,12 @@ pub fn steps_of(seed: u64) -> Vec<Step> {
     // One of three histories has these settings.
     let settings = if seed % 3 == 1 { SETTINGS } else { &[] };
     let settings = settings.iter().map(|word| Step { kind: Kind::Setting, words: vec![*word] });
-    settings.chain((0..SCENES).flat_map(|_| scene(&mut random))).collect()
+    let mut steps: Vec<Step> = settings.chain((0..SCENES).flat_map(|_| scene(&mut random))).collect();
+    // Each second history has a broken CI.
+    if seed.is_multiple_of(2) {
+        steps.insert(random.random_range(0..steps.len()), Step::of(Kind::Outage));
+    }
+    steps
 }
 
 fn scene(random: &mut StdRng) -> Vec<Step> {

@@ -94,7 +94,7 @@ impl Installation {
     }
 
     async fn set_up(&self, project: &str) {
-        // One failed pipeline fails a single request. No number of failures blocks a batch or pauses a partition.
+        // One failed pipeline fails a single request. Outside the step `outage`, no number of failures stops a partition.
         let partition = json!({
             "partition": "default", "project": project, "target_branch": "main", "allowed_prefixes": ["apps/", "teams/", "groups/"],
             "gather_ms": 0, "job_retries": 0, "infra_attempts": 100, "convictions": 100,
@@ -264,6 +264,15 @@ impl Installation {
         self.world
             .sql("UPDATE unread_work SET due_at = CURRENT_TIMESTAMP(6) WHERE taken_at IS NULL AND due_at > CURRENT_TIMESTAMP(6)", ())
             .await;
+    }
+
+    /// Makes the next trial of a broken pipeline due. Returns whether there is such a pipeline.
+    pub async fn skip_to_trials(&self) -> bool {
+        let has_outage = self.world.count("merge_partition WHERE outage_since IS NOT NULL").await > 0;
+        if has_outage {
+            self.world.sql("UPDATE merge_partition SET outage_trial_at = outage_since", ()).await;
+        }
+        has_outage
     }
 
     /// Lets the batch exceed the limit `total_s`.

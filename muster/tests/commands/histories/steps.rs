@@ -70,6 +70,8 @@ pub enum Kind {
     /// The pipeline passes at once.
     Rush,
     Fail,
+    /// The CI is broken: jobs deploy, and each pipeline fails, until Muster says so. The next pipeline that passes ends that.
+    Outage,
     /// A person merges the merge request.
     Merge,
     Close,
@@ -159,6 +161,7 @@ pub const KINDS: &[(Kind, &[Choices], [u32; 2])] = &[
     (Kind::Pass, &[], [40, 50]),
     (Kind::Rush, &[], [8, 8]),
     (Kind::Fail, &[], [10, 7]),
+    (Kind::Outage, &[], [0, 0]),
     (Kind::Merge, &[], [5, 5]),
     (Kind::Close, &[], [3, 7]),
     (Kind::Reopen, &[], [0, 0]),

@@ -1,6 +1,7 @@
 //! The waiting set, and what a round would take from it.
 
 pub mod changes;
+pub mod failures;
 pub mod freeze;
 pub mod plan;
 pub mod turns;

@@ -31,8 +31,7 @@ impl Plan {
     pub fn is_held_back(&self) -> bool {
         let limits = &self.partition.settings.limits;
         let members = &self.seen.chosen.members;
-        self.seen.chosen.suspect_of.is_none()
-            && !self.seen.has_only_holds
+        self.seen.may_gather()
             && (members.len() as u64) < limits.min_requests
             && members.iter().all(|one| one.waited_s < limits.max_wait_s as i64)
     }

@@ -1,10 +1,12 @@
 //! The waiting set as a round reads it.
 
 mod rounds;
+mod trial;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, Turn, choose};
+use model::decide::outage::is_in_doubt;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Touched;
 use model::rows::FromRow;
@@ -13,6 +15,7 @@ use serde_json::json;
 
 use crate::error::StoreError;
 use crate::packet::CHUNK;
+use crate::read::claim::failures;
 use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::Tx;
@@ -98,19 +101,35 @@ const READ_PATHS_OF_WAITING: &str = sql!(
     STRAIGHT_JOIN request_path p FORCE INDEX (PRIMARY) ON p.operation_id = j.operation_id WHERE p.path NOT LIKE '/%'"
 );
 
-/// What earlier batches mean for this one. A batch that a sibling's merge has outdated does not count, so its members keep their turn.
-///
-/// 1. Whether it is the turn of the new requests. It also is if errors have named members, so that the other members go on at once.
-/// 2. Whether the last batch has left open if the target branch is red.
-/// 3. The lower limit after a commit that was too slow.
+/// A batch that a sibling's merge has outdated does not count, so its members keep their turn.
 const READ_LAST_WAS_SUSPECTS: &str = sql!(
     "/* claim.read_last_was_suspects */ \
-    SELECT suspect_of IS NOT NULL OR named_requests IS NOT NULL, \
-           status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red'), \
-           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) \
+    SELECT suspect_of IS NOT NULL OR named_requests IS NOT NULL AS was_suspects, \
+           (status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red', \
+               'pipeline_fails_everybody')) IS TRUE AS may_be_red, \
+           (code IN ('pipeline_failed', 'failed_alone')) IS TRUE AS failed_in_pipeline, \
+           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) AS reduced, \
+           EXISTS (SELECT 1 FROM merge_partition WHERE partition_key = ? AND outage_since IS NOT NULL) AS has_outage \
     FROM merge_batch FORCE INDEX (idx_partition_created) \
     WHERE partition_key = ? AND id <> ? AND NOT code <=> 'sibling_merged' ORDER BY created_at DESC, id DESC LIMIT 1"
 );
+
+/// What the last batch, and those before it, mean for the next one.
+#[derive(Default, FromRow)]
+struct Earlier {
+    /// The last batch had suspects, or its errors named some. New requests then have their turn.
+    was_suspects: bool,
+    /// The last batch has left open whether the target branch is red.
+    may_be_red: bool,
+    failed_in_pipeline: bool,
+    /// The lower limit after a commit that was too slow.
+    reduced: Option<usize>,
+    has_outage: bool,
+}
+
+async fn earlier<R: Rows + Send>(rows: &mut R, partition: &PartitionKey, batch: BatchId) -> Result<Earlier, StoreError> {
+    Ok(rows.read(READ_LAST_WAS_SUSPECTS, (partition, partition, partition, batch).into()).await?.pop().unwrap_or_default())
+}
 
 /// A row of the waiting set.
 #[derive(FromRow)]
@@ -132,8 +151,7 @@ struct Waiting {
 
 /// Whether the claim of this active batch put the requests last that had failed on a red target branch.
 pub async fn put_untried_first(store: &Store, partition: &PartitionKey, batch: BatchId) -> Result<bool, StoreError> {
-    let earlier = store.first::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch)).await?;
-    Ok(earlier.is_some_and(|(_, may_be_red, _)| may_be_red == Some(true)))
+    Ok(earlier(&mut &*store, partition, batch).await?.may_be_red)
 }
 
 /// The first revokes that wait, in the order of a round that takes no grants.
@@ -173,6 +191,15 @@ pub struct Seen {
     pub limits: ClaimLimits,
     /// Holds wait, so the round reads and takes nothing else.
     pub has_only_holds: bool,
+    /// The pipeline may fail for everybody, so the round takes one request.
+    pub tests_pipeline: bool,
+}
+
+impl Seen {
+    /// Whether `min_requests` applies: the round takes new requests, and none of them is urgent.
+    pub fn may_gather(&self) -> bool {
+        self.chosen.suspect_of.is_none() && !self.has_only_holds && !self.tests_pipeline
+    }
 }
 
 /// Reads the oldest requests. Some of them may have to wait for others, so it reads more if the round is not full. `batch`: the new batch.
@@ -187,19 +214,28 @@ pub(crate) async fn look<R: Rows + Send>(
         Claimable::All => READ_OLDEST_WAITING,
         Claimable::DuringFreeze | Claimable::Revokes => READ_OLDEST_REVOKES,
     };
-    let earlier =
-        rows.read::<(bool, Option<bool>, Option<usize>)>(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop();
-    let (last_was_suspects, may_be_red, reduced) = earlier.unwrap_or_default();
-    let turn = if last_was_suspects { Turn::Fresh } else { Turn::Suspects };
-    let limits = ClaimLimits { max_requests: limits.max_requests.min(reduced.unwrap_or(usize::MAX)), ..limits };
-    let holds = waiting_holds(rows, partition, claimable, may_be_red == Some(true)).await?;
+    let earlier = earlier(rows, partition, batch).await?;
+    if earlier.has_outage {
+        return trial::look(rows, partition, limits, claimable, earlier.may_be_red).await;
+    }
+
+    let mut tests_pipeline = false;
+    if earlier.failed_in_pipeline {
+        let failures = failures::read(rows, partition, 1).await?;
+        tests_pipeline = is_in_doubt(failures.searches, failures.convicted.len());
+    }
+    let usual_size = limits.max_requests.min(earlier.reduced.unwrap_or(usize::MAX));
+    let limits = ClaimLimits { max_requests: if tests_pipeline { 1 } else { usual_size }, ..limits };
+    let turn = if earlier.was_suspects { Turn::Fresh } else { Turn::Suspects };
+
+    let holds = waiting_holds(rows, partition, claimable, earlier.may_be_red).await?;
     if !holds.is_empty() {
         let mut touched = BTreeMap::new();
         add_paths(rows, &holds, &mut touched).await?;
         let chosen = choose(&holds, &touched, limits, turn);
-        return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true });
+        return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true, tests_pipeline });
     }
-    let mut window = (limits.max_requests * WINDOW_FACTOR).min(WINDOW_MAX);
+    let mut window = (usual_size * WINDOW_FACTOR).min(WINDOW_MAX);
     let mut touched: BTreeMap<OperationId, Vec<Touched>> = BTreeMap::new();
     loop {
         let mut read: Vec<Waiting> = rows.read(read_oldest, (partition, window as u64).into()).await?;
@@ -208,7 +244,7 @@ pub(crate) async fn look<R: Rows + Send>(
         if !is_all && claimable == Claimable::All {
             add_first_of_callers(rows, partition, limits, &mut read).await?;
         }
-        read.iter_mut().for_each(|row| row.failed_on_red &= may_be_red == Some(true));
+        read.iter_mut().for_each(|row| row.failed_on_red &= earlier.may_be_red);
         let changes: BTreeSet<u64> = read.iter().filter(|row| row.is_change).map(|row| row.id).collect();
         let candidates: Vec<Candidate> = read.into_iter().map(Candidate::from).collect();
         add_paths(rows, &candidates, &mut touched).await?;
@@ -219,7 +255,7 @@ pub(crate) async fn look<R: Rows + Send>(
         // The repair of the target branch may be among the unread requests.
         let is_last_choice = chosen.members.iter().any(|one| one.waits_for_target);
         if chosen.is_full && !is_last_choice && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
-            return Ok(Seen { candidates, touched, chosen, limits, has_only_holds: false });
+            return Ok(Seen { candidates, touched, chosen, limits, has_only_holds: false, tests_pipeline });
         }
         window = LOOKED_AT_MAX;
     }

@@ -22,7 +22,9 @@ macro_rules! pause_and_freeze {
             "CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
                 JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, {RFC_3339}), \
                     'except', IF(pause_spares_revokes = 1, 'revokes', NULL), \
-                    'cause', IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL)) END, \
+                    'cause', IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL)) \
+            WHEN outage_since IS NOT NULL THEN JSON_OBJECT('reason', outage_reason, 'by', 'muster', 'cause', 'pipeline_fails', \
+                'next_trial_at', DATE_FORMAT(outage_trial_at, {RFC_3339})) END, \
             freeze_windows, freeze_time_zone, UNIX_TIMESTAMP()"
         )
     };

@@ -71,8 +71,10 @@ pub struct Batch {
     infra_attempts_max: u64,
     sibling_merged: bool,
     job_retries: u64,
-    /// This many convictions in a row, without a success between them, pause the partition.
+    /// After this many convictions in a row, without a success between them, the pipeline counts as broken.
     pub convictions: u64,
+    /// As in [`BatchState`].
+    pub is_trial: bool,
     /// Earlier batches in which a member failed alone, and whose jobs could not run again.
     pub lone_failures: u64,
     /// Most lines of a failed job that a requester reads.
@@ -114,6 +116,7 @@ impl Batch {
             unblocked: self.is_unblocked(),
             job_retries: self.job_retries,
             convictions: self.convictions,
+            is_trial: self.is_trial,
         }
     }
 }
@@ -136,7 +139,8 @@ const READ_BATCH: &str = sql!(
            p.message_template, COALESCE(p.required_checks, 'null') AS required_checks, p.infra_attempts AS infra_attempts_max, \
            COALESCE(p.labels, '[]') AS labels, COALESCE(p.reviewers, '[]') AS reviewers, \
            COALESCE(p.generated_paths, '[]') AS generated_paths, COALESCE(p.secret_patterns, '{}') AS secrets, \
-           p.job_retries, p.convictions, p.log_lines, claimed.members, claimed.infra_attempts, claimed.lone_failures \
+           p.job_retries, p.convictions, p.outage_since IS NOT NULL AS is_trial, p.log_lines, \
+           claimed.members, claimed.infra_attempts, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \
     CROSS JOIN merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"

@@ -1,11 +1,13 @@
 //! Requests that have expired or wait to be closed, for the sweep.
 
+use model::decide::outage::NextReturn;
 use model::ids::{BatchId, OperationId, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange};
 use model::rows::FromRow;
 
 use crate::error::StoreError;
+use crate::read::sweep::returns;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -31,7 +33,7 @@ const READ_EXPIRED_GRANT: &str = sql!(
     WHERE binding.subject_id = ? AND binding.target_key = ? AND binding.version = ?"
 );
 
-/// After so many failed attempts to restore the earlier state, the whole access is revoked.
+/// After so many rejected attempts to restore the earlier state, the whole access is revoked.
 const RESTORES_MAX: u64 = 2;
 
 const LIST_FAILED_WITHDRAWN: &str = sql!(
@@ -90,13 +92,28 @@ pub async fn expired_accesses(store: &Store, page: Page) -> Result<Vec<ExpiredAc
     store.rows(LIST_EXPIRED_BINDINGS, (page.limit, page.skip)).await
 }
 
+/// The failures of an access's return in the pipeline.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct FailedAttempts {
+    /// Also those together with other requests, and in trials.
+    pub batches: u64,
+    pub since_first_s: u64,
+}
+
 /// What must happen to an expired access.
 #[must_use]
 #[derive(Debug, PartialEq, Eq)]
 pub enum AtEnd {
     /// It returns to this state: its grant was temporary, or was withdrawn too late.
-    Return(Box<Earlier>),
+    Return(Box<Earlier>, FailedAttempts),
+    /// Its return has failed, and the next attempt is not due yet.
+    Wait,
+    /// It has no earlier state.
     Revoke,
+    /// Its earlier state cannot return, so the whole access ends.
+    GiveUpReturn,
+    /// Its return has failed for an hour, and no other batch has passed. The revoke goes first, and then the earlier state is granted.
+    ReturnAfterRevoke,
     /// It has changed since it was listed, so it may have another end now.
     Changed,
 }
@@ -108,10 +125,17 @@ pub async fn at_end(store: &Store, access: &ExpiredAccess) -> Result<AtEnd, Stor
     let Some(content) = content else { return Ok(AtEnd::Revoke) };
     let granted: GrantChange =
         serde_json::from_str(&content).map_err(|why| StoreError::corrupt(format!("the content of a grant: {why}")))?;
-    let returns = (granted.is_temporary || is_withdrawn) && failures < RESTORES_MAX;
-    Ok(match granted.restored_at(now) {
-        Some(earlier) if returns => AtEnd::Return(Box::new(earlier)),
-        Some(_) | None => AtEnd::Revoke,
+    let Some(earlier) = granted.restored_at(now).filter(|_| granted.is_temporary || is_withdrawn) else { return Ok(AtEnd::Revoke) };
+    if failures >= RESTORES_MAX {
+        return Ok(AtEnd::GiveUpReturn);
+    }
+
+    let (attempts, next) = returns::attempts(store, access).await?;
+    Ok(match next {
+        NextReturn::Now => AtEnd::Return(Box::new(earlier), attempts),
+        NextReturn::Later => AtEnd::Wait,
+        NextReturn::Never => AtEnd::GiveUpReturn,
+        NextReturn::AfterRevoke => AtEnd::ReturnAfterRevoke,
     })
 }
 

@@ -3,5 +3,6 @@
 pub mod branches;
 pub mod expiry;
 pub mod obsolete_proposals;
+pub mod returns;
 pub mod rules_files;
 pub mod unread;

@@ -14,11 +14,14 @@ fn caller(member: &Member) -> Vec<Party> {
 }
 
 fn subject(member: &Member) -> Option<Party> {
+    if super::due_return::is_return(member) {
+        return Some(Party::named(member.request.subject.as_str()));
+    }
     let is_exempt = member.caller.is_none() || member.is_operator || member.request.action == Action::Revoke;
     (!is_exempt).then(|| Party::named(member.request.subject.as_str()))
 }
 
-/// The parties whose lock-outs refuse a member. Muster's own requests have none.
+/// The parties whose lock-outs refuse a member. Of Muster's own requests, only a grant after a revoke has one.
 fn parties(members: &[Member]) -> BTreeSet<Party> {
     members.iter().flat_map(|member| caller(member).into_iter().chain(subject(member))).collect()
 }

@@ -8,6 +8,7 @@ mod bindings;
 mod checks;
 mod clearing;
 mod decide;
+pub mod due_return;
 mod kept;
 mod linked;
 mod lockouts;

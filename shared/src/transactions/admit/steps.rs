@@ -26,7 +26,7 @@ use super::decide::{Admitted, checked, enter, ordered, propose};
 use super::spelled::{self, first_spellings};
 use super::stored_state::StoredState;
 use super::write::{self, Beside};
-use super::{Admission, Admit, AdmitOutcome, Member, Terms, bindings, kept, linked, lockouts, proposing, read, replace};
+use super::{Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, proposing, read, replace};
 use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::outbox;
@@ -73,14 +73,15 @@ impl Guarded for Admit<'_> {
         let members = completed(&renamed.members, &state)?;
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
         lockouts::warn(&members, &mut answers, &state);
+        let prevented_returns = due_return::prevent(tx, &members, &answers).await?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
         }
-        if admitted.is_empty() && !state.proposals.has_writes() {
+        if admitted.is_empty() && !state.proposals.has_writes() && prevented_returns.is_empty() {
             return refuse(answers);
         }
-        let mut writes = rows(&admitted, &state, Beside::default())?;
+        let mut writes = rows(&admitted, &state, Beside { records: prevented_returns, ..Beside::default() })?;
         writes.extend(lockouts::guards(&members, &state));
         match tx.end(writes).await? {
             Ended::Committed => commit(answers),
@@ -181,6 +182,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, mut beside: B
     rows.extend(beside.bindings);
     rows.extend(write::records(admitted, state));
     rows.extend(beside.records);
+    rows.extend(due_return::rows(admitted));
     rows.extend(state.proposals.records());
     rows.extend(outbox::insert(&[write::effects(admitted, state), beside.effects].concat()));
     rows.extend(admitted.iter().filter(|one| one.asks_round).map(|one| outbox::asked_round(&one.partition, &one.member.operation)));

@@ -1,15 +1,16 @@
 //! Pauses or resumes the rounds of a partition. A running batch is settled during a pause, too. A pause for a fault publishes
-//! `partition.paused`.
+//! `partition.paused`. `Resumed` also ends an outage of the pipeline ([`super::note_outage`]).
 //!
 //! Guards: the row is in the version read under the gate; an operator's pause does not replace one that reports a fault.
 //! Refusals: `UnknownPartition`, `UntilInThePast`.
-//! Locks: gate, outbox, audit.
+//! Locks: gate, waiting rows, outbox, audit.
 
 use api::PauseCause;
 use model::ids::{PartitionKey, Principal};
 use model::moment::Moment;
 use serde_json::json;
 
+use super::note_outage;
 use crate::error::StoreError;
 use crate::outbox::Effect;
 use crate::read::partitions::{self, Partition, partition_from, select_partition, unknown_partition};
@@ -84,7 +85,7 @@ impl Guarded for Pause {
     type Outcome = PauseOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<PauseOutcome> {
-        let Some(now) = tx.first::<partitions::Row>(LOCK_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()? else {
+        let Some(now) = lock_partition(tx, &self.partition).await? else {
             return refuse(CommandOutcome::Refused(PauseRefusal::UnknownPartition { partition: self.partition.clone() }));
         };
         if let Some(done) = self.command.done_before(tx).await? {
@@ -108,11 +109,13 @@ impl Guarded for Pause {
         let columns =
             (reason, by, until.map(Moment::to_sql), spares_revokes, self.cause().map(PauseCause::name), &self.partition, now.version);
         tx.write_exactly(1, SET_READ_PAUSE, columns).await?; // The row has been locked since it was read.
-        let Some(written) =
-            tx.first::<partitions::Row>(READ_WRITTEN_PARTITION, (&self.partition,)).await?.map(partition_from).transpose()?
-        else {
-            return Err(StoreError::corrupt(format!("the partition {} just written could not be read", self.partition)));
-        };
+        if let Some(outage) = &now.outage
+            && self.rounds == Rounds::Resumed
+        {
+            let event = note_outage::end(tx, &self.partition, outage, &self.command).await?;
+            tx.emit(&[event]).await?;
+        }
+        let written = written_partition(tx, &self.partition).await?;
         if let Some(new) = &written.pause
             && new.cause.is_fault()
         {
@@ -127,10 +130,20 @@ impl Guarded for Pause {
     }
 }
 
+/// Locks the gate.
+pub(super) async fn lock_partition(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<Option<Partition>, StoreError> {
+    tx.first::<partitions::Row>(LOCK_PARTITION, (key,)).await?.map(partition_from).transpose()
+}
+
+pub(super) async fn written_partition(tx: &mut Tx<'_>, key: &PartitionKey) -> Result<Partition, StoreError> {
+    let row = tx.first::<partitions::Row>(READ_WRITTEN_PARTITION, (key,)).await?;
+    partition_from(row.ok_or_else(|| StoreError::corrupt(format!("the partition {key} just written could not be read")))?)
+}
+
 impl Pause {
     fn is_so_already(&self, now: &Partition) -> bool {
         match (self.rounds, &now.pause) {
-            (Rounds::Resumed, pause) => pause.is_none(),
+            (Rounds::Resumed, pause) => pause.is_none() && now.outage.is_none(),
             (Rounds::ResumedUnlessFault, None) => true,
             (Rounds::ResumedUnlessFault, Some(pause)) => pause.cause.is_fault(),
             (Rounds::PausedAtLeast { until, spares_revokes }, _) => is_covered(now, until, spares_revokes),

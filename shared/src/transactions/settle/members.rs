@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 use model::decide::order::HELD;
 use model::decide::render::Idle;
-use model::decide::settlement::{MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
+use model::decide::settlement::{FAILS_EVERYBODY, MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
 use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, FILE_UNREAD, MemberOutcome, OperationStatus, TARGET_MOVED};
@@ -182,7 +182,8 @@ fn transition(member: &Member, outcome: MemberOutcome) -> (OperationStatus, Opti
 /// An expiry revoke that is rejected for the third time becomes FAILED, so the sweep tries it again only after growing delays.
 fn count_expiry_rejections(mut end: MemberEnd) -> MemberEnd {
     let is_expiry = end.member.requested_by == Principal::expiry().as_str();
-    let is_failed_restore = end.member.changes && end.outcome == MemberOutcome::Failed;
+    // The pipeline may fail for everybody, so the sweep judges its failures by the other batches.
+    let is_failed_restore = end.member.changes && end.outcome == MemberOutcome::Failed && end.code.as_deref() != Some(PIPELINE_FAILED);
     if is_expiry && (is_failed_restore || matches!(end.outcome, MemberOutcome::Rejected | MemberOutcome::Expelled)) {
         end.member.expiry_rejections += 1;
         if end.member.expiry_rejections >= EXPIRY_REJECTIONS_MAX {
@@ -251,7 +252,7 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
     let revokes = |end: &MemberEnd| i64::from(end.member.action == Action::Revoke);
     let is_requeued = |end: &&MemberEnd| end.outcome == MemberOutcome::Requeued;
     let requeued = ends.iter().filter(is_requeued).filter(|end| end.peer_limit.is_none());
-    // Halving ends by itself. A hold, a correction, a push of another writer, a red target branch and another member's error are no faults. So none uses up an attempt.
+    // Halving ends by itself. A hold, a correction, a push of another writer, a red target branch, a trial and another member's error are no faults. So none uses up an attempt.
     let counts = |end: &MemberEnd| {
         i64::from(!matches!(
             end.code.as_deref(),
@@ -263,6 +264,7 @@ fn leave_rows(batch: BatchId, ends: &[MemberEnd]) -> Vec<Statement> {
                     | SIBLING_MERGED
                     | TARGET_RED
                     | PIPELINE_FAILED
+                    | FAILS_EVERYBODY
                     | FILE_UNREAD
             )
         ))

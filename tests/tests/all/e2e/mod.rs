@@ -1,5 +1,6 @@
 //! Tests that land many batches or migrate many databases. `make test-e2e` runs them.
 
+mod broken_pipeline;
 mod changes;
 mod failed_jobs;
 mod migrations;

@@ -14,6 +14,7 @@ mod unmerged_grants;
 
 mod e2e {
     mod chains;
+    mod failed_returns;
     mod revoking;
 }
 

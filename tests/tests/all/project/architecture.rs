@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 49] = [
+const STATELESS: [&str; 51] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -28,6 +28,7 @@ const STATELESS: [&str; 49] = [
     "announce_overdue",
     "begin_fail",
     "bind",
+    "end_due_return",
     "end_forgetting",
     "end_proposal",
     "expect_apply",
@@ -42,6 +43,7 @@ const STATELESS: [&str; 49] = [
     "note_head",
     "note_look",
     "note_merge_attempt",
+    "note_outage",
     "note_progress",
     "note_rules",
     "note_targets",

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::decide::bisect::{is_cleared, limit_of_rest, peer_limit};
 use model::decide::claim_set::{Candidate, ClaimLimits, Suspect, Turn, choose};
 use model::decide::job_output::Findings;
+use model::decide::outage::is_in_doubt;
 use model::ids::{ClaimToken, OperationId};
 use model::state::FailCause;
 use muster_tests::reviewed::reviewed;
@@ -54,13 +55,17 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
         caller: String::new(),
     };
     let mut waiting: Vec<Candidate> = (1..=requests).map(fresh).collect();
-    let limits = ClaimLimits { max_requests: MAX_REQUESTS, max_bytes: u64::MAX };
     let nothing_touched = BTreeMap::new();
     let mut course = Course::default();
     let mut last_was_suspects = false;
     // For each failed batch: the batches of its search whose errors named nobody.
     let mut searches: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
+    // Both count since the last batch that passed.
+    let mut begun_searches = 0;
+    let mut convictions = 0;
     for batch in 1.. {
+        let max_requests = if is_in_doubt(begun_searches, convictions) { 1 } else { MAX_REQUESTS };
+        let limits = ClaimLimits { max_requests, max_bytes: u64::MAX };
         let turn = if last_was_suspects { Turn::Fresh } else { Turn::Suspects };
         let chosen = choose(&waiting, &nothing_touched, limits, turn);
         if chosen.members.is_empty() {
@@ -80,6 +85,8 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
             waiting.retain(|one| !members.contains(&one.row));
             course.landed.extend(members);
             course.last_landed = course.pipelines;
+            begun_searches = 0;
+            convictions = 0;
             let is_left = |one: &Candidate| chosen.suspect_of.is_some() && one.suspect.map(|suspect| suspect.of) == chosen.suspect_of;
             let rest = limit_of_rest(waiting.iter().filter(|one| is_left(one)).count());
             for suspect in waiting.iter_mut().filter(|one| is_left(one)).filter_map(|one| one.suspect.as_mut()) {
@@ -87,6 +94,8 @@ fn land_with_errors(requests: u64, bad: &BTreeSet<u64>, names: impl Fn(u64, u64)
             }
             continue;
         }
+        begun_searches += usize::from(chosen.suspect_of.is_none());
+        convictions += usize::from(members.len() == 1);
         for &row in &members {
             *course.attempts.entry(row).or_default() += 1;
         }

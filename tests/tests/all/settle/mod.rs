@@ -6,6 +6,7 @@ mod bisect;
 mod counts;
 mod late_merge;
 mod merge_attempts;
+mod outages;
 mod rearming;
 mod record;
 mod settlement_table;

@@ -77,6 +77,7 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
         unblocked: false,
         job_retries: 1,
         convictions: 3,
+        is_trial: false,
     }
 }
 

@@ -73,7 +73,14 @@ fn with(step: &str, members: Value) -> Situation {
 fn a_requester_sees_why_and_how_long_a_request_waits() {
     let batch = |step| with(step, json!({}));
     let on_gitea = |step| with(step, json!({ "merge_request": { "iid": "12", "url": "https://git.example/a/b/pulls/12" } }));
-    let pause = Paused { reason: "a test".into(), by: "olga".into(), until: None, except: Some("revokes".into()), cause: None };
+    let pause = Paused {
+        reason: "a test".into(),
+        by: "olga".into(),
+        until: None,
+        except: Some("revokes".into()),
+        cause: None,
+        next_trial_at: None,
+    };
     let paused = Situation { paused: Some(pause), pause_s: Some(60), ..Situation::default() };
     for (situation, is_member, code, said, about_s) in [
         (Situation::default(), false, "next_round", "the next round", Some(300)),

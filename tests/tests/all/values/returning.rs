@@ -179,15 +179,16 @@ async fn a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed() {
     journey.world.sql("UPDATE merge_partition SET convictions = 2, job_retries = 0", ()).await;
     let mut sent_jobs = Vec::new();
     journey.forge.set_pipeline(local::gitlab::PipelinePlan::fail(std::time::Duration::ZERO));
-    while journey.world.count("merge_partition WHERE pause_reason IS NOT NULL").await == 0 {
+    while journey.world.count("merge_partition WHERE outage_since IS NOT NULL").await == 0 {
         assert!(sent_jobs.len() < 4, "the partition is not paused");
         sent_jobs.push(sent(&journey, job(1, &[(&format!("key-{}", sent_jobs.len()), "x")])).await);
         journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Failed).await;
     }
     assert_eq!(journey.status_of(&sent_jobs[0]).await, "FAILED");
-    crate::places::order(&journey, "resume", serde_json::json!({ "partition": "default" })).await;
+    let resumed = crate::places::order(&journey, "resume", serde_json::json!({ "partition": "default" })).await;
+    assert_eq!(resumed["failed_changes"][0]["operation_id"], sent_jobs[0].as_str(), "{resumed}");
     journey.settle_until(journey.claimed().await, pipeline::settlement::Progress::Failed).await;
-    assert_eq!(journey.world.count("merge_partition WHERE pause_reason IS NOT NULL").await, 0);
+    assert_eq!(journey.world.count("merge_partition WHERE outage_since IS NOT NULL").await, 0);
 }
 
 #[tokio::test]
@@ -211,10 +212,10 @@ async fn a_large_setting_of_convictions_counts_a_failure_before_200_other_batche
     world.sql(&format!("INSERT INTO merge_batch ({columns}) VALUES {}", rows.join(", ")), ()).await;
 
     for number in 2..=CONVICTIONS {
-        assert_eq!(world.count("merge_partition WHERE pause_reason IS NOT NULL").await, 0, "before job {number}");
+        assert_eq!(world.count("merge_partition WHERE outage_since IS NOT NULL").await, 0, "before job {number}");
         fail_job(number).await;
     }
-    assert_eq!(world.count("merge_partition WHERE pause_reason LIKE '%failed for 8 single requests in a row%'").await, 1);
+    assert_eq!(world.count("merge_partition WHERE outage_since IS NOT NULL").await, 1);
 }
 
 #[tokio::test]

@@ -23,6 +23,8 @@ pub struct BatchState {
     pub job_retries: u64,
     /// After this many convictions in a row, without a success between them, the pipeline is considered broken.
     pub convictions: u64,
+    /// The pipeline fails for everybody, and this batch finds out whether it still does.
+    pub is_trial: bool,
 }
 
 /// For this time after a call to merge began, the forge may still put the commit on the target branch. It is twice the time limit of the

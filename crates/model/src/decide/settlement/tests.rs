@@ -27,6 +27,7 @@ pub(super) fn running_batch() -> BatchState {
         unblocked: false,
         job_retries: 1,
         convictions: 3,
+        is_trial: false,
     }
 }
 
@@ -188,6 +189,14 @@ fn three_convictions_in_a_row_pause_the_partition() {
     assert_eq!(act_on(&one, &FAILED, after(1)), CONVICT);
     assert_eq!(act_on(&one, &FAILED, after(2)), Next::HoldPartition);
     assert_eq!(act_on(&BatchState { members: 2, ..one }, &FAILED, after(2)), CONVICT, "two are halved");
+}
+
+#[test]
+fn a_failed_trial_blames_no_request_and_does_not_run_again() {
+    let once = FetchedFacts { on_target: Some(OnTarget::No), jobs: Some(Jobs::Script { runs: 1 }), ..CONVICTED };
+    for members in [1, 2] {
+        assert_eq!(act_on(&BatchState { is_trial: true, members, ..running_batch() }, &FAILED, once), Next::HoldPartition);
+    }
 }
 
 #[test]

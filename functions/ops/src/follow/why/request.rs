@@ -1,7 +1,7 @@
 //! Explains to an operator what a request waits for.
 
 use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
-use api::{Why, WhyFacts};
+use api::{Paused, Why, WhyFacts};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
 use model::decide::settlement::PIPELINE_FAILED;
@@ -14,6 +14,7 @@ use shared::read::admit::requests::{self, RequestView};
 use shared::read::claim::plan::{Plan, plan};
 use shared::read::operate::waits::{order_warning, situation};
 use shared::read::operate::why;
+use shared::read::partitions;
 use shared::store::Store;
 
 use super::{batch, cause_of, ended, held};
@@ -91,6 +92,13 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
     }
     let wait = Wait::of_request(situation, request.revokes());
     Ok(match (wait, &situation.batch) {
+        (Wait::Pause(pause @ Paused { next_trial_at: Some(at), .. }), _) => {
+            let next = format!("repair the pipeline; from {at} on, a round tries one request, and if it passes, the others follow");
+            let stored = partitions::partition(store, &PartitionKey::parse(partition)?).await?;
+            let since = stored.and_then(|stored| stored.outage).map(|outage| outage.since.to_rfc3339());
+            let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), pause.reason.clone(), next);
+            Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
+        }
         (Wait::Pause(pause), _) => {
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
             let reason = format!("the rounds of partition {partition} are paused by {}: {}", pause.by, pause.reason);
@@ -170,6 +178,10 @@ fn passed_over(request: &RequestView, plan: &Plan) -> Why {
     if plan.seen.has_only_holds {
         let reason = format!("a hold waits, and a round takes holds before request {id}");
         return say("other_turn", json!("the next round"), reason, "the batch of the hold ends; the round after it may take this request");
+    }
+    if plan.seen.tests_pipeline {
+        let reason = "no batch has passed after several failures, so the next round tests the pipeline with one other request".to_owned();
+        return say("other_turn", json!("the next round"), reason, "if that request passes, a later round takes this one");
     }
     let Some(place) = plan.seen.candidates.iter().position(|one| one.operation == *id) else {
         let reason = format!("more requests are before request {id} than a round considers ({})", plan.seen.candidates.len());

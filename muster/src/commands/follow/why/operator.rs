@@ -84,7 +84,12 @@ fn next(why: &Why, id: &str, request: Option<&RequestAnswer>) -> Option<String> 
     let partition = partition_option(facts.partition.as_deref().unwrap_or("default"));
     Some(match why.code.as_str() {
         "paused" => {
-            let end = facts.paused.as_ref()?.until.as_deref().map(|until| format!("it ends at {}, or ", at(until)));
+            let pause = facts.paused.as_ref()?;
+            if let Some(next) = &pause.next_trial_at {
+                let trial = format!("from {} on, Muster tries one request, and continues when it passes", at(next));
+                return Some(format!("repair the pipeline; {trial}. `muster resume{partition} -m REASON` continues at once"));
+            }
+            let end = pause.until.as_deref().map(|until| format!("it ends at {}, or ", at(until)));
             format!("{}an operator runs `muster resume{partition} -m REASON`", end.unwrap_or_default())
         }
         "next_round" => format!("a round starts by itself, or with `muster round{partition}`. If none starts, run `muster doctor`"),

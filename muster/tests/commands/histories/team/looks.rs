@@ -96,8 +96,10 @@ impl Team {
                 self.judge_given_up(&known, &batch).await?;
             }
         }
+        // Nobody resumes after a broken CI.
+        self.has_outage = self.muster.skip_to_trials().await;
         for partition in self.lists.pauses.read(&self.muster).await.partitions.clone() {
-            if let Some(pause) = partition.paused.filter(|pause| pause.reports_fault()) {
+            if let Some(pause) = partition.paused.filter(|pause| pause.reports_fault() && pause.next_trial_at.is_none()) {
                 self.end_pause(&partition.partition, &pause.reason).await?;
             }
         }

@@ -40,6 +40,8 @@ pub struct Team {
     closed_batch: Option<Batch>,
     has_active_batch: bool,
     is_paused: bool,
+    /// Muster says that the pipeline fails for everybody.
+    has_outage: bool,
     is_frozen: bool,
     /// When Muster last accepted a request, in the whole seconds of Git.
     last_sent_s: u64,
@@ -68,6 +70,7 @@ impl Team {
             closed_batch: None,
             has_active_batch: false,
             is_paused: false,
+            has_outage: false,
             is_frozen: false,
             last_sent_s: 0,
             diary: Vec::new(),
@@ -130,6 +133,7 @@ impl Team {
             Kind::Force => self.force_push().await,
             Kind::Open => drop(self.open_batch().await?),
             Kind::Pass | Kind::Rush | Kind::Fail | Kind::Merge | Kind::Close => self.end_batch(*kind).await?,
+            Kind::Outage => self.break_ci().await?,
             Kind::Reopen => self.reopen().await?,
             Kind::Shut => self.set_closed(File { name: words[0] }, true).await?,
             Kind::Unshut => self.open_target().await?,

@@ -8,10 +8,12 @@ use crate::histories::judge::batches::{self, Merger};
 use crate::histories::judge::{BEHIND, Fault, Verdict, accesses, fault, lists};
 use crate::histories::patience::Patience;
 use crate::histories::seen::Batch;
-use crate::histories::steps::Kind;
+use crate::histories::steps::{APPS, Kind};
 
 /// Far more than the waiting requests of a history need.
 const BATCHES_IN_REST: usize = 60;
+/// Far more than Muster needs to notice a broken CI.
+const BATCHES_IN_OUTAGE: usize = 20;
 
 impl Team {
     /// Waits for a merge request whose pipeline runs. `None`: no request can get one now.
@@ -44,7 +46,7 @@ impl Team {
             self.look_at_runs().await?;
             if let Some(Fault { rule, details }) = batches::outdated(&self.seen, &batch).map(|outdated| outdated.fault()) {
                 patience.wait(&self.muster, rule, &details).await?;
-            } else if let Some(hold) = batches::waiting_hold(&self.seen, &batch).filter(|_| !self.is_paused) {
+            } else if let Some(hold) = batches::waiting_hold(&self.seen, &batch).filter(|_| !self.is_paused && !self.has_outage) {
                 patience.wait(&self.muster, "a hold waits for another batch", &hold.line).await?;
             } else {
                 return Ok(Some(batch));
@@ -78,6 +80,26 @@ impl Team {
         }
         self.note_decided(&batch.id);
         self.seen.note_setback(&batch.members);
+        Ok(())
+    }
+
+    pub(super) async fn break_ci(&mut self) -> Verdict {
+        self.act("the CI breaks");
+        self.muster.world.sql("UPDATE merge_partition SET convictions = 3", ()).await;
+        for app in APPS.iter().cycle().take(BATCHES_IN_OUTAGE) {
+            if self.open_batch().await?.is_none() {
+                self.change(Kind::Deploy, &[app, "tag"]).await?;
+            }
+            if self.has_outage || self.is_paused || self.is_frozen {
+                break;
+            }
+            self.end_batch(Kind::Fail).await?;
+        }
+        self.muster.world.sql("UPDATE merge_partition SET convictions = 100", ()).await;
+
+        if self.has_outage {
+            self.tell("Muster says that the pipeline fails for everybody");
+        }
         Ok(())
     }
 

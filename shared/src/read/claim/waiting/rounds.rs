@@ -15,7 +15,8 @@ const PROBE_SLOT: &str = "/* round.probe_slot */ \
 
 const READ_LIMITS: &str = "/* round.read_limits */ \
     SELECT max_requests, max_bytes, IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL), \
-           pause_spares_revokes = 1 FROM merge_partition WHERE partition_key = ?";
+           pause_spares_revokes = 1, IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) \
+    FROM merge_partition WHERE partition_key = ?";
 
 const LIST_OPEN_PARTITIONS: &str = "/* round.list_open_partitions */ \
     SELECT p.partition_key FROM merge_partition p WHERE p.closed_at IS NULL OR EXISTS ( \
@@ -87,12 +88,15 @@ pub enum Prospect {
 
 /// Reads the state before the claim. So an idle round ends without taking the slot, and a dry run needs no claim.
 pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Option<u32>) -> Result<Prospect, StoreError> {
-    let Some((own_max, max_bytes, pause, spares_revokes)) =
-        store.first::<(u64, u64, Option<String>, bool)>(READ_LIMITS, (partition,)).await?
+    let Some((own_max, max_bytes, pause, spares_revokes, outage)) =
+        store.first::<(u64, u64, Option<String>, bool, Option<String>)>(READ_LIMITS, (partition,)).await?
     else {
         return Ok(Prospect::UnknownPartition);
     };
     if !spares_revokes && let Some(reason) = pause.clone() {
+        return Ok(Prospect::Paused { reason });
+    }
+    if let Some(reason) = outage {
         return Ok(Prospect::Paused { reason });
     }
     if let Some((batch, others_wait)) = store.first(PROBE_SLOT, (partition,)).await? {

@@ -101,19 +101,13 @@ async fn the_permanent_role_stays_if_a_person_has_ended_the_temporary_one_by_han
 
 #[tokio::test]
 async fn all_access_ends_if_the_earlier_state_cannot_return() {
-    for is_removed_by_hand in [true, false] {
-        let journey = with_places(teams(), &[(CORE, READER)]).await;
-        ended(&journey, admin(Kind::Temporary)).await;
-        if is_removed_by_hand {
-            push(&journey, &[(CORE, NOBODY)]).await;
-        } else {
-            journey.forge.set_pipeline(PipelinePlan::FailIfContent { substring: "reader: [ann]".into(), after: Duration::ZERO });
-        }
-        for _ in 0..3 {
-            expire(&journey, "ann").await;
-        }
-        assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (NOBODY.into(), "CLOSED".into()));
+    let journey = with_places(teams(), &[(CORE, READER)]).await;
+    ended(&journey, admin(Kind::Temporary)).await;
+    push(&journey, &[(CORE, NOBODY)]).await;
+    for _ in 0..3 {
+        expire(&journey, "ann").await;
     }
+    assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (NOBODY.into(), "CLOSED".into()));
 }
 
 #[tokio::test]

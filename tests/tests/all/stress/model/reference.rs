@@ -34,6 +34,8 @@ pub struct Batch {
     cause: Option<FailCause>,
     members: Vec<usize>,
     suspect_of: Option<usize>,
+    /// Its only member has failed alone, for the first time.
+    convicted: Option<usize>,
     is_late: bool,
     /// Revokes of grants that were not merged when the batch began.
     idle: Vec<usize>,
@@ -298,7 +300,7 @@ impl Reference {
         members.iter().for_each(|&n| self.requests[n].status = OperationStatus::InBatch);
         let is_idle = |n: &usize| self.requests[*n].behind.is_some_and(|grant| self.requests[grant].status != OperationStatus::Merged);
         let idle = members.iter().copied().filter(is_idle).collect();
-        self.batches.push(Batch { status: BatchStatus::Running, cause: None, members, suspect_of, is_late: false, idle });
+        self.batches.push(Batch { status: BatchStatus::Running, cause: None, members, suspect_of, convicted: None, is_late: false, idle });
     }
 
     /// Requests of one kind, at most as many as the smallest of their limits. A request that touches the place of an earlier one is left
@@ -307,7 +309,20 @@ impl Reference {
         let kin = || among.iter().copied().filter(|&n| self.requests[n].suspect.map(|(of, _)| of) == kind);
         let limit = kin().filter_map(|n| self.requests[n].suspect).map(|(_, limit)| limit).min().unwrap_or(usize::MAX);
         let is_free = |&n: &usize| among.iter().take_while(|&&earlier| earlier != n).all(|&earlier| !self.touch(earlier, n));
-        kin().filter(is_free).take(limit).collect()
+        kin().filter(is_free).take(if self.doubts_pipeline() { 1 } else { limit }).collect()
+    }
+
+    /// The last batch has failed in the pipeline. Since the last success, two searches have begun, and a request has failed alone.
+    fn doubts_pipeline(&self) -> bool {
+        let has_failed = |batch: &&Batch| batch.status == BatchStatus::Failed && batch.cause == Some(FailCause::Content);
+        let failed = || self.batches.iter().rev().take_while(|batch| batch.status != BatchStatus::Succeeded).filter(has_failed);
+        let is_still_convicted = |n: usize| match self.requests[n].status {
+            OperationStatus::Rejected => self.requests[n].changes,
+            status => status == OperationStatus::Failed,
+        };
+        self.batches.last().is_some_and(|last| has_failed(&last))
+            && failed().filter(|batch| batch.suspect_of.is_none()).count() >= 2
+            && failed().filter_map(|batch| batch.convicted).any(is_still_convicted)
     }
 
     fn touch(&self, a: usize, b: usize) -> bool {
@@ -337,6 +352,9 @@ impl Reference {
                 FailCause::Content if members.len() == 1 => OperationStatus::Failed,
                 FailCause::Content | FailCause::Infrastructure => OperationStatus::Waiting,
             };
+            if to == OperationStatus::Failed && self.batches.iter().all(|batch| batch.convicted != Some(member)) {
+                self.batches[n].convicted = Some(member);
+            }
             if cause == FailCause::Content {
                 // Revokes stay together, and are halved only among themselves. Up to three suspects are tried alone.
                 let half = |count: usize| if count <= 3 { 1 } else { count.div_ceil(2) };
