@@ -1618,9 +1618,13 @@ components:
     NewRequest:
       type: object
       additionalProperties: false
-      required: [subject_id, action]
+      required: [action]
       properties:
-        subject_id: { $ref: "#/components/schemas/RelationshipId" }
+        subject_id:
+          $ref: "#/components/schemas/RelationshipId"
+          description: >-
+            A grant and a revoke need it. A change without it behaves as `muster set`: it has the same numbers and the same refusals,
+            and its files and keys are its subject.
         target_key:
           $ref: "#/components/schemas/RelationshipId"
           description: A grant and a revoke need it. A change without it has the target `default`, and finds its partition by its paths.
@@ -1637,7 +1641,7 @@ components:
           description: Needs an end. With `true`, the earlier state of the access returns at that time. Otherwise all access ends then.
         sequence_of_place:
           type: [boolean, "null"]
-          description: Only for the action `change`. Its `sequence` is also compared with those of other subjects and targets that set the same place and send this member.
+          description: Only for the action `change`. Its `sequence` is also compared with those of other subjects and targets that set the same place and send this member. It is always true without `subject_id`.
         hold:
           type: [boolean, "null"]
           description: Only for the action `change`. Until the hold is released, Muster refuses other changes of its places, unless they also have `hold`.
@@ -1662,7 +1666,7 @@ components:
       description: A `NewRequest` with its own key.
       type: object
       additionalProperties: false
-      required: [idempotency_key, subject_id, action]
+      required: [idempotency_key, action]
       properties:
         idempotency_key: { type: string, minLength: 1, maxLength: 255, pattern: "^[!-~]([ -~]*[!-~])?$" }
         subject_id: { $ref: "#/components/schemas/RelationshipId" }
@@ -1705,9 +1709,8 @@ components:
       additionalProperties: true
     SequenceNumber:
       description: >-
-        Only for the action `change`: a build number. A lower number does not replace the value of a higher one with the same
-        `subject_id` and `target_key`. To compare it with the numbers of `muster set`, also send `sequence_of_place`
-        (docs/reference/ORDER.md).
+        Only for the action `change`: a build number. A lower number does not replace the value of a higher one. With `subject_id`,
+        Muster compares only the numbers of that subject and target, unless you also send `sequence_of_place` (docs/reference/ORDER.md).
       type: [integer, "null"]
       minimum: 0
       maximum: 9007199254740991
@@ -1734,7 +1737,13 @@ components:
         keep_type:
           description: >-
             Only for the action `change`. Positions in `edits`, from 0. The text of such an edit becomes a number or a boolean,
-            if its key has that type and the text fits it.
+            if its key has that type and the text fits it. Without `subject_id`, this applies to each edit without `insist`.
+          type: array
+          items: { type: integer, minimum: 0 }
+        keep_form:
+          description: >-
+            As `keep_type`, for a text that looks like a template or like two keys, under a key that may be a version. Muster rejects
+            the request, unless the present value of the key has that form too.
           type: array
           items: { type: integer, minimum: 0 }
         written_in:
@@ -1778,6 +1787,9 @@ components:
           description: Item to remove from the list at `at`, in every occurrence. An object matches each item that contains its pairs.
         set:
           description: New value of the key that `at` ends with.
+        insist:
+          description: Only for the action `change`. Muster takes the value as it is, although it looks like a mistake. It is `:=` of `muster set`.
+          type: boolean
         unset:
           description: Removes the key that `at` ends with. It can only be `true`.
           type: boolean
@@ -1846,6 +1858,10 @@ components:
       dependentSchemas:
         path:
           oneOf: [{ required: [content] }, { required: [delete], properties: { delete: { const: true } } }]
+    Warnings:
+      description: One sentence for each value of a change that looks like a mistake, and at most five. Omitted if there are none.
+      type: array
+      items: { type: string }
     Admitted:
       type: object
       required: [operation_id, status, duplicate, created_at]
@@ -1853,6 +1869,7 @@ components:
         operation_id: { $ref: "#/components/schemas/OperationId" }
         status: { $ref: "#/components/schemas/RequestStatus" }
         duplicate: { type: boolean }
+        warnings: { $ref: "#/components/schemas/Warnings" }
         notice:
           type: string
           description: Only for a single grant with `expires_at`. Says what happens to the access at that time.
@@ -1872,6 +1889,7 @@ components:
         proposal_id: { $ref: "#/components/schemas/ProposalId" }
         status: { type: string, enum: [OPEN] }
         duplicate: { type: boolean }
+        warnings: { $ref: "#/components/schemas/Warnings" }
         subject_is_offboarded:
           description: An operator has asked for a grant to a person who is locked out. Omitted if false.
           type: boolean
@@ -2370,8 +2388,15 @@ components:
             merge_request:
               description: Merge request of `batch_id`.
               anyOf: [{ $ref: "#/components/schemas/MergeRequest" }, { type: "null" }]
+            access_exists:
+              description: >-
+                Only for a grant or a revoke. Whether `subject_id` has the access now, also if another request has changed it since.
+                Omitted if `binding` is hidden from the caller, and the request is not MERGED.
+              type: boolean
             binding:
-              description: The access now. `operation_id` is the request that led to this state.
+              description: >-
+                The access now. `operation_id` is the request that led to this state. Null if that is another request, and the
+                caller may not read the access.
               anyOf:
                 - type: object
                   required: [status, operation_id, expires_at]
@@ -2738,6 +2763,12 @@ components:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - properties: { type: { type: string, enum: [/problems/not-an-operator] } }
+    Conflict:
+      description: >-
+        In each 409 of an admission. `already_so`: the access is as the request wants it. `try_later`: the obstacle can end, and the same
+        request can then succeed. `refused`: the same request gets the same answer, unless an operator acts.
+      type: string
+      enum: [already_so, try_later, refused]
     BindingHeld:
       description: >-
         The state of the access does not allow this action. You can grant REJECTED and CLOSED accesses again. You can change the
@@ -2747,6 +2778,7 @@ components:
         - required: [binding]
           properties:
             type: { type: string, enum: [/problems/binding-held] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             binding:
               description: >-
                 Status and last request of the access; null if there never was an access. The status is REVOKING also for an ACTIVE
@@ -2766,6 +2798,7 @@ components:
         - required: [capacity, used]
           properties:
             type: { type: string, enum: [/problems/seats-exhausted] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             capacity: { type: integer }
             used: { type: integer }
     StaleSequence:
@@ -2774,6 +2807,7 @@ components:
         - required: [sequence, operation_id]
           properties:
             type: { type: string, enum: [/problems/stale-sequence] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             sequence: { type: integer, description: "The higher sequence, or the request's own if a later change has no number." }
             merged: { type: boolean, description: "Whether its request has landed. If not, it can still give its number back." }
             without_value: { type: array, items: { type: string }, description: The places that have no value of either change. Omitted if there are none. }
@@ -2784,6 +2818,7 @@ components:
         - required: [operation_id]
           properties:
             type: { type: string, enum: [/problems/place-held] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             operation_id: { $ref: "#/components/schemas/OperationId" }
     TooManyWaiting:
       allOf:
@@ -2796,13 +2831,16 @@ components:
     TargetClosed:
       allOf:
         - $ref: "#/components/schemas/Problem"
-        - properties: { type: { type: string, enum: [/problems/target-closed] } }
+        - properties:
+            type: { type: string, enum: [/problems/target-closed] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
     PartitionClosed:
       allOf:
         - $ref: "#/components/schemas/Problem"
         - required: [partition]
           properties:
             type: { type: string, enum: [/problems/partition-closed] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             partition: { $ref: "#/components/schemas/PartitionKey" }
     TooLarge:
       allOf:
@@ -2860,6 +2898,7 @@ components:
         - required: [proposal_id]
           properties:
             type: { type: string, enum: [/problems/proposal-open] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             proposal_id:
               description: Null if the caller may not see this proposal.
               anyOf: [{ $ref: "#/components/schemas/ProposalId" }, { type: "null" }]
@@ -2869,6 +2908,7 @@ components:
         - required: [proposal_id, proposal_status]
           properties:
             type: { type: string, enum: [/problems/proposal-ended] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
             proposal_id: { $ref: "#/components/schemas/ProposalId" }
             proposal_status: { $ref: "#/components/schemas/ProposalStatus" }
     AlreadyDecided:

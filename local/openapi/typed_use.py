@@ -6,7 +6,7 @@ from muster_client.api.default import get_request, post_batch, post_request
 
 def set_tag(client: AuthenticatedClient, path: str, build: int) -> str:
     change = models.NewChange(edits=[models.EntryEdit(path=path, at=["image", "tag"], set_=f"v{build}")])
-    body = models.NewRequest(action=models.Action.CHANGE, subject_id="shop", sequence=build, sequence_of_place=True, change=change)
+    body = models.NewRequest(action=models.Action.CHANGE, sequence=build, change=change)
 
     answer = post_request.sync(client=client, body=body, idempotency_key=f"build-{build}")
     if isinstance(answer, models.Admitted):

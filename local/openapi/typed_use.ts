@@ -10,7 +10,6 @@ const grant: Body<"postRequest"> = { action: "grant", subject_id: "ann", target_
 
 const change: Body<"postRequest"> = {
   action: "change",
-  subject_id: "shop",
   change: {
     edits: [{ path: "apps/shop.yaml", at: ["containers", { name: "web" }, "tag"], set: "v3" }],
     files: [{ path: "apps/new.yaml", content: "replicas: 1\n" }],
@@ -25,7 +24,7 @@ export const pause: Body<"postOps"> = { action: "pause", partition: "default", r
 export const mistake: Body<"postRequest"> = { ...grant, action: "give" };
 
 export function isGranted(conflict: Conflict): boolean {
-  return conflict.type === "/problems/binding-held" && conflict.binding?.status === "ACTIVE";
+  return conflict.conflict === "already_so" && conflict.type === "/problems/binding-held" && conflict.binding?.status === "ACTIVE";
 }
 
 export function approversIfMerged(request: Request): string[] | undefined {

@@ -79,6 +79,9 @@ pub struct AdmittedRequest {
     /// Tells a caller of the API what happens at the end of a grant.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notice: Option<String>,
+    /// One sentence for each doubtful value of a change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -93,6 +96,9 @@ pub struct OpenedProposal {
     /// An operator has asked for a grant to a person who is locked out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub subject_is_offboarded: bool,
+    /// One sentence for each doubtful value of a change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl Admitted {

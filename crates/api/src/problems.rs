@@ -67,6 +67,18 @@ pub struct Facts {
     pub needs_decisions: bool,
 }
 
+/// The member `conflict` of an admission's 409: what its caller should do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Conflict {
+    /// The access is as the request wants it.
+    AlreadySo,
+    /// The obstacle can end, and the same request can then succeed.
+    TryLater,
+    /// The same request gets the same answer, unless an operator acts.
+    Refused,
+}
+
 /// The access whose state does not allow a request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct HeldAccess {

@@ -54,6 +54,9 @@ pub struct RequestAnswer {
     pub may_return: bool,
     pub merge_request: Option<MergeRequestView>,
     pub binding: Option<Binding>,
+    /// Of a grant or a revoke: whether its subject has the access now, also if another request has changed it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub access_exists: Option<bool>,
     pub may_withdraw: bool,
     /// Of a change: its first keys, with their old and new values.
     #[serde(skip_serializing_if = "Vec::is_empty")]

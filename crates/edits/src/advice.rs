@@ -16,6 +16,7 @@ pub enum Advice {
     Unset,
     SubmitWhole,
     OtherFormat,
+    Insist,
 }
 
 impl fmt::Display for Advice {
@@ -32,6 +33,7 @@ impl fmt::Display for Advice {
             Self::Unset => "with \"unset\"",
             Self::SubmitWhole => "submit it whole",
             Self::OtherFormat => "not of the form NAME=VALUE",
+            Self::Insist => "send \"insist\": true",
         })
     }
 }

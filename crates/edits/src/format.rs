@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::{Step, parts};
+
 /// Format of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -34,6 +36,19 @@ impl Format {
             "toml" => Some(Self::Toml),
             "hcl" | "tf" | "tfvars" => Some(Self::Hcl),
             "txt" | "list" | "lst" | "csv" => Some(Self::Lines),
+            _ => None,
+        }
+    }
+
+    /// The format in which `muster set` changes this key, if [`Format::of`] does not give it. The edit must name that format.
+    pub fn guessed(path: &str, at: &[Step]) -> Option<Self> {
+        let name = path.rsplit('/').next()?.to_lowercase();
+        let has = |word: &str| name.split('.').any(|part| part == word);
+        let is_whole = parts::split(at).0.is_empty();
+        match Self::of(path) {
+            None if has("dockerfile") || has("containerfile") => Some(Self::Dockerfile),
+            None if has("env") => Some(Self::Env),
+            None | Some(Self::Lines) if is_whole => Some(Self::Text),
             _ => None,
         }
     }

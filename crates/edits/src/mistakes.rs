@@ -1,12 +1,14 @@
 //! Finds edits of a deploy job that can be applied, but whose result nobody wants. Edits of accesses are not checked here.
 
 mod keys;
+mod texts;
 mod types;
 mod values;
 
 use crate::locate::follow;
 use crate::tree::{Id, Tree};
 use crate::{Action, Cause, Edit, Format, Refusal, Step, describe, documents, parts, syntax};
+pub use texts::TextMistake;
 pub use types::{may_keep_type, with_kept_types};
 
 /// For each member, the refusal of its first wrong edit. An edit that [`apply`](crate::apply) refuses may have none.

@@ -6,6 +6,7 @@ use std::ops::Range;
 use serde_json::{Map, Value};
 
 use crate::change::expect;
+use crate::images::{ImageRef, is_tag, is_word};
 use crate::locate::{follow, name};
 use crate::tree::{Kind, Tree};
 use crate::unfit::Unfit;
@@ -35,7 +36,7 @@ pub(crate) fn is_in_text(at: &[Step]) -> bool {
     split(at).1.is_some() || at.iter().any(|step| matches!(step, Step::Item(pairs) if beginning(pairs).is_some()))
 }
 
-/// Where the part is. A tag includes the digest behind it. A colon before the last slash belongs to the registry's port.
+/// Where the part is. A tag includes the digest behind it.
 /// The port of an address is no tag, and neither is the end of `${IMAGE:-shop:v1}` or of `run shop:v1 --fast`.
 pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
     if part == NAME {
@@ -43,11 +44,10 @@ pub(crate) fn range(text: &str, part: &str) -> Option<Range<usize>> {
         return end.map(|end| 0..end);
     }
     if part == TAG {
-        let image = text.split('@').next()?;
-        let name = image.rfind('/').unwrap_or(0);
-        let start = name + image[name..].find(':')? + 1;
-        let is_tag = !image[..name].ends_with(":/") && (start == text.len() || is_valid(&text[start..], TAG));
-        return is_tag.then_some(start..text.len());
+        let image = ImageRef::of(text);
+        let tag = image.version.strip_prefix(':')?;
+        let is_found = !image.is_address_with_port() && (tag.is_empty() || is_tag(tag));
+        return is_found.then_some(image.name.len() + 1..text.len());
     }
     let start = text.find("?ref=").or_else(|| text.find("&ref="))? + "?ref=".len();
     // No ref has two slashes in a row: they begin a folder.
@@ -73,11 +73,9 @@ pub(crate) fn of_whole_text(tree: &mut Tree, document: usize, edit: &Edit) -> Re
 }
 
 fn is_valid(new: &str, part: &str) -> bool {
-    let is_word = |word: &str, more: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c));
-    match new.split_once('@') {
-        _ if part == REF => is_word(new, "_.-/+@%"),
-        _ if part == NAME => is_word(new, "_.-/:${}") && range(new, TAG).is_none(),
-        Some((tag, digest)) => is_word(tag, "_.-") && digest.split_once(':').is_some_and(|(by, hash)| is_word(by, "") && is_word(hash, "")),
-        None => is_word(new, "_.-"),
+    match part {
+        REF => is_word(new, "_.-/+@%"),
+        NAME => is_word(new, "_.-/:${}") && range(new, TAG).is_none(),
+        _ => is_tag(new),
     }
 }

@@ -26,6 +26,7 @@ mod issuer;
 mod landing;
 mod last_release;
 mod login;
+mod mistakes;
 mod newcomer;
 mod old_servers;
 mod operating;

@@ -13,7 +13,7 @@ pub enum Advice {
     NoLimit,
 }
 
-/// The words of the releases up to 0.3.0. They stay when a message gets other words.
+/// The words with which each advice was first released. They stay when a message gets other words.
 const RELEASED: &[(Advice, &str)] = &[
     (Advice::Edit(OfEdit::NamePath), "name that file as \"path\""),
     (Advice::Edit(OfEdit::ConfirmNewKey), "send \"was\": null"),
@@ -27,6 +27,7 @@ const RELEASED: &[(Advice, &str)] = &[
     (Advice::Edit(OfEdit::Unset), "with \"unset\""),
     (Advice::Edit(OfEdit::SubmitWhole), "submit it whole"),
     (Advice::Edit(OfEdit::OtherFormat), "not of the form NAME=VALUE"),
+    (Advice::Edit(OfEdit::Insist), "send \"insist\": true"),
     (Advice::NameRole, "attributes.role is missing"),
     (Advice::NewKey, "this Idempotency-Key"),
     (Advice::AllowPath, "of the allowed_prefixes"),

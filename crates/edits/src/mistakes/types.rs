@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use super::EditSite;
-use super::values::{ends, is_boolean};
+use super::values::{ends, is_boolean, is_tag_or_version};
+use crate::images::KeyKind;
 use crate::locate::follow;
 use crate::tree::{Id, Kind, Tree};
 use crate::{Action, Edit, Format, Step, documents, number, syntax};
@@ -12,7 +13,7 @@ use crate::{Action, Edit, Format, Step, documents, number, syntax};
 pub fn may_keep_type(edit: &Edit) -> bool {
     let (Some(Step::Key(key)), Some(text)) = (edit.at.last(), new_text(edit)) else { return false };
     let is_part = key.starts_with('|');
-    !is_part && !ends(key, "tag version") && (number(text).is_some() || text.parse::<i64>().is_ok() || boolean(text).is_some())
+    !is_part && !is_tag_or_version(key) && (number(text).is_some() || text.parse::<i64>().is_ok() || boolean(text).is_some())
 }
 
 /// The edits, with a number or a boolean instead of each text that fits the value at its place. It reads the file once.
@@ -79,7 +80,7 @@ impl EditSite<'_> {
 
         // A reader takes the number `3.10` for `3.1`, so such a text is probably a version.
         let keeps_digits = value.is_number();
-        let is_quantity = number(old).is_some() && !self.is_release(&key);
+        let is_quantity = number(old).is_some() && !KeyKind::names_build(self.at);
         (is_quantity && keeps_digits && !self.expects_number()).then_some(value)
     }
 }

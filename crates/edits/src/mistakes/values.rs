@@ -3,20 +3,16 @@
 use serde_json::Value;
 
 use super::EditSite;
+use crate::images::KeyKind;
 use crate::locate::values_of;
 use crate::read::items_of;
 use crate::sops::encrypted;
 use crate::tree::Kind;
 use crate::unfit::Unfit;
 use crate::values::same;
-use crate::{Action, Advice, Cause, Step, describe, embedded, parts};
+use crate::{Action, Advice, Cause, describe, embedded, parts};
 
 const BOOLEANS: [&str; 6] = ["true", "false", "yes", "no", "on", "off"];
-
-/// A key with such an end names a release. Its value is a text, also if the last one had only digits.
-const RELEASE_KEYS: &str = "tag version image release build buildnumber build_number revision rev ref commit sha hash digest id";
-/// So does each key of such a map.
-const RELEASE_MAPS: &str = "tags versions images releases builds revisions";
 
 impl EditSite<'_> {
     /// A list gets no item twice. So of `--workers` and `3`, only one may be added, which changes the meaning of the arguments.
@@ -39,7 +35,7 @@ impl EditSite<'_> {
 
     /// Whether a text would replace a number that is no tag or version.
     pub(super) fn loses_number(&self, key: &str, old: &str, new: &str) -> bool {
-        if crate::number(old).is_none() || key.is_empty() || ends(key, "tag version cpu") {
+        if crate::number(old).is_none() || key.is_empty() || is_tag_or_version(key) || ends(key, "cpu") {
             return false;
         }
         let are_whole = old.parse::<i64>().is_ok() && new.parse::<i64>().is_ok();
@@ -51,11 +47,7 @@ impl EditSite<'_> {
         let is_number = crate::number(new).is_some() && (are_whole || ends(key, "weight ratio rate factor percent percentage threshold"));
         let is_count = ends(key, "count replicas") && !ends(key, "account");
         // A variable or a template can still give a number.
-        !self.expects_number() && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !self.is_release(key) }
-    }
-
-    pub(super) fn is_release(&self, key: &str) -> bool {
-        ends(key, RELEASE_KEYS) && !ends(key, "uid gid") || matches!(self.at, [.., Step::Key(map), _] if ends(map, RELEASE_MAPS))
+        !self.expects_number() && if is_count { !new.contains(['$', '{', '%']) } else { is_number && !KeyKind::names_build(self.at) }
     }
 
     /// The caller knows the old type, and so means to change it.
@@ -100,7 +92,7 @@ impl EditSite<'_> {
 
     /// Helm reads the number `1.10` as `1.1`.
     fn tag_as_number(&self, key: &str, new: &Value) -> Option<String> {
-        let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && (key.ends_with("tag") || key.ends_with("version"));
+        let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && is_tag_or_version(key);
         let is_number = new.is_number() || crate::written(new).is_some();
         let why = || format!("the value is a text, and the new one is a number; write KEY=TEXT, or confirm {}", Advice::ConfirmNumber);
         (is_tag && is_number && self.edit.was.is_none()).then(why)
@@ -108,8 +100,9 @@ impl EditSite<'_> {
 
     fn wrong_text(&self, key: &str, old: &str, new: &str) -> Option<Cause> {
         let is_plain = self.old.is_some_and(|old| matches!(self.tree.nodes[old].kind, Kind::Plain(_)));
-        let is_image = key.ends_with("image") || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
-        let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && key.ends_with("image");
+        let is_image_key = KeyKind::of(key) == KeyKind::Image;
+        let is_image = is_image_key || new.contains('/') && !new.contains("://") || old.len() > new.len() && old.starts_with(new);
+        let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && is_image_key;
         let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
             Some(Unfit::ReplacesBoolean.of(new))
@@ -117,7 +110,7 @@ impl EditSite<'_> {
             Some(Unfit::ReplacesNumber.of(new))
         } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
             Some(Unfit::HasEmptyPart.of(new))
-        } else if self.edit.was.is_none() && is_only_tag && key.ends_with("image") && has_tag(old) && !old.starts_with(new) {
+        } else if self.edit.was.is_none() && is_only_tag && is_image_key && has_tag(old) && !old.starts_with(new) {
             Some(Unfit::ReplacesImage { place: describe::place(self.at) }.of(new))
         } else if self.edit.was.is_none() && old.contains('\n') && !new.contains([':', '\n']) && holds_map(old) {
             Some(Cause::Mistake(format!("the text is a YAML document; a key in it is {}.|yaml.KEY", describe::place(self.at))))
@@ -129,6 +122,10 @@ impl EditSite<'_> {
 
 pub(super) fn ends(key: &str, words: &str) -> bool {
     words.split(' ').any(|word| key.to_lowercase().ends_with(word))
+}
+
+pub(super) fn is_tag_or_version(key: &str) -> bool {
+    matches!(KeyKind::of(key), KeyKind::Tag | KeyKind::Version)
 }
 
 pub(super) fn is_boolean(text: &str) -> bool {

@@ -11,7 +11,7 @@ mod version;
 use serde_json::Value;
 
 use crate::change::expect;
-use crate::digests::is_digest_of;
+use crate::images::digests::is_digest_of;
 use crate::locate::values_of;
 use crate::sops::encrypted;
 use crate::tree::{Kind, Tree};

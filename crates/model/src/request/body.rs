@@ -52,6 +52,7 @@ pub(super) struct BodyChange<'j> {
     edits: Option<Vec<&'j RawValue>>,
     pub written_in: Option<Vec<WrittenIn>>,
     pub keep_type: Option<Vec<usize>>,
+    pub keep_form: Option<Vec<usize>>,
 }
 
 const MEMBERS_TOLD: usize = 50;
@@ -86,7 +87,7 @@ impl<'j> Body<'j> {
         let is_change = fields.given("action").is_some_and(|name| name.get().trim_matches(['"', ' ']).eq_ignore_ascii_case("change"));
         let mut body = Self {
             idempotency_key: fields.text("idempotency_key"),
-            subject_id: fields.needed("subject_id"),
+            subject_id: if is_change { fields.text("subject_id") } else { fields.needed("subject_id") },
             target_key: if is_change { fields.text("target_key").or(Some(NO_TARGET.into())) } else { fields.needed("target_key") },
             expires_at: fields.text("expires_at"),
             approval_ref: fields.text("approval_ref"),
@@ -140,12 +141,13 @@ impl<'j> Body<'j> {
         }
         let known = fields.problems.len();
         body.change = fields.given("change").and_then(|text| fields.object("change", text)).map(|Members(members)| {
-            let mut fields = Fields::new("change.", &["files", "edits", "written_in", "keep_type"], members, fields.problems);
+            let mut fields = Fields::new("change.", &["files", "edits", "written_in", "keep_type", "keep_form"], members, fields.problems);
             BodyChange {
                 files: fields.list("files"),
                 edits: fields.list("edits"),
                 written_in: fields.list("written_in"),
                 keep_type: fields.list("keep_type"),
+                keep_form: fields.list("keep_form"),
             }
         });
         // A member that could not be read has its own problem, and is not reported as missing.
@@ -291,8 +293,9 @@ pub(super) fn keep<T, E>(problems: &mut Vec<E>, value: Result<T, E>) -> Option<T
     value.map_err(|why| problems.push(why)).ok()
 }
 
-/// The change in its canonical form. Its files are sorted, so the order in which they are sent does not matter.
-pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>, action: Option<Action>) -> Writes {
+/// The change in its canonical form, and the positions of the edits with `insist`.
+/// Its files are sorted, so the order in which they are sent does not matter.
+pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>, action: Option<Action>) -> (Writes, Vec<usize>) {
     match (&body.files, &body.edits) {
         (None, None) => problems.push(InputError::invalid("change", "change has neither files nor edits; omit change, or add one of them")),
         (Some(files), _) if files.is_empty() => {
@@ -311,15 +314,16 @@ pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>,
                 &format!("change.{name}"),
                 format!("change.{name} has {count} items, but a request may have {most}; split it into several requests"),
             ));
-            return Writes::default();
+            return Default::default();
         }
     }
     let mut files: Vec<FileChange> = files.into_iter().enumerate().map(|(at, file)| check_file(problems, at, file)).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
-    let edits: Vec<FileEdit> = edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit, action)).collect();
+    let (edits, insists): (Vec<FileEdit>, Vec<bool>) =
+        edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit, action)).unzip();
     let writes = Writes { files, edits };
     check_paths(problems, &writes);
-    writes
+    (writes, (0..insists.len()).filter(|at| insists[*at]).collect())
 }
 
 fn check_file(problems: &mut Vec<InputError>, at: usize, file: BodyFile) -> FileChange {
@@ -353,19 +357,24 @@ fn without_sent_text(error: &str) -> String {
     }
 }
 
-fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<FileEdit> {
+/// The edit, and whether its sender insists on its value.
+fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<(FileEdit, bool)> {
     let name = format!("change.edits[{at}]");
-    let edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
+    let mut edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
+    let insist = edit.as_object_mut().and_then(|members| members.remove("insist"));
     let file = FileEdit::deserialize(edit).map_err(|why| without_sent_text(&why.to_string()));
     let file = keep(problems, file.map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;
     let mut own = Vec::from_iter(paths::check_path(&file.path).err());
+    if insist.as_ref().is_some_and(|insist| !insist.is_boolean() || action != Some(Action::Change)) {
+        own.push("\"insist\" is true or false, and only for the action \"change\"".to_owned());
+    }
     if action == Some(Action::Change) {
         own.extend(invisible::check_edit(&file.edit).err());
     } else if file.edit.is_only_for_changes() {
         own.push(format!("the edit of {:?} has a format, a selector or anchors that only the action \"change\" may use", file.path));
     }
     problems.extend(own.iter().map(|why| InputError::invalid(&name, format!("{name}: {why}"))));
-    Some(file)
+    Some((file, insist == Some(Value::Bool(true))))
 }
 
 /// Checks that each file is either written as a whole, and only once, or edited.

@@ -36,6 +36,8 @@ pub struct ValueChange {
     pub written_in: Vec<WrittenIn>,
     /// The positions of the edits whose texts get the type that their keys have. Empty after a round has rendered it.
     pub keep_type: Vec<usize>,
+    /// The positions of the edits whose doubtful texts need a present value of the same form. Empty after a round has accepted them.
+    pub keep_form: Vec<usize>,
 }
 
 /// The change that gives an access, or replaces an access in force.

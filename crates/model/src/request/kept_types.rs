@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use edits::Edit;
 
-use super::Change;
+use super::{Change, ValueChange};
 use crate::decide::render::BaseFiles;
 
 impl Change {
@@ -19,16 +19,18 @@ impl Change {
     /// # Errors
     /// If it is no change of values, or has no edit at one of the positions.
     pub fn set_keep_type(&mut self, positions: Vec<usize>) -> Result<(), String> {
+        let value = self.with_edits_at("keep_type", &positions)?;
+        value.keep_type = positions;
+        Ok(())
+    }
+
+    /// The change of values, if its `member` may list these positions.
+    pub(super) fn with_edits_at(&mut self, member: &str, positions: &[usize]) -> Result<&mut ValueChange, String> {
         let count = self.edits().len();
         let has_edits = positions.len() <= count && positions.iter().all(|position| *position < count);
         match self {
-            Self::Value(value) if has_edits && value.written_in.is_empty() => {
-                value.keep_type = positions;
-                Ok(())
-            }
-            _ => {
-                Err("change.keep_type lists positions in change.edits, from 0; a grant, a revoke and a rollback cannot have it".to_owned())
-            }
+            Self::Value(value) if has_edits && value.written_in.is_empty() => Ok(value),
+            _ => Err(format!("change.{member} lists positions in change.edits, from 0; a grant, a revoke and a rollback cannot have it")),
         }
     }
 }

@@ -6,16 +6,19 @@ mod change;
 mod earlier;
 mod entries;
 mod json;
+mod kept_forms;
 mod kept_types;
 mod limits;
 mod parse;
 mod purpose;
 mod renamed;
 mod replace;
+pub mod short_form;
 mod stored;
 pub mod subject;
 mod text;
 mod undo;
+mod value_checks;
 mod writes;
 mod written_in;
 
@@ -36,9 +39,11 @@ pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
 
 pub use json::exact_json;
+pub use kept_forms::{check_form, check_forms};
 pub use kept_types::keep_types;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
+pub use value_checks::{can_never_be_tag, text_mistake};
 pub use writes::{Base, FileChange, FileEdit, Touched, Writes, blob_id};
 pub use written_in::{EarlierFile, WrittenIn};
 
@@ -102,6 +107,9 @@ pub struct Request {
     /// The request as its caller sent it. Set if this request has other spellings of names, or has values that the existing access keeps.
     #[serde(default)]
     pub asked: Option<Box<Request>>,
+    /// Sentences about doubtful values, for the answer to its caller.
+    #[serde(skip)]
+    pub warnings: Vec<String>,
 }
 
 /// Only for a change: how it is ordered among the other changes of its places.
@@ -180,6 +188,7 @@ impl Request {
             ordered_by: None,
             owes_return: false,
             asked: None,
+            warnings: Vec::new(),
         }
     }
 
@@ -231,10 +240,11 @@ impl Request {
             return asked.payload_hash();
         }
         let expires_at = if self.is_endless { NEVER.into() } else { serde_json::json!(self.expires_at) };
-        // Without `keep_type`, a job with a fixed key can run again with a newer command.
+        // Without `keep_type` and `keep_form`, a job with a fixed key can run again with a newer command.
         let mut change = self.change.clone();
         if let Some(Change::Value(change)) = &mut change {
             change.keep_type.clear();
+            change.keep_form.clear();
         }
         let mut command = serde_json::json!({
             "subject_id": self.subject, "target_key": self.target, "action": self.action.name(), "expires_at": expires_at,

@@ -1,7 +1,7 @@
 //! Makes a request from a body, and checks that its members fit together.
 
 use super::body::{Body, check_change, keep};
-use super::{Change, NEVER, PRIORITY_MAX, Request, can_expire, limits, text_of};
+use super::{Change, NEVER, OrderOptions, PRIORITY_MAX, Request, can_expire, limits, subject, text_of, value_checks};
 use crate::ids::{InvalidId, RequestKey, SubjectId, TargetKey};
 use crate::input_error::InputError;
 use crate::moment::Moment;
@@ -63,6 +63,7 @@ impl Request {
 
     fn check(parsed: Body<'_>, mut problems: Vec<InputError>, bytes: usize) -> Result<Self, Vec<InputError>> {
         problems.extend(parsed.problems_of_reason_and_end());
+        let is_short_form = parsed.action == Some(Action::Change) && parsed.subject_id.is_none();
         let subject = parsed.subject_id.and_then(|id| keep(&mut problems, SubjectId::parse(id).map_err(InputError::from)));
         let target = parsed.target_key.and_then(|key| keep(&mut problems, TargetKey::parse(key).map_err(InputError::from)));
         let is_endless = parsed.expires_at.as_ref().is_some_and(|text| text.trim().eq_ignore_ascii_case(NEVER));
@@ -82,7 +83,8 @@ impl Request {
         }
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
         let keep_type = parsed.change.as_ref().and_then(|change| change.keep_type.clone());
-        let writes = parsed.change.map(|change| check_change(&mut problems, change, parsed.action));
+        let keep_form = parsed.change.as_ref().and_then(|change| change.keep_form.clone());
+        let (writes, insisted) = parsed.change.map(|change| check_change(&mut problems, change, parsed.action)).unzip();
         let of_change = [
             ("hold", parsed.order.hold),
             ("overwrite", parsed.order.overwrite),
@@ -115,8 +117,27 @@ impl Request {
         if !problems.is_empty() {
             return Err(problems);
         }
-        let (Some(subject), Some(target), Some(action), Some(priority)) = (subject, target, parsed.action, priority) else {
-            return Err(problems);
+        let (Some(target), Some(action), Some(priority)) = (target, parsed.action, priority) else { return Err(problems) };
+
+        let mut change = writes.map(|writes| Change::of(action, writes));
+        let mut warnings = Vec::new();
+        if let Some(change) = &mut change {
+            if let Some(written_in) = written_in {
+                change.set_written_in(written_in).map_err(|why| vec![InputError::invalid("change.written_in", why)])?;
+            }
+            if let Some(positions) = keep_type {
+                change.set_keep_type(positions).map_err(|why| vec![InputError::invalid("change.keep_type", why)])?;
+            }
+            if let Some(positions) = keep_form {
+                change.set_keep_form(positions).map_err(|why| vec![InputError::invalid("change.keep_form", why)])?;
+            }
+            warnings = value_checks::check(change, &insisted.unwrap_or_default(), is_short_form)?;
+        }
+
+        let subject = match (subject, &change) {
+            (Some(subject), _) => subject,
+            (None, Some(change)) => SubjectId::parse(subject::of_writes(change.writes())).map_err(|why| vec![InputError::from(why)])?,
+            (None, None) => return Err(problems),
         };
         let mut request = Self {
             subject,
@@ -125,26 +146,21 @@ impl Request {
             expires_at,
             attributes: parsed.attributes,
             approval_ref: parsed.approval_ref,
-            change: writes.map(|writes| Change::of(action, writes)),
+            change,
             priority,
             bytes,
             is_endless,
             is_temporary,
             sequence: parsed.sequence,
-            order: parsed.order,
+            order: OrderOptions { sequence_of_place: parsed.order.sequence_of_place || is_short_form, ..parsed.order },
             duration_s: parsed.duration_s,
             reason: parsed.reason.map(Self::callers_reason),
             is_break_glass: parsed.break_glass,
             ordered_by: None,
             owes_return: false,
             asked: None,
+            warnings,
         };
-        if let Some((change, written_in)) = request.change.as_mut().zip(written_in) {
-            change.set_written_in(written_in).map_err(|why| vec![InputError::invalid("change.written_in", why)])?;
-        }
-        if let Some((change, positions)) = request.change.as_mut().zip(keep_type) {
-            change.set_keep_type(positions).map_err(|why| vec![InputError::invalid("change.keep_type", why)])?;
-        }
         if request.change.is_none() && action == Action::Grant {
             request.bytes = limits::template_bytes(&request).map_err(|why| vec![InputError::invalid("attributes", why)])?.max(bytes);
         }

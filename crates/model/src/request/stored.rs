@@ -21,6 +21,8 @@ const WRITTEN_IN: &str = "written_in";
 const LEFT_OUT: &str = "left_out";
 /// 0.4.0 ignores it, and refuses a text in the place of a number or a boolean.
 const KEEP_TYPE: &str = "keep_type";
+/// 0.5.0 ignores it, and writes the text.
+const KEEP_FORM: &str = "keep_form";
 
 /// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
 ///
@@ -97,7 +99,8 @@ impl From<Stored> for ValueChange {
         let written_in = members.get(WRITTEN_IN).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
         let left_out = members.get(LEFT_OUT).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
         let keep_type = members.get(KEEP_TYPE).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
-        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type }
+        let keep_form = members.get(KEEP_FORM).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
+        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type, keep_form }
     }
 }
 
@@ -140,11 +143,12 @@ impl From<RevokeChange> for Stored {
 impl From<Change> for Stored {
     fn from(change: Change) -> Self {
         match change {
-            Change::Value(ValueChange { writes, undo, left_out, written_in, keep_type }) => {
+            Change::Value(ValueChange { writes, undo, left_out, written_in, keep_type, keep_form }) => {
                 let mut members = Attributes::from_iter([
                     (WRITTEN_IN.to_owned(), json!(written_in)),
                     (LEFT_OUT.to_owned(), json!(left_out)),
                     (KEEP_TYPE.to_owned(), json!(keep_type)),
+                    (KEEP_FORM.to_owned(), json!(keep_form)),
                 ]);
                 members.retain(|_, all| *all != json!([]));
                 Self { undo, entries: (!members.is_empty()).then_some(Entries::Listed(members)), ..writes.into() }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sha2::{Digest, Sha256};
 
-use super::{FileEdit, Request};
+use super::{FileEdit, Request, Writes};
 use crate::decide::order::ChangedPlace;
 use crate::ids::{NAME_MAX, SubjectId};
 use crate::secrets::{InFile, Origin, Patterns, shown_edit};
@@ -17,18 +17,31 @@ pub fn of_edits(edits: &[FileEdit]) -> String {
     by_patterns(edits, Patterns::NONE)
 }
 
+/// Whole files are named by their paths, as `muster submit` does.
+pub(super) fn of_writes(writes: &Writes) -> String {
+    with_files(writes, Patterns::NONE)
+}
+
+fn with_files(writes: &Writes, patterns: &Patterns) -> String {
+    let mut parts: Vec<String> = writes.files.iter().map(|file| file.path.clone()).collect();
+    if !writes.edits.is_empty() {
+        parts.push(by_patterns(&writes.edits, patterns));
+    }
+    shortened(&parts.join(","))
+}
+
 /// A caller does not know the patterns, so its subject from [`of_edits`] can have a secret item. `None`: the subject can stay.
 pub fn without_secret_items(request: &Request, patterns: &Patterns) -> Option<SubjectId> {
     if patterns.secret.is_empty() {
         return None;
     }
-    let edits = request.change.as_ref()?.edits();
-    let sent = of_edits(edits);
-    let hidden = by_patterns(edits, &Patterns { plain: Vec::new(), ..patterns.clone() });
-    if hidden == sent || SubjectId::parse(shortened(&sent)).ok()? != request.subject {
+    let writes = request.change.as_ref()?.writes();
+    let sent = of_writes(writes);
+    let hidden = with_files(writes, &Patterns { plain: Vec::new(), ..patterns.clone() });
+    if hidden == sent || SubjectId::parse(sent).ok()? != request.subject {
         return None;
     }
-    SubjectId::parse(shortened(&hidden)).ok()
+    SubjectId::parse(hidden).ok()
 }
 
 fn by_patterns(edits: &[FileEdit], patterns: &Patterns) -> String {

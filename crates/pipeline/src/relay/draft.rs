@@ -6,7 +6,7 @@ use model::codes::OFFBOARDED;
 use model::decide::order::Mark;
 use model::decide::render::{BaseFiles, Expelled, Members, Rendered};
 use model::ids::{BatchId, OperationId, PartitionKey};
-use model::request::keep_types;
+use model::request::{check_forms, keep_types};
 use model::secrets::Patterns;
 use places::Places;
 use shared::read::access::leavers;
@@ -46,12 +46,14 @@ impl Relay {
         add_linked_names(&self.store, members).await?;
         require_files_of_later_entries(&self.store, members).await?;
         let at_old_paths = Box::pin(old_paths::check(self, scope, head, members)).await?;
-        let mut typed = Box::pin(give_types(project.at(&*self.forge, head), places, members)).await?;
+        let Fitted { mut typed, mut mistaken } = Box::pin(fit_texts(project.at(&*self.forge, head), places, members)).await?;
         let Ordered { mut refused, mut adjusted, skipping } = Box::pin(self.check_order(batch, project, head, members)).await?;
         typed.retain(|operation| adjusted.iter().all(|(known, _)| known != operation));
         adjusted.extend(members.iter().filter(|(operation, _)| typed.contains(operation)).cloned());
         refused.retain(|late| at_old_paths.iter().all(|moved| moved.operation != late.operation));
         refused.extend(at_old_paths);
+        mistaken.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
+        refused.extend(mistaken);
         let mut unconfirmed = Box::pin(crate::rollback::prepare(self, partition, project, members)).await?;
         let mut not_allowed = Box::pin(renamed::refused(self, project.at(&*self.forge, head), scope, members)).await?;
         unconfirmed.append(&mut not_allowed);
@@ -82,14 +84,29 @@ impl Relay {
     }
 }
 
-/// Gives the texts of `keep_type` their types, so that all later checks compare the final values. Returns these members.
-async fn give_types(head: At<'_>, places: &Places, members: &mut Members) -> ForgeResult<Vec<OperationId>> {
-    let untyped: Members = members.iter().filter(|(_, change)| !change.keep_type().is_empty()).cloned().collect();
-    if untyped.is_empty() {
-        return Ok(Vec::new());
+#[derive(Default)]
+struct Fitted {
+    /// The members whose changes are now final.
+    typed: Vec<OperationId>,
+    mistaken: Vec<Expelled>,
+}
+
+/// Checks the texts of `keep_form`, and gives those of `keep_type` their types. So all later checks compare the final values.
+async fn fit_texts(head: At<'_>, places: &Places, members: &mut Members) -> ForgeResult<Fitted> {
+    let open: Members =
+        members.iter().filter(|(_, change)| !change.keep_type().is_empty() || !change.keep_form().is_empty()).cloned().collect();
+    if open.is_empty() {
+        return Ok(Fitted::default());
     }
 
-    let files = base(head, places, &untyped).await?;
+    let files = base(head, places, &open).await?;
+    let mut mistaken = Vec::new();
+    for (operation, change) in members.iter_mut() {
+        if let Err(reason) = check_forms(change, &files) {
+            mistaken.push(Expelled { operation: operation.clone(), code: "edit_refused", reason });
+        }
+    }
+
     keep_types(members.iter_mut().map(|(_, change)| change), &files);
-    Ok(untyped.into_iter().map(|(operation, _)| operation).collect())
+    Ok(Fitted { typed: open.into_iter().map(|(operation, _)| operation).collect(), mistaken })
 }

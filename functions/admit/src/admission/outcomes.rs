@@ -2,11 +2,12 @@
 
 use adapters::problem::Problem;
 use api::admissions::{Admitted, AdmittedRequest, OpenedProposal};
-use api::problems::{Facts, HeldAccess};
+use api::problems::{Conflict, Facts, HeldAccess};
 use http::StatusCode;
 use model::ids::{OperationId, ProposalId};
 use model::input_error::InputError;
 use model::state::{AccessStatus, Action, ProposalStatus};
+use serde_json::json;
 use shared::transactions::admit::{Admission, AdmitOutcome, Proposed};
 
 use crate::web::problems::{self, with_facts};
@@ -20,10 +21,45 @@ pub(crate) struct Accepted {
     pub body: Admitted,
 }
 
+impl Accepted {
+    pub fn with_warnings(mut self, sentences: Vec<String>) -> Self {
+        if let Admitted::Request(AdmittedRequest { warnings, .. }) | Admitted::Proposal(OpenedProposal { warnings, .. }) = &mut self.body {
+            *warnings = sentences;
+        }
+        self
+    }
+}
+
 const KEY_REUSED: &str = "this Idempotency-Key was sent before with another request; nothing was done, send this one with a new key";
 
 /// `notice` says what happens at the end of a grant.
 pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
+    let conflict = conflict(&outcome, action);
+    in_words(outcome, action, notice).map_err(|problem| {
+        if problem.kind.status == StatusCode::CONFLICT.as_u16() { problem.with("conflict", json!(conflict)) } else { problem }
+    })
+}
+
+/// What the outcome means for its caller, if it is a conflict.
+fn conflict(outcome: &AdmitOutcome, action: Action) -> Conflict {
+    match outcome {
+        AdmitOutcome::BindingHeld { status, .. } => {
+            let is_so = match action {
+                Action::Revoke => status.is_none_or(AccessStatus::is_reappliable),
+                Action::Grant | Action::Change => *status == Some(AccessStatus::Active),
+            };
+            if is_so { Conflict::AlreadySo } else { Conflict::TryLater }
+        }
+        AdmitOutcome::StaleSequence { is_merged: false, .. }
+        | AdmitOutcome::PartlyLate { is_merged: false, .. }
+        | AdmitOutcome::ProposalOpen { .. }
+        | AdmitOutcome::SeatsExhausted { .. }
+        | AdmitOutcome::PlaceHeld { .. } => Conflict::TryLater,
+        _ => Conflict::Refused,
+    }
+}
+
+fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
     let of_proposal = |status, proposal: &ProposalId, body| Ok(Accepted { status, location: format!("/proposals/{proposal}"), body });
     match outcome {
         AdmitOutcome::Admitted(admission) => Ok(of_request(StatusCode::CREATED, &admission, notice)),
@@ -38,6 +74,7 @@ pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&
                 needed,
                 deadline,
                 subject_is_offboarded: false,
+                warnings: Vec::new(),
             };
             of_proposal(StatusCode::ACCEPTED, &proposal, Admitted::Proposal(opened))
         }
@@ -132,6 +169,7 @@ fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -
         target_is_new: admission.target_is_new,
         subject_is_offboarded: admission.subject_is_offboarded,
         notice: notice.map(str::to_owned),
+        warnings: Vec::new(),
     };
     Accepted { status, location: format!("/requests/{}", admission.operation), body: Admitted::Request(request) }
 }
@@ -186,6 +224,31 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
+
+    #[test]
+    fn a_conflict_says_what_its_caller_should_do() {
+        let held = |status| AdmitOutcome::BindingHeld { status, operation: None };
+        let stale = |is_merged| AdmitOutcome::StaleSequence { sequence: 2, operation: OperationId::new(), is_merged };
+        for (action, outcome, expected) in [
+            (Action::Grant, held(Some(AccessStatus::Active)), json!("already_so")),
+            (Action::Grant, held(Some(AccessStatus::Applying)), json!("try_later")),
+            (Action::Grant, held(Some(AccessStatus::Revoking)), json!("try_later")),
+            (Action::Grant, held(Some(AccessStatus::Failed)), json!("try_later")),
+            (Action::Revoke, held(None), json!("already_so")),
+            (Action::Revoke, held(Some(AccessStatus::Closed)), json!("already_so")),
+            (Action::Revoke, held(Some(AccessStatus::Rejected)), json!("already_so")),
+            (Action::Revoke, held(Some(AccessStatus::Failed)), json!("try_later")),
+            (Action::Grant, AdmitOutcome::SeatsExhausted { capacity: 1, used: 1 }, json!("try_later")),
+            (Action::Grant, AdmitOutcome::ProposalOpen { proposal: None }, json!("try_later")),
+            (Action::Grant, AdmitOutcome::TargetClosed, json!("refused")),
+            (Action::Change, stale(false), json!("try_later")),
+            (Action::Change, stale(true), json!("refused")),
+            (Action::Grant, AdmitOutcome::UnknownTarget, json!(null)),
+        ] {
+            let case = format!("{action:?}: {outcome:?}");
+            assert_eq!(answer_for(outcome, action, None).unwrap_err().to_json()["conflict"], expected, "{case}");
+        }
+    }
 
     #[test]
     fn every_refusal_has_its_problem_type_and_the_current_state() {

@@ -95,7 +95,7 @@ async fn admit_part(
     let mut decided = Vec::with_capacity(members.len());
     for (member, outcome) in members.iter().zip(outcomes) {
         decided.push(match outcome {
-            Ok(outcome) => of_outcome(state, caller, outcome, member.request.action)
+            Ok(outcome) => of_outcome(state, caller, outcome, &member.request)
                 .await
                 .map_err(|problem| crate::caller::identity::explained(problem, caller.warnings())),
             Err(problem) => Err(problem),
@@ -199,10 +199,10 @@ fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
     Ok(caller.member(key, request))
 }
 
-async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, action: Action) -> ItemAnswer {
+async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, request: &request::Request) -> ItemAnswer {
     let outcome = outcome.map_err(problems::store)?;
-    let outcome = redact::holder(state, caller, action, outcome).await?;
-    answer_for(outcome, action, None)
+    let outcome = redact::holder(state, caller, request.action, outcome).await?;
+    Ok(answer_for(outcome, request.action, None)?.with_warnings(request.warnings.clone()))
 }
 
 fn result(answer: Option<ItemAnswer>, idempotency_key: Option<String>) -> ItemResult<Value> {

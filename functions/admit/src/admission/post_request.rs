@@ -46,10 +46,11 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let action = request.action;
     let notice = notice(&request);
     let subject = request.subject.clone();
+    let warnings = request.warnings.clone();
     let outcome = redact::holder(state, caller, action, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
-    let Accepted { status, location, mut body } = answer_for(outcome, action, notice)?;
+    let Accepted { status, location, mut body } = answer_for(outcome, action, notice)?.with_warnings(warnings);
     offboarded::mark(state, caller, vec![(action, &subject, &mut body)]).await;
     answer::json_at(status, &location, &body)
 }

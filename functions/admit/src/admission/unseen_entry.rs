@@ -11,6 +11,7 @@ use shared::StoreError;
 use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::access::comparisons::{self, Comparison};
 use shared::read::access::renames;
+use shared::read::forge::forges;
 use shared::read::partitions::{Partition, partitions};
 use shared::read::sweep::branches;
 use shared::read::sweep::unread::{self, WorkKind};
@@ -133,9 +134,11 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
     let mut awaited = searched(store, members, &open).await?;
     let comparisons: Vec<_> = awaited.iter().map(|(target, one)| Comparison::of(id.clone(), one.key.clone(), target.clone())).collect();
     store.run(&NoteComparison::Due { comparisons: comparisons.clone(), delay_s: 0 }).await?;
+    let is_reachable = !is_forge_away(store).await?;
     for partition in &open {
         if let Some(rounds) = &state.rounds
             && comparisons.iter().any(|one| one.partition_key == partition.key)
+            && is_reachable
             && has_time()
         {
             rounds.ask(&partition.key).await;
@@ -154,7 +157,7 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
             awaited = searched(store, members, &open).await?;
             awaited.retain(|(target, one)| due.contains(&(one.key.clone(), target.folded())));
         }
-        if awaited.is_empty() || !has_time() {
+        if awaited.is_empty() || !is_reachable || !has_time() || is_forge_away(store).await? {
             break;
         }
         tokio::time::sleep(PAUSE).await;
@@ -177,6 +180,11 @@ async fn wait_for_reader(state: &AdmitState, members: &[Member], deadline: Insta
         unread.partitions.entry(target.folded()).or_default().push(partition.clone());
     }
     Ok(unread)
+}
+
+/// Whether no process calls the forge now, because it is down or has asked Muster to wait. No reader can then make a comparison.
+async fn is_forge_away(store: &Store) -> Result<bool, StoreError> {
+    Ok(forges(store).await?.iter().any(|forge| forge.until.is_some()))
 }
 
 /// Whether a reader waits for the forge, or has seen commits that it has not searched for moved files yet.

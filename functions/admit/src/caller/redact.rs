@@ -8,7 +8,7 @@ use api::requests::{Details, RequestAnswer};
 use api::{Behind, FailedJob, Paused, StatusView};
 use model::ids::TargetKey;
 use model::request::Change;
-use model::state::{AccessStatus, Action};
+use model::state::{AccessStatus, Action, OperationStatus};
 use shared::read::access::access_list::{AccessView, EarlierGrants};
 use shared::read::access::recorded::is_removal_by_hand;
 use shared::read::admit::requests::{self, RequestView};
@@ -81,18 +81,28 @@ pub(crate) fn behind(sight: &Sight<'_>, mut all: Vec<Behind>) -> Vec<Behind> {
 
 /// A grant that changes an access keeps the attributes that it leaves out. A revoke undoes the changes of a grant. So both contain data
 /// of the access that their requester did not send.
-pub(crate) fn request(sight: &Sight<'_>, mut request: RequestView, mut details: Details) -> RequestAnswer {
+pub(crate) fn request(sight: &Sight<'_>, request: RequestView, mut details: Details) -> RequestAnswer {
     let may_withdraw =
         (!request.status.is_terminal() || request.may_return) && crate::routes::follow::requests::may_withdraw(sight, &request).is_ok();
-    if !sight.may(Act::ReadAccess, &request.about()) {
-        if request.changes_access || request.action == Action::Revoke {
-            details.attributes = None;
-            details.changes = None;
-            details.failed_job = details.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
-        }
-        request.binding = request.binding.filter(|binding| binding.operation_id == request.operation_id);
+    if sight.may(Act::ReadAccess, &request.about()) {
+        return request.into_answer(details, may_withdraw);
     }
-    request.into_answer(details, may_withdraw)
+
+    if request.changes_access || request.action == Action::Revoke {
+        details.attributes = None;
+        details.changes = None;
+        details.failed_job = details.failed_job.map(|job| FailedJob { lines: Vec::new(), ..job });
+    }
+
+    let mut answer = request.into_answer(details, may_withdraw);
+    if answer.binding.as_ref().is_some_and(|binding| binding.operation_id != answer.operation_id) {
+        answer.binding = None;
+        // A request that has not merged does not make the access its sender's concern.
+        if answer.status != OperationStatus::Merged {
+            answer.access_exists = None;
+        }
+    }
+    answer
 }
 
 /// Whether the change sets values in a file that the caller may not read. After the merge, they are the file's values.

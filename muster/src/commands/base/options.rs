@@ -53,6 +53,7 @@ fn hint(advice: Advice) -> &'static str {
         Advice::Edit(OfEdit::Unset) => "remove it with KEY-",
         Advice::Edit(OfEdit::SubmitWhole) => "use `muster submit`",
         Advice::Edit(OfEdit::OtherFormat) => "for a file with another format, add --format",
+        Advice::Edit(OfEdit::Insist) => "write KEY:=JSON",
         Advice::NameRole => "add --role",
         Advice::NewKey => "change this --key",
         Advice::AllowPath => "see --allow",

@@ -36,11 +36,9 @@ pub fn list_edit(mut text: &str) -> Option<Result<(Vec<Step>, Action), String>> 
     Some(assigned(text).map(|value| (at, if adds { Action::Add { value, by: None } } else { Action::Remove { value, by: None } })))
 }
 
-/// The place and the text of `KEY=TEXT` or `KEY[+]=TEXT`. `None`: the word writes JSON, or nothing.
-pub fn written_text(mut word: &str) -> Option<(Vec<Step>, &str)> {
-    let at = steps(&mut word).ok()?;
-    take(&mut word, ADD);
-    Some((at, word.strip_prefix('=')?))
+/// Whether the word gives its value with `:=`.
+pub fn has_json(mut word: &str) -> bool {
+    steps(&mut word).is_ok() && [ADD, REMOVE, ""].iter().any(|sign| word.strip_prefix(sign).is_some_and(|rest| rest.starts_with(":=")))
 }
 
 /// The word for an error message. Its value may be a secret, and the message may reach the log of a job.

@@ -7,12 +7,12 @@ use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
 use model::decide::words::{added, left_out};
 use model::ids::OperationId;
 use model::paths::folders_above;
-use model::request::{Change, Request, keep_types};
+use model::request::{Change, FileEdit, Request, check_form, keep_types};
 use model::secrets::Patterns;
 use serde_json::json;
 
 use super::location::Location;
-use super::{addressed, diff, show_dry_run, wrong};
+use super::{addressed, diff, forms, show_dry_run, wrong};
 use crate::client::Connection;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::options;
@@ -62,6 +62,7 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
             format!("There is no diff, because the current folder is not in a Git checkout. To compare {path}, run the command in one.")
         });
     }
+    check_doubtful_texts(change, &base, screen).map_err(wrong)?;
     let mut found = change.clone();
     keep_types([&mut found], &base);
     found.writes_mut().edits.retain(|file| !missing.contains(&file.path.as_str()));
@@ -83,6 +84,22 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
         }
     }
     Ok(missing.is_empty().then_some(diffs))
+}
+
+/// Without its file, a doubtful text gets only a warning.
+fn check_doubtful_texts(change: &Change, base: &BaseFiles, screen: &Screen) -> Result<(), String> {
+    for FileEdit { path, edit } in forms::doubtful(change) {
+        let text = base.get(path).and_then(|file| file.text.as_ref()?.as_ref().ok());
+        if let Some(Ok(present)) = text.map(|text| edits::value_at(path, text, edit)) {
+            check_form(edit, present.as_ref()).map_err(|mistake| forms::refusal(&mistake, edit))?;
+        } else if let Err(mistake) = check_form(edit, None) {
+            screen.progress(&format!(
+                "Warning: {}. Muster takes it only if the present value has this form too.",
+                mistake.in_words(&edit.at)
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// The file, or the link or submodule on its path. Git follows no link.

@@ -45,7 +45,7 @@ impl Reading {
         let path = location.repository_path(Path::new(file))?;
         model::paths::check_path(&path)?;
         let is_of_list = matches!(action, Action::Add { .. } | Action::Remove { .. });
-        let format = if is_of_list { self.format } else { self.format.or_else(|| format_of(&path, &at)) };
+        let format = if is_of_list { self.format } else { self.format.or_else(|| Format::guessed(&path, &at)) };
         if at.is_empty() && !is_of_list && format != Some(Format::Text) {
             return Err(format!("{path} is not a file with one value; name a key instead of the dot"));
         }
@@ -68,18 +68,5 @@ impl Reading {
             anchored_value: false,
         };
         Ok(FileEdit { path, edit })
-    }
-}
-
-/// The formats that an edit must name, because the server does not derive them from a file's name.
-fn format_of(path: &str, at: &[Step]) -> Option<Format> {
-    let name = path.rsplit('/').next()?.to_lowercase();
-    let has = |word: &str| name.split('.').any(|part| part == word);
-    let is_whole = at.is_empty() || matches!(at, [Step::Key(part)] if [edits::TAG, edits::NAME, edits::REF].contains(&part.as_str()));
-    match Format::of(path) {
-        None if has("dockerfile") || has("containerfile") => Some(Format::Dockerfile),
-        None if has("env") => Some(Format::Env),
-        None | Some(Format::Lines) if is_whole => Some(Format::Text),
-        _ => None,
     }
 }

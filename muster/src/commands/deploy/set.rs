@@ -3,18 +3,18 @@
 use std::path::Path;
 
 use clap::Args;
-use edits::{Action, Edit, Format, Order, Step};
+use edits::{Action, Edit, Format, Step};
 use model::decide::words::asked;
 use model::invisible;
-use model::request::{Change, FileEdit, Writes, subject};
+use model::request::short_form::{self, WrongBecause};
+use model::request::{Change, FileEdit, ValueChange, Writes, can_never_be_tag, subject};
 use model::secrets::Patterns;
 use serde_json::{Value, json};
 
-use super::assignment::{Assignment, list_edit, place, text_value, without_value, written_text};
+use super::assignment::{Assignment, has_json, list_edit, place, text_value, without_value};
 use super::location::Location;
 use super::operands::Reading;
-use super::ordered::is_ordered;
-use super::{Options, dry_run, past, types, variables, wrong};
+use super::{Options, dry_run, forms, past, types, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
@@ -64,11 +64,7 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     let location = set.options.locate(connection, location).await?;
     let change = set.change(&location).map_err(wrong)?;
     change.edits().iter().try_for_each(|file| invisible::check_edit(&file.edit)).map_err(wrong)?;
-    let mut members = json!({ "edits": change.edits() });
-    if !change.keep_type().is_empty() {
-        members["keep_type"] = json!(change.keep_type());
-    }
-    let body = set.options.body(&subject::of_edits(change.edits()), members);
+    let body = set.options.body(&subject::of_edits(change.edits()), members(&change));
     let asked = asked([&change], Patterns::NONE).join("; ");
     let paths = change.writes().paths();
     let files = Files(&paths);
@@ -76,6 +72,7 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         let is_expected = |file: &&FileEdit| !set.create && matches!(file.edit.action, Action::Set(_)) && file.edit.was != Some(None);
         let expected: Vec<FileEdit> = change.edits().iter().filter(is_expected).cloned().collect();
         let (client, to) = set.options.connect(connection, files, screen).await?;
+        forms::check(&client, &to.target, &change).await.map_err(wrong)?;
         let findings = types::check(&client, &to.target, &change).await;
         // With --wait, the round's rejection is the result.
         if !set.options.sending.wait
@@ -102,6 +99,21 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
     dry_run::show(connection, &set.options.which, files, body, &asked, diff.as_deref(), screen).await
 }
 
+/// The member `change` of the request. A server of 0.5.0 knows neither `insist` nor `keep_form`, so it has them only where they matter.
+fn members(change: &Change) -> Value {
+    let mut members = json!({ "edits": change.edits() });
+    // Only a value from `:=` can have passed the checks with such a text.
+    for (position, _) in change.edits().iter().enumerate().filter(|(_, file)| can_never_be_tag(&file.edit)) {
+        members["edits"][position]["insist"] = json!(true);
+    }
+    for (name, positions) in [("keep_type", change.keep_type()), ("keep_form", change.keep_form())] {
+        if !positions.is_empty() {
+            members[name] = json!(positions);
+        }
+    }
+    members
+}
+
 /// The place and the action of a word. `None`: the word is a file.
 fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
     if let Some(Ok(at)) = word.strip_suffix('-').map(place) {
@@ -109,9 +121,6 @@ fn operand(word: &str) -> Result<Option<(Vec<Step>, Action)>, String> {
     }
     if !word.contains('=') || is_file(word) {
         return Ok(None);
-    }
-    if let Some((at, text)) = written_text(word) {
-        variables::check(&at, text)?;
     }
     if let Some(edit) = list_edit(word) {
         return edit.map(Some).map_err(|why| format!("{}: {why}", without_value(word)));
@@ -136,7 +145,7 @@ fn is_file(word: &str) -> bool {
 impl Set {
     fn change(&self, location: &Location) -> Result<Change, String> {
         let mut edits = Vec::<FileEdit>::new();
-        let mut keep_type = Vec::new();
+        let mut insisted = Vec::new();
         let mut files = vec![&self.file];
         let mut has_keys = false;
         let mut key_before_files = None;
@@ -161,13 +170,9 @@ impl Set {
                         "{file} is neither KEY=TEXT nor a file whose name shows its format; for such a file, add --format"
                     )));
                 }
-                let is_same = |other: &Edit| (&other.at, other.document, &other.named) == (&edit.at, edit.document, &edit.named);
-                if edits.iter().any(|earlier| earlier.path == path && is_same(&earlier.edit) && edits::collide(&earlier.edit, &edit)) {
-                    return Err(format!("{} of {path} is set twice; set it once", edits::place(&at)));
-                }
                 let edit = Edit { create: self.create, anchors: self.anchors, anchored_value: self.anchors, ..edit };
-                if written_text(word).is_some() && edits::may_keep_type(&edit) {
-                    keep_type.push(edits.len());
+                if has_json(word) {
+                    insisted.push(edits.len());
                 }
                 edits.push(FileEdit { path, edit });
             }
@@ -187,11 +192,13 @@ impl Set {
         for typed in &self.was {
             expect(&mut edits, typed).map_err(|why| format!("--was {}: {why}", without_value(typed)))?;
         }
-        append_to_ordered_lists(&mut edits);
 
-        let mut change = Change::of(model::state::Action::Change, Writes::of_edits(edits));
-        change.set_keep_type(keep_type)?;
-        Ok(change)
+        let mut change = ValueChange { writes: Writes::of_edits(edits), ..ValueChange::default() };
+        let Some(refused) = short_form::complete(&mut change, &insisted).into_iter().next() else { return Ok(Change::Value(change)) };
+        Err(match &refused.cause {
+            WrongBecause::Text(mistake) => forms::refusal(mistake, &change.writes.edits[refused.position].edit),
+            WrongBecause::SetTwice => refused.in_words(&change.writes.edits),
+        })
     }
 }
 
@@ -205,15 +212,6 @@ fn split_value(key: Option<&str>, words: &[&String]) -> Option<String> {
              A file needs a valid path and a key after it, and --format if its name does not show its format"
         )
     })
-}
-
-/// One item can show that the order of its list matters. Then all new items of that list go to its end.
-fn append_to_ordered_lists(edits: &mut [FileEdit]) {
-    let shows_order = |edit: &&Edit| matches!(&edit.action, Action::Add { value, .. } if is_ordered(&edit.at, value));
-    let lists: Vec<Vec<Step>> = edits.iter().map(|file| &file.edit).filter(shows_order).map(|edit| edit.at.clone()).collect();
-    for file in edits.iter_mut().filter(|file| matches!(file.edit.action, Action::Add { .. }) && lists.contains(&file.edit.at)) {
-        file.edit.order = Some(Order::Append);
-    }
 }
 
 /// Adds the condition of one `--was` to the edits of its key, in all files.

@@ -113,7 +113,7 @@ async fn a_man_page_keeps_the_lines_of_the_help() {
 async fn a_full_disk_fails_a_command_and_a_closed_pipe_keeps_its_exit_code() {
     use std::process::Stdio;
 
-    let wrong = ["set", "--json", "--dry-run", "a.yaml", "version=2 replicas=3"];
+    let wrong = ["set", "--json", "--dry-run", "a.yaml", "image.tag=2 replicas=3"];
     for (words, own_code) in [(&["completions", "bash"][..], 0), (&["--help"], 0), (&wrong, 2)] {
         let full = std::fs::File::create("/dev/full").expect("the device");
         let (_, closed) = std::io::pipe().expect("a pipe");

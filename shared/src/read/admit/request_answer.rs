@@ -3,6 +3,7 @@
 use api::requests::{Binding, Details, RequestAnswer};
 use model::codes;
 use model::rules::rights::About;
+use model::state::Action;
 
 use super::requests::{BindingView, RequestView};
 
@@ -14,6 +15,7 @@ impl RequestView {
     pub fn into_answer(self, details: Details, may_withdraw: bool) -> RequestAnswer {
         let withdrawal = self.withdrawal().map(str::to_owned);
         let next = self.next().map(str::to_owned);
+        let is_in_force = self.binding.as_ref().is_some_and(|binding| binding.in_force);
         RequestAnswer {
             operation_id: self.operation_id.to_string(),
             status: self.status.into(),
@@ -43,6 +45,7 @@ impl RequestView {
             may_return: self.may_return,
             merge_request: self.merge_request,
             binding: self.binding.map(Binding::from),
+            access_exists: (self.action != Action::Change).then_some(is_in_force),
             may_withdraw,
             values: Vec::new(),
             summary: Vec::new(),

@@ -8,7 +8,7 @@ use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Value as Sql;
 use serde::Deserialize;
 
-use crate::access::{has_open_grant, in_force, shown_status, state_of};
+use crate::access::{Facts, State, has_open_grant, in_force, state_of};
 use crate::error::StoreError;
 use crate::read::admit::rewritten;
 use crate::read::origin::Origin;
@@ -67,12 +67,28 @@ pub struct RequestView {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(from = "StoredBinding")]
 pub struct BindingView {
-    #[serde(deserialize_with = "shown_status")]
     pub status: AccessStatus,
+    /// Its grant is merged, and no revoke is.
+    pub in_force: bool,
     /// The last request for it.
     pub operation_id: OperationId,
     pub expires_at: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct StoredBinding {
+    status: Facts,
+    operation_id: OperationId,
+    expires_at: Option<String>,
+}
+
+impl From<StoredBinding> for BindingView {
+    fn from(StoredBinding { status, operation_id, expires_at }: StoredBinding) -> Self {
+        let state = State::from(status);
+        Self { status: state.shown(), in_force: state.in_force, operation_id, expires_at }
+    }
 }
 
 impl RequestView {

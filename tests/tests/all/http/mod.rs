@@ -1,7 +1,9 @@
 //! The HTTP API for tests: events in the form of API Gateway, processed by the real handler.
 
 mod batch;
+mod doubtful_values;
 mod download;
+mod forge_away;
 mod persons;
 mod queue;
 mod reads;

@@ -41,7 +41,7 @@ async fn a_request_is_created_once_and_has_a_location() {
             "operation_id": id, "status": "WAITING", "action": "grant", "subject_id": "carol", "target_key": "db", "partition": "default",
             "requested_by": ALICE, "approval_ref": "CHG-7 é", "priority": 2, "expires_at": "2099-12-31T22:00:00.000000Z",
             "batch_id": null, "code": null, "message": null, "withdraw_requested": false, "withdraw_requested_at": null,
-            "may_withdraw": true,
+            "may_withdraw": true, "access_exists": false,
             "created_at": created_at, "updated_at": created_at, "settled_at": null, "merge_request": null,
             "changes": ["access/db/carol.json: written"], "attributes": { "role": "reader" },
             "waits": { "for": "next_round", "reason": "the next round takes the request", "about_s": null, "position": 1 },

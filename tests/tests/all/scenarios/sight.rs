@@ -1,6 +1,7 @@
 //! What each kind of caller sees and may do through the HTTP API, in a partition with rules.
 
 mod offers;
+mod own_access;
 mod proposals;
 mod search;
 mod table;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use edits::images::{ImageRef, KeyKind};
 use serde_json::Value;
 
 use super::{Member, is_same_service};
@@ -17,9 +18,6 @@ const LINES_MAX: usize = 300;
 const KEYS_MAX: usize = 2_000;
 /// The keys that name a service.
 const NAME_KEYS: [&str; 4] = ["name", "nameoverride", "fullnameoverride", "releasename"];
-/// The ends of the keys whose values change with each build, and with each release of a chart.
-const TAG_KEYS: [&str; 2] = ["tag", "digest"];
-const VERSION_KEYS: [&str; 3] = ["version", "revision", "sha"];
 
 /// The hashes of the values of each key. All items of a list share their keys.
 type Values = BTreeMap<u64, BTreeSet<u64>>;
@@ -89,17 +87,18 @@ impl Outline {
         let is_image = |key: &str| key.ends_with("image") || key.ends_with("images");
         let of_image = key.strip_suffix("repository").or_else(|| key.strip_suffix("repo")).or_else(|| key.strip_suffix("name"));
         let names_image = of_image.is_some_and(|start| is_image(parent) || is_image(start.trim_end_matches(['_', '-'])));
+        let is_version = matches!(KeyKind::of(key), KeyKind::Version | KeyKind::Revision | KeyKind::Sha);
         let is_number_or_switch = text.parse::<f64>().is_ok() || text.parse::<bool>().is_ok();
 
         if is_image(key) || names_image {
             self.add_image(text);
         } else if key == "chart" || key == "name" && matches!(parent, "chart" | "dependencies" | "helmcharts") {
             self.charts.insert(text.to_owned());
-        } else if TAG_KEYS.iter().any(|end| key.ends_with(end)) {
+        } else if matches!(KeyKind::of(key), KeyKind::Tag | KeyKind::Digest) {
             if !text.is_empty() && text != "latest" {
                 self.tags.insert(hash(text));
             }
-        } else if !VERSION_KEYS.iter().any(|end| key.ends_with(end)) && !is_number_or_switch && self.texts.len() < KEYS_MAX {
+        } else if !is_version && !is_number_or_switch && self.texts.len() < KEYS_MAX {
             self.texts.entry(hash(keys)).or_default().insert(hash(text));
             if NAME_KEYS.contains(&key) && matches!(parent, "" | "metadata" | "spec") {
                 self.names.entry(hash(keys)).or_default().insert(hash(text));
@@ -109,12 +108,8 @@ impl Outline {
 
     /// An image stays the same one in another registry.
     fn add_image(&mut self, reference: &str) {
-        let without_digest = reference.split('@').next().unwrap_or_default();
-        let without_registry = match without_digest.split_once('/') {
-            Some((host, rest)) if host.contains(['.', ':']) => rest,
-            _ => without_digest,
-        };
-        let (name, tag) = without_registry.split_once(':').unwrap_or((without_registry, "latest"));
+        let image = ImageRef::of(reference);
+        let (name, tag) = (image.repository(), image.tag().unwrap_or("latest"));
 
         if !name.is_empty() {
             self.images.insert(name.to_owned());

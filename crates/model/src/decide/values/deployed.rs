@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use edits::{Edit, Format, Step};
+use edits::images::{ImageRef, is_deployed_version};
+use edits::{Edit, Format};
 use places::Places;
 use serde_json::{Value, json};
 
@@ -61,9 +62,9 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
         at.push(json!(key));
         if !is_literal(value) {
             walk(value, at, places);
-        } else if is_version(&parent, node, key) {
+        } else if is_deployed_version(&parent, node, key) {
             places.push(at.clone());
-        } else if key == "image" && value.as_str().is_some_and(has_tag) {
+        } else if key == "image" && value.as_str().is_some_and(|image| ImageRef::of(image).tag().is_some()) {
             places.push([at.as_slice(), &[json!(edits::TAG)]].concat());
         } else if key == "image" && value.as_str().is_some_and(|image| image.contains("@sha256:")) {
             places.push(at.clone());
@@ -90,26 +91,6 @@ fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
 /// A template or a variable does not say what is deployed.
 pub(super) fn is_literal(value: &Value) -> bool {
     value.is_number() || value.as_str().is_some_and(|text| !text.is_empty() && !text.contains(['{', '$']) && !text.starts_with("var."))
-}
-
-/// Whether the keys alone show that this place holds the tag of an image.
-pub fn is_image_tag(at: &[Step]) -> bool {
-    let [above @ .., Step::Key(key)] = at else { return false };
-    let parent = above.iter().rev().find_map(|step| if let Step::Key(parent) = step { Some(parent.to_lowercase()) } else { None });
-    key == edits::TAG || key.to_lowercase().ends_with("tag") && is_version(&parent.unwrap_or_default(), &Value::Null, key)
-}
-
-fn is_version(parent: &str, map: &Value, key: &str) -> bool {
-    match key {
-        "newTag" | "imageTag" | "image_tag" | "chartVersion" | "chart_version" => true,
-        "tag" | "digest" => parent.contains("image") || map["repository"].is_string() || map["image"].is_string(),
-        "version" | "targetRevision" => map["chart"].is_string() || matches!(parent, "chart" | "dependencies" | "helmcharts"),
-        _ => false,
-    }
-}
-
-fn has_tag(image: &str) -> bool {
-    image.split('@').next().and_then(|name| name.rsplit('/').next()).is_some_and(|name| name.contains(':'))
 }
 
 #[cfg(test)]

@@ -1,17 +1,11 @@
 //! Tells the keys that hold a version from those that hold a setting.
 
+use edits::images::{ImageRef, KeyKind, is_version_key, is_version_of_known_map};
+
 use super::stages::stage;
 
-/// A key with one of these names holds a version. So does one that ends with a word of [`ENDS`].
-const NAMES: [&str; 9] =
-    ["tag", "newtag", "chartversion", "chart_version", "appversion", "app_version", "targetrevision", edits::TAG, edits::REF];
-/// Of a whole `image`, only the tag is the version.
-const ENDS: [&str; 4] = ["imagetag", "image_tag", "digest", "image"];
 /// Each entry of a map or a file with one of these names is a version.
 const COLLECTIONS: [&str; 2] = ["version", "versions"];
-
-/// The key `version` of such a map, or of an item of such a list, is that of the service or of a chart. Other maps have settings.
-const VERSIONED: [&str; 7] = ["app", "image", "chart", "chart.spec", "helmcharts", "dependencies", "releases"];
 
 /// `key` is written as in the history of values.
 pub fn is_version(path: &str, key: &str) -> bool {
@@ -22,7 +16,7 @@ pub fn is_version(path: &str, key: &str) -> bool {
     let mut steps = key.rsplit(['.', ' ']);
     let last = steps.next().unwrap_or_default();
     let parent = steps.next();
-    if NAMES.contains(&last) || ENDS.iter().any(|end| last.ends_with(end)) || parent == Some("versions") {
+    if is_version_key(last) || parent == Some("versions") {
         return true;
     }
 
@@ -30,7 +24,7 @@ pub fn is_version(path: &str, key: &str) -> bool {
     let is_collection = file.split('.').next().is_some_and(|stem| COLLECTIONS.contains(&stem));
     let is_environment = |step: &str| stage(step).is_some();
     if last == "version" {
-        return is_collection || parent.is_none_or(is_environment) || has_versioned_parent(&key);
+        return is_collection || parent.is_none_or(is_environment) || is_version_of_known_map(&key);
     }
     is_collection && (parent.is_none_or(is_environment) || is_environment(last))
 }
@@ -45,29 +39,15 @@ pub fn is_version_of_service(service: &str, key: &str) -> bool {
     key.strip_suffix(".version").is_some_and(|map| map.rsplit(['.', ' ']).next() == Some(service))
 }
 
-fn has_versioned_parent(key: &str) -> bool {
-    // The key follows the name of a document.
-    let Some(parent) = key.strip_suffix(".version") else { return true };
-    let parent = parent.strip_suffix(']').and_then(|item| item.rsplit_once('[')).map_or(parent, |(list, _)| list);
-    VERSIONED.iter().filter_map(|name| parent.strip_suffix(name)).any(|before| before.is_empty() || before.ends_with(['.', ' ']))
-}
-
 /// The part of a value that a promotion copies. Of a whole image, that is not its name.
 pub fn without_name<'v>(key: &str, value: &'v str) -> &'v str {
-    let (_, version) = split_image(value);
-    if key.to_lowercase().ends_with("image") && !version.is_empty() { version } else { value }
+    let version = ImageRef::of(value).version;
+    if KeyKind::of(key) == KeyKind::Image && !version.is_empty() { version } else { value }
 }
 
 /// Whether the value is this version, perhaps with a digest behind it.
 pub(super) fn includes(value: &str, version: &str) -> bool {
     value.strip_prefix(version).is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
-}
-
-/// The name of an image, and the rest: `:tag`, `@digest`, both or nothing. A colon before the last slash belongs to the registry's port.
-pub(super) fn split_image(image: &str) -> (&str, &str) {
-    let without_digest = image.split('@').next().unwrap_or(image);
-    let last_part = without_digest.rfind('/').unwrap_or(0);
-    image.split_at(without_digest[last_part..].find(':').map_or(without_digest.len(), |colon| last_part + colon))
 }
 
 #[cfg(test)]

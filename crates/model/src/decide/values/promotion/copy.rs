@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::images::ImageRef;
 use edits::{Action, Edit};
 use serde_json::Value;
 
@@ -10,7 +11,7 @@ use super::{Direction, Pair, State};
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::Kept;
 use crate::decide::values::changed::ChangedValue;
-use crate::decide::values::versions::{includes, is_version, split_image};
+use crate::decide::values::versions::{includes, is_version};
 use crate::request::FileEdit;
 
 /// A `version` beside a text with one of these keys is that of a chart or an image.
@@ -192,8 +193,8 @@ fn of_image(pair: Pair, files: &Files<'_>) -> Result<Copied, String> {
     let (Kept::Value(Value::String(source)), Kept::Value(Value::String(old))) = (read(&pair.from, files)?, read(&pair.to, files)?) else {
         return Ok(tags);
     };
-    let (_, version) = split_image(&source);
-    let (name, old_version) = split_image(&old);
+    let version = ImageRef::of(&source).version;
+    let ImageRef { name, version: old_version } = ImageRef::of(&old);
     if version.is_empty() || old_version.is_empty() {
         return Ok(tags);
     }

@@ -3,6 +3,7 @@
 //! Each history here has the changes of one file, the newest first.
 
 use edits::Edit;
+use edits::images::ImageRef;
 use serde_json::Value;
 
 use super::copy::is_set;
@@ -10,7 +11,6 @@ use super::pairs::whole_value;
 use super::{Copied, Direction};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;
-use crate::decide::values::versions::split_image;
 use crate::state::ApplyStatus;
 
 /// A job may have set the whole image, and not only its tag.
@@ -22,9 +22,9 @@ fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
 /// The history may have a whole image, and under another name.
 fn has_version(kept: &Kept, copied: &Copied) -> bool {
     if let (Kept::Value(Value::String(image)), Kept::Value(Value::String(new))) = (kept, &copied.new) {
-        let (_, version) = split_image(image);
+        let version = ImageRef::of(image).version;
         let is_same = if copied.pair.is_image() {
-            let (_, new_version) = split_image(new);
+            let new_version = ImageRef::of(new).version;
             version == new_version || new_version.strip_prefix(':') == Some(image.as_str())
         } else {
             version.strip_prefix(':') == Some(new.as_str())

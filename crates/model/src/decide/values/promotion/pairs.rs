@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 
 use super::Direction;
@@ -59,7 +60,7 @@ impl Pair {
     }
 
     pub(super) fn is_image(&self) -> bool {
-        matches!(self.to.edit.at.last(), Some(Step::Key(key)) if key.to_lowercase().ends_with("image"))
+        KeyKind::of_place(&self.to.edit.at) == KeyKind::Image
     }
 }
 

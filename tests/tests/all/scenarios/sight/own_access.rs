@@ -1,0 +1,43 @@
+//! What a program that is no reader learns about the access that it has asked for.
+
+use model::rules::Kind;
+use serde_json::{Value, json};
+
+use super::{RULES, Scene, caller, grant, id, person, portal, revoke};
+
+#[tokio::test]
+async fn a_sender_learns_whether_its_access_exists_and_no_more() {
+    let scene = Scene::new().await;
+    let other_rule = r#"  - { name: other, actions: [grant], targets: [db], callers: ["token:other"], subjects: ["*"], roles: ["*"] }"#;
+    scene.world.set_rules(&format!("{RULES}{other_rule}\n")).await;
+    let seen = async |path: &str| {
+        let request = scene.get(&portal(), path).await.body;
+        (request["access_exists"].clone(), request["binding"]["status"].clone())
+    };
+    let withdrawn = scene.asked(&portal(), &grant("sue", "db")).await;
+    scene.delete(&portal(), &withdrawn).await;
+    let granted = scene.asked(&portal(), &grant("sue", "db")).await;
+    assert_eq!(seen(&granted).await, (json!(false), json!("APPLYING")));
+    assert_eq!(scene.post(&portal(), &grant("sue", "db")).await.body["conflict"], "try_later");
+
+    scene.merged().await;
+    assert_eq!(seen(&granted).await, (json!(true), json!("ACTIVE")));
+    assert_eq!(seen(&withdrawn).await, (Value::Null, Value::Null));
+    assert_eq!(scene.post(&portal(), &grant("sue", "db")).await.body["conflict"], "already_so");
+
+    // Another caller gives the access an end.
+    let mut limited = grant("sue", "db");
+    limited["expires_at"] = json!("2098-01-01T00:00:00Z");
+    let other = scene.asked(&caller(Kind::Token, "other"), &limited).await;
+    scene.merged().await;
+    assert_eq!(seen(&granted).await, (json!(true), Value::Null));
+    let listed = scene.get(&portal(), "/requests?status=MERGED").await.body;
+    assert_eq!(listed["requests"][0]["access_exists"], true);
+    assert!(!listed.to_string().contains("2098-") && !listed.to_string().contains(&id(&other)), "{listed}");
+
+    scene.asked(&person("sue"), &revoke("sue", "db")).await;
+    assert_eq!(seen(&granted).await, (json!(true), Value::Null));
+    scene.merged().await;
+    assert_eq!(seen(&granted).await, (json!(false), Value::Null));
+    assert_eq!(scene.post(&portal(), &revoke("sue", "db")).await.body["conflict"], "already_so");
+}
