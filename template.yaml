@@ -30,7 +30,7 @@ Metadata:
         Parameters: [PageClientId, PageScope, PageToken, PageTokenOrigin, PageAudience, LoginClientId, LoginClientSecret,
           LoginPort]
       - Label: { default: Chat and events }
-        Parameters: [NotifyForm, NotifyEvents, PublicUrl, EventsVisibilitySeconds]
+        Parameters: [NotifyForm, NotifyEvents, PublicUrl, EventsUrl, EventsVisibilitySeconds]
       - Label: { default: Alarms and logs }
         Parameters: [AlarmEmail, DatabaseInstance, DatabaseConnectionsMax, LogRetentionDays, Tracing]
       - Label: { default: Schedules }
@@ -293,6 +293,13 @@ Parameters:
     Default: ""
     AllowedPattern: (https?://[^?# ]+)?
     Description: Address of Muster's page, for the links in chat messages. Empty - the address of DomainName, or else of the API.
+  EventsUrl:
+    Type: String
+    Default: ""
+    AllowedPattern: (https?://[^/@ ]+(/\S*)?)?
+    Description: >-
+      Address of your program, which gets every event with a signature. The output EventsSigningKeySecret names the key. Every viewer
+      of the account can read this address, so put no password into it. Empty - no function program.
   EventsVisibilitySeconds:
     Type: Number
     Default: 360
@@ -630,6 +637,7 @@ Conditions:
   TellPeople: !Not [!Equals [!Ref NotifyForm, ""]]
   WithNotifySecret: !And [!Condition NotLocal, !Condition TellPeople]
   TellChat: !Or [!Equals [!Ref NotifyForm, slack], !Equals [!Ref NotifyForm, teams]]
+  TellProgram: !Not [!Equals [!Ref EventsUrl, ""]]
   TokensNeedAScope: !And [!Condition GatewayChecksTokens, !Not [!Equals [!Join ["", !Ref JwtScopes], ""]]]
   WithSecretsKey: !Not [!Equals [!Ref SecretsKeyArn, ""]]
   WithCaLayer: !Not [!Equals [!Ref DatabaseCaLayer, ""]]
@@ -806,6 +814,7 @@ Resources:
               GITLAB_TOKEN: !Ref GitlabToken
               EVENTS_QUEUE_URL: !Ref EventsQueue
               NOTICES_QUEUE_URL: !If [TellPeople, !Ref NoticesQueue, ""]
+              PROGRAM_QUEUE_URL: !If [TellProgram, !Ref ProgramQueue, ""]
               # A name, because claim-round cannot refer to itself.
               CLAIM_ROUND_FUNCTION: !Sub ${AWS::StackName}-claim-round
               # For reminders to check a merge request whose webhook does not arrive.
@@ -1038,6 +1047,38 @@ Resources:
             ScalingConfig:
               MaximumConcurrency: 2
 
+  # It has the code of notify, but its own queue and sandboxes, so a chat and a program cannot delay each other.
+  ProgramFunction:
+    Type: AWS::Serverless::Function
+    Condition: TellProgram
+    Metadata:
+      BuildMethod: rust-cargolambda
+      BuildProperties:
+        Binary: notify
+      checkov:
+        skip:
+          - id: CKV_AWS_115
+            comment: Its queue starts at most two.
+    Properties:
+      FunctionName: !Sub ${AWS::StackName}-program
+      Description: Posts signed events to EventsUrl.
+      Role: !GetAtt ProgramRole.Arn
+      Timeout: 45
+      Environment:
+        Variables:
+          METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
+          EVENTS_URL: !Ref EventsUrl
+          EVENTS_SIGNING_KEY_SECRET: !Ref EventsSigningKey
+      Events:
+        Events:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt ProgramQueue.Arn
+            BatchSize: 10
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            ScalingConfig:
+              MaximumConcurrency: 2
+
   MigrateFunction:
     Type: AWS::Serverless::Function
     Metadata:
@@ -1078,7 +1119,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 57
+      Schema: 59
       Grants: "544b1f5f42d8"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
@@ -1169,12 +1210,24 @@ Resources:
       RedrivePolicy:
         deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
         maxReceiveCount: 288 # A day.
+  # The same events for the function program. Empty without it.
+  ProgramQueue:
+    Type: AWS::SQS::Queue
+    Properties:
+      QueueName: !Sub ${AWS::StackName}-program
+      SqsManagedSseEnabled: true
+      # More than six times the time-out of program. This is also the time between two attempts to reach EventsUrl.
+      VisibilityTimeout: 300
+      MessageRetentionPeriod: 345600
+      RedrivePolicy:
+        deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
+        maxReceiveCount: 288 # A day.
   # Local functions call SQS over plain HTTP.
   QueuesOverTls:
     Type: AWS::SQS::QueuePolicy
     Condition: NotLocal
     Properties:
-      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue]
+      Queues: [!Ref MrStatusQueue, !Ref MrStatusDeadLetters, !Ref EventsQueue, !Ref EventsDeadLetters, !Ref NoticesQueue, !Ref ProgramQueue]
       PolicyDocument:
         Version: "2012-10-17"
         Statement:
@@ -1552,7 +1605,7 @@ Resources:
               - &send-to-all-queues
                 Effect: Allow
                 Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt MrStatusQueue.Arn]
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt ProgramQueue.Arn, !GetAtt MrStatusQueue.Arn]
               - *start-rounds
   SettleRole:
     Type: AWS::IAM::Role
@@ -1654,7 +1707,7 @@ Resources:
               - *read-secrets-of-ops
               - Effect: Allow
                 Action: sqs:SendMessage
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn]
+                Resource: [!GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt ProgramQueue.Arn]
               - *check-queues
               - *start-rounds
   NotifyRole:
@@ -1677,6 +1730,23 @@ Resources:
                   Action: secretsmanager:GetSecretValue
                   Resource: !GetAtt NotifySecret.Id
                 - !Ref AWS::NoValue
+  ProgramRole:
+    Type: AWS::IAM::Role
+    Condition: TellProgram
+    Properties:
+      <<: *role
+      Policies:
+        - PolicyName: program
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - *write-logs
+              - Effect: Allow
+                Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
+                Resource: !GetAtt ProgramQueue.Arn
+              - Effect: Allow
+                Action: secretsmanager:GetSecretValue
+                Resource: !GetAtt EventsSigningKey.Id
   MigrateRole:
     Type: AWS::IAM::Role
     Properties:
@@ -1765,7 +1835,7 @@ Resources:
             Resource: [!GetAtt MrStatusDeadLetters.Arn, !GetAtt EventsDeadLetters.Arn]
           - Effect: Allow
             Action: sqs:SendMessage
-            Resource: [!GetAtt MrStatusQueue.Arn, !GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn]
+            Resource: [!GetAtt MrStatusQueue.Arn, !GetAtt EventsQueue.Arn, !GetAtt NoticesQueue.Arn, !GetAtt ProgramQueue.Arn]
           - Effect: Allow
             Action: [logs:StartQuery, logs:FilterLogEvents]
             Resource: [!GetAtt FunctionLogs.Arn, !GetAtt ApiLogs.Arn]
@@ -1866,6 +1936,19 @@ Resources:
         - Generates
         - '{"notify_url":""}'
         - !Sub "read_at=${SecretsReadAt} notify_url={{resolve:secretsmanager:${SecretName}:SecretString:notify_url::${SecretVersionId}}}"
+  # 64 letters and digits are the base64 of 48 bytes. If these properties change, CloudFormation generates a new key.
+  EventsSigningKey:
+    Type: AWS::SecretsManager::Secret
+    Condition: TellProgram
+    Properties:
+      Name: !Sub ${AWS::StackName}/stack/events
+      Description: The key with which the function program signs events.
+      KmsKeyId: !If [WithSecretsKey, !Ref SecretsKeyArn, !Ref AWS::NoValue]
+      GenerateSecretString:
+        PasswordLength: 64
+        # AWS needs the switch, and the local cloud reads only the list.
+        ExcludePunctuation: true
+        ExcludeCharacters: "!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~"
   # A user's name contains the start of the stack's id, so two stacks on one server have different users. These secrets do not
   # contain the host, because a new host would then generate new passwords.
   AdmitSecret:
@@ -2570,6 +2653,10 @@ Outputs:
     Condition: WithNotifySecret
     Description: Next - store the address for messages at this SECRET#KEY
     Value: !If [Generates, !Sub "${NotifySecret}#notify_url", !Sub "${SecretName}#notify_url"]
+  EventsSigningKeySecret:
+    Condition: TellProgram
+    Description: Next - give your program the key in this secret, so that it can verify events
+    Value: !Ref EventsSigningKey
   CallersSecret:
     Condition: FunctionsCheckTokens
     Description: Secret with the accepted API tokens and issuers of CI jobs, as in muster.toml

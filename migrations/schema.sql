@@ -418,6 +418,7 @@ CREATE TABLE outbox (
   -- the partition of an effect, NULL for an event
   effect_of     VARCHAR(64) COLLATE ascii_bin
     GENERATED ALWAYS AS (CASE WHEN kind <> 'publish' THEN partition_key END) VIRTUAL,
+  taken_by      TINYINT UNSIGNED NOT NULL DEFAULT 0,        -- who has a postponed event already: 1=queue 2=chat 4=program
 
   -- I9: an effect is recorded once, also if its transaction runs again.
   PRIMARY KEY (dedup_key),

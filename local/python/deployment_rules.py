@@ -52,6 +52,7 @@ STACKS = {
         **SIGN_IN,
         "CallersSignInWith": "jwt",
         "JwtScopes": "muster",
+        "EventsUrl": "https://portal.example.com/events",
         "Endpoints": "sqs-lambda-secretsmanager",
         "AdmitCapacityProviderArn": f"arn:aws:lambda:{REGION}:{ACCOUNT}:capacity-provider:muster",
         "DatabaseCa": "/opt/ca.pem",

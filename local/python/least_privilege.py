@@ -27,7 +27,7 @@ Statement = dict[str, Any]
 
 HERE = pathlib.Path(__file__).resolve().parent
 STACK = "muster"
-FUNCTIONS = ("admit", "webhook", "claim-round", "settle", "sweep", "ops", "orders", "migrate", "notify")
+FUNCTIONS = ("admit", "webhook", "claim-round", "settle", "sweep", "ops", "orders", "migrate", "notify", "program")
 REFUSALS = ("AccessDenied", "AccessDeniedException", "AuthorizationError", "UnauthorizedOperation")
 
 
@@ -68,6 +68,7 @@ def deploy(endpoint: str, functions: str) -> None:
         "WebhookToken": "none",
         "NotifyForm": "json",
         "NotifyUrl": "http://127.0.0.1:9",
+        "EventsUrl": "http://127.0.0.1:9",
         # Rare schedules, so that the stack's own events do not disturb the calls of this script.
         "RoundSchedule": "rate(1 day)",
         "SweepSchedule": "rate(1 day)",
@@ -154,7 +155,7 @@ def foreign(statements: list[Statement], name: str) -> Iterator[tuple[str, str]]
     own = {on for one in statements for on in listed(one["Resource"])}
     account = "000000000000"
     other = "ops" if name not in ("ops", "orders") else "admit"
-    for queue in (f"{STACK}-mr-status", f"{STACK}-events", f"{STACK}-notices"):
+    for queue in (f"{STACK}-mr-status", f"{STACK}-events", f"{STACK}-notices", f"{STACK}-program"):
         arn = f"arn:aws:sqs:{REGION}:{account}:{queue}"
         if arn not in own:
             yield "sqs:SendMessage", arn

@@ -173,6 +173,14 @@ impl Effect {
         Self { dedup_key, kind: kind::PUBLISH, partition, batch: None, operation: None, payload, due_in_s: 0 }
     }
 
+    /// Adds the code to an event of a request, whose row gets another one if the request is tried again.
+    pub fn with_code(mut self, code: Option<&str>) -> Self {
+        if let Some(code) = code {
+            self.payload["code"] = json!(code);
+        }
+        self
+    }
+
     /// Adds the reason to an event.
     pub fn because(mut self, reason: Option<&str>) -> Self {
         if let Some(reason) = reason {

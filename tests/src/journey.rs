@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use adapters::outbound::{Outbound, QueueState};
+use adapters::outbound::{Outbound, QueueState, Receiver};
 use async_trait::async_trait;
 use local::gitlab::{MrState, PipelinePlan};
 use model::ids::{BatchId, OperationId, PartitionKey};
@@ -60,13 +60,17 @@ impl Outbound for Published {
         vec![("events", QueueState::default()), ("mr-status", QueueState::default())]
     }
 
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
+    fn receivers(&self) -> Vec<Receiver> {
+        vec![Receiver::Queue]
+    }
+
+    async fn publish(&self, _: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
         if self.1.load(Ordering::SeqCst) {
-            return Err("the queue is down".into());
+            return vec![Err("the queue is down".into()); events.len()];
         }
         let mut kept = self.0.lock().expect("no test panics while it holds this");
         kept.extend(events.iter().map(|(id, body)| (id.clone(), serde_json::from_str(body).expect("an event is JSON"))));
-        Ok(vec![Ok(()); events.len()])
+        vec![Ok(()); events.len()]
     }
 }
 

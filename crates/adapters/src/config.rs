@@ -106,6 +106,8 @@ pub struct RunnerConfig {
     pub events_queue_url: String,
     /// `NOTICES_QUEUE_URL`: the queue that `notify` reads; without it, people get no messages.
     pub notices_queue_url: Option<String>,
+    /// `PROGRAM_QUEUE_URL`: the queue with the events for `EVENTS_URL`.
+    pub program_queue_url: Option<String>,
     /// `CLAIM_ROUND_FUNCTION`: name of the function that a follow-up round invokes.
     pub claim_round_function: String,
     /// `MR_STATUS_QUEUE_URL`: the queue for reminders to check a merge request after it was opened; without it, no reminders are sent.
@@ -205,6 +207,7 @@ impl RunnerConfig {
             forge_app_id,
             events_queue_url: reading.url("EVENTS_QUEUE_URL", "the address of the SQS queue events"),
             notices_queue_url: reading.queue_url_or_none("NOTICES_QUEUE_URL", "the address of the SQS queue notices"),
+            program_queue_url: reading.queue_url_or_none("PROGRAM_QUEUE_URL", "the address of the SQS queue program"),
             claim_round_function: reading.text("CLAIM_ROUND_FUNCTION", "the name of the function claim-round"),
             reminders_queue_url: reading.queue_url_or_none("MR_STATUS_QUEUE_URL", MR_STATUS_QUEUE),
         }

@@ -20,11 +20,12 @@ use crate::secret::{self, NotAvailable};
 use crate::telemetry;
 
 /// Each setting that is secret, and the variable that names its place in Secrets Manager.
-pub const SECRETS: [(&str, &str); 5] = [
+pub const SECRETS: [(&str, &str); 6] = [
     ("DATABASE_URL", "DATABASE_SECRET"),
     ("FORGE_TOKEN", "FORGE_TOKEN_SECRET"),
     ("WEBHOOK_TOKEN", "WEBHOOK_TOKEN_SECRET"),
     ("NOTIFY_URL", "NOTIFY_URL_SECRET"),
+    ("EVENTS_SIGNING_KEY", "EVENTS_SIGNING_KEY_SECRET"),
     ("CALLERS", "CALLERS_SECRET"),
 ];
 /// A function uses a changed secret after this time at the latest.

@@ -15,6 +15,7 @@ pub mod queue;
 pub mod rounds;
 pub mod runner;
 pub mod secret;
+pub mod standard_webhooks;
 pub mod telemetry;
 
 // Released paths. Our own code names `pipeline`.

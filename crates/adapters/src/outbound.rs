@@ -4,13 +4,9 @@ use async_trait::async_trait;
 use model::ids::PartitionKey;
 pub use pipeline::outbound::*;
 
-use crate::queue::{Queue, QueueError};
+use crate::queue::Queue;
 use crate::rounds::Rounds;
 pub use crate::rounds::follow_up_event;
-
-fn in_words(results: Vec<Result<(), QueueError>>) -> Vec<Result<(), String>> {
-    results.into_iter().map(|result| result.map_err(|error| error.to_string())).collect()
-}
 
 /// Seconds. If a subscriber has not answered by then, the queue delivers its event again.
 const EVENTS_VISIBILITY_MIN_S: u64 = 30;
@@ -22,6 +18,8 @@ pub struct Cloud {
     events: Queue,
     /// `notices`, which the function `notify` reads; `None`: people get no messages.
     notices: Option<Queue>,
+    /// `program`, which the function of the same name reads; `None`: no program gets events.
+    program: Option<Queue>,
     /// `mr-status`, for the doctor of `ops`.
     hints: Option<Queue>,
     /// `mr-status`, for a function that opens merge requests.
@@ -32,7 +30,7 @@ pub struct Cloud {
 impl Cloud {
     /// Nothing is connected before the first use.
     pub fn new(events: Queue, claim_round_function: impl Into<String>) -> Self {
-        Self { events, notices: None, hints: None, reminders: None, rounds: Rounds::new(claim_round_function) }
+        Self { events, notices: None, program: None, hints: None, reminders: None, rounds: Rounds::new(claim_round_function) }
     }
 
     /// The same, sending reminders to this queue `mr-status`.
@@ -41,10 +39,10 @@ impl Cloud {
         Self { reminders, ..self }
     }
 
-    /// The same, sending each event to this queue `notices` too.
+    /// The same, sending each event to these queues `notices` and `program` too.
     #[must_use]
-    pub fn telling(self, notices: Option<Queue>) -> Self {
-        Self { notices, ..self }
+    pub fn telling(self, notices: Option<Queue>, program: Option<Queue>) -> Self {
+        Self { notices, program, ..self }
     }
 
     /// The same, able to examine the queue `mr-status` too.
@@ -52,21 +50,25 @@ impl Cloud {
     pub fn examining(self, hints: Queue) -> Self {
         Self { hints: Some(hints), ..self }
     }
+
+    fn queue_of(&self, receiver: Receiver) -> Option<&Queue> {
+        match receiver {
+            Receiver::Queue => Some(&self.events),
+            Receiver::Chat => self.notices.as_ref(),
+            Receiver::Program => self.program.as_ref(),
+        }
+    }
 }
 
 #[async_trait]
 impl Outbound for Cloud {
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
-        let results = self.events.send_batch(events).await;
-        if let Some(Err(error)) = results.first()
-            && results.iter().all(Result::is_err)
-        {
-            return Err(error.to_string());
-        }
-        let results = in_words(results);
-        let Some(notices) = &self.notices else { return Ok(results) };
-        let sent = notices.send_batch(&taken(events, &results)).await;
-        Ok(with_notices(results, in_words(sent)))
+    fn receivers(&self) -> Vec<Receiver> {
+        Receiver::ALL.into_iter().filter(|receiver| self.queue_of(*receiver).is_some()).collect()
+    }
+
+    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+        let Some(queue) = self.queue_of(to) else { return Vec::new() };
+        queue.send_batch(events).await.into_iter().map(|result| result.map_err(|error| error.to_string())).collect()
     }
 
     async fn queues(&self) -> Vec<(&'static str, QueueState)> {

@@ -45,7 +45,7 @@ fn examining_runner(config: &OpsConfig, cloud: Cloud) -> Result<Relay, String> {
 pub fn cloud(config: &RunnerConfig) -> Cloud {
     Cloud::new(Queue::connect(&config.events_queue_url), &config.claim_round_function)
         .reminding(config.reminders_queue_url.as_ref().map(Queue::connect))
-        .telling(config.notices_queue_url.as_ref().map(Queue::connect))
+        .telling(config.notices_queue_url.as_ref().map(Queue::connect), config.program_queue_url.as_ref().map(Queue::connect))
 }
 
 /// The client of the configured forge; it makes no call yet.

@@ -17,11 +17,29 @@ pub struct QueueState {
     pub dead_letters: Option<u64>,
 }
 
+/// Who gets events. Its number is its bit in the column `outbox.taken_by`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Receiver {
+    /// The SQS queue `events`.
+    Queue = 1,
+    /// `NOTIFY_URL`, or its queue on AWS.
+    Chat = 2,
+    /// `EVENTS_URL`, or its queue on AWS.
+    Program = 4,
+}
+
+impl Receiver {
+    pub const ALL: [Self; 3] = [Self::Queue, Self::Chat, Self::Program];
+}
+
 /// Publishes events and starts rounds, at least once each.
 #[async_trait]
 pub trait Outbound: Send + Sync {
-    /// Publishes `(id, body)` pairs. Returns one result for each, in their order, or an error if none was sent.
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String>;
+    /// The receivers that are configured.
+    fn receivers(&self) -> Vec<Receiver>;
+
+    /// Sends `(id, body)` pairs to one of these receivers. Returns one result for each, in their order.
+    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>>;
 
     /// Starts a round of one partition and does not wait for it.
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String>;
@@ -32,20 +50,6 @@ pub trait Outbound: Send + Sync {
 
     /// The queues that Muster uses, by their names; nothing is sent.
     async fn queues(&self) -> Vec<(&'static str, QueueState)>;
-}
-
-/// The events that the first receiver has accepted, for the next receiver. The readers of a queue recognize a repeated event by its id, but
-/// people do not. So events go to queues first, and to people last.
-pub fn taken(events: &[(String, String)], results: &[Result<(), String>]) -> Vec<(String, String)> {
-    events.iter().zip(results).filter(|(_, result)| result.is_ok()).map(|(event, _)| event.clone()).collect()
-}
-
-/// The result of each event for both receivers: an event is published when both have accepted it. `sent` contains the results of the second
-/// receiver for the events of [`taken`], in their order.
-pub fn with_notices(results: Vec<Result<(), String>>, sent: Vec<Result<(), String>>) -> Vec<Result<(), String>> {
-    let mut sent = sent.into_iter();
-    let unsaid = || Err("the next receiver's answer does not say whether it accepted this event".to_owned());
-    results.into_iter().map(|result| result.and_then(|()| sent.next().unwrap_or_else(unsaid))).collect()
 }
 
 /// Seconds after the opening of a merge request at which `settle` looks at it, if a look is due.

@@ -21,6 +21,7 @@ mod order;
 mod own_merge;
 mod perform;
 mod publish;
+mod receivers;
 mod record;
 mod renamed;
 mod requirements;
@@ -145,27 +146,52 @@ impl Relay {
         })
     }
 
-    /// Publishes the due events, the oldest first, until none is left or `deadline` is near.
+    /// Publishes the events that no relay has tried, the oldest first, until none is left or `deadline` is near. It leaves refused events
+    /// to the sweep, so they take no time from a round or a settlement.
+    ///
+    /// # Errors
+    /// As [`drive_batch`](Self::drive_batch).
+    pub fn publish_new_events(&self, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
+        Box::pin(self.publish_due(Scope::NewEvents, deadline))
+    }
+
+    /// The same for all due events, also those that a receiver has refused.
     ///
     /// # Errors
     /// As [`drive_batch`](Self::drive_batch).
     pub fn publish_events(&self, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
         Box::pin(async move {
             let mut report = RelayReport::default();
-            while Instant::now() < deadline {
-                let token = LeaseToken::random();
-                let leased = self.store.run(&LeaseDeliveries { scope: Scope::Events, most: EVENTS_AT_ONCE, token }).await?;
-                let is_last = leased.len() < EVENTS_AT_ONCE as usize;
-                let delivered = report.delivered;
-                let published = publish::publish(&self.store, &*self.outbound, leased).await?;
-                self.record(published, token, &mut report).await?;
-                // If a queue accepts nothing now, the rest is not sent.
-                if is_last || report.delivered == delivered {
-                    break;
-                }
+            // The events that wait for one receiver must not delay the new events of another.
+            if self.has_several_receivers() {
+                report.add(self.publish_new_events(deadline).await?);
             }
+            report.add(self.publish_due(Scope::Events, deadline).await?);
             Ok(report)
         })
+    }
+
+    async fn publish_due(&self, scope: Scope, deadline: Instant) -> Result<RelayReport, StoreError> {
+        let mut report = RelayReport::default();
+        while Instant::now() < deadline {
+            let token = LeaseToken::random();
+            let leased = self.store.run(&LeaseDeliveries { scope: scope.clone(), most: EVENTS_AT_ONCE, token }).await?;
+            let is_last = leased.len() < EVENTS_AT_ONCE as usize;
+            let delivered = report.delivered;
+            let published = publish::publish(&self.store, &*self.outbound, leased).await?;
+            self.record(published, token, &mut report).await?;
+
+            // If the only receiver accepts nothing now, the rest is not sent.
+            let is_down = report.delivered == delivered && !self.has_several_receivers();
+            if is_last || is_down {
+                break;
+            }
+        }
+        Ok(report)
+    }
+
+    fn has_several_receivers(&self) -> bool {
+        self.outbound.receivers().len() > 1
     }
 
     /// Performs the due effects of `scope`, and those that they cause, until none is due or `deadline` is near.

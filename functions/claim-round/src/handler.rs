@@ -153,7 +153,7 @@ async fn perform_overdue(relay: &Relay, trigger: Trigger, stop_at: Instant) -> R
     if trigger != Trigger::FollowUp {
         relay.drive_all(stop_at).await?;
     }
-    relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await.map(drop)
+    relay.publish_new_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await.map(drop)
 }
 
 /// As [`handle`], for the function of the stack with this API.

@@ -1,6 +1,6 @@
-//! Tells people about proposals and the results of requests: posts events to one webhook address.
+//! Posts events to one address: messages to a chat, or signed events to a program.
 //!
-//! If the receiver does not accept an event, the event counts as failed and is sent again: by the queue `notices`, or by the outbox if
+//! If the receiver does not accept an event, the event counts as failed and is sent again: by the receiver's queue, or by the outbox if
 //! `muster serve` posts the events itself.
 
 mod approvals;
@@ -11,11 +11,13 @@ mod pace;
 mod summary;
 mod tasks;
 
-use std::time::{Duration, Instant};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use adapters::config::{Form, NotifyConfig};
 use adapters::forge::retry_after_s;
-use reqwest::header::RETRY_AFTER;
+use adapters::standard_webhooks;
+use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
 use reqwest::redirect::Policy;
 use reqwest::{Client, StatusCode};
 use serde_json::Value;
@@ -25,6 +27,8 @@ use pace::Pace;
 pub use pace::{Clock, SystemClock};
 
 const CALL_LIMIT: Duration = Duration::from_secs(5);
+/// After a call has reached its limit, the receiver counts as silent for this time.
+const SILENT_FOR: Duration = Duration::from_secs(30);
 /// Slack accepts one message a second.
 const SLACK_GAP: Duration = Duration::from_secs(1);
 /// A cautious rate: a workflow of Teams answers before it posts, so its answer does not show that it is throttled.
@@ -38,6 +42,8 @@ pub struct Notifier<C = SystemClock> {
     config: NotifyConfig,
     client: Client,
     pace: Pace<C>,
+    /// When the last call without an answer reached its limit.
+    timed_out_at: Mutex<Option<Instant>>,
 }
 
 /// Why a message did not arrive.
@@ -75,7 +81,18 @@ impl<C: Clock> Notifier<C> {
             Form::Teams => TEAMS_GAP,
         };
         let client = client.map_err(|why| format!("cannot create an HTTP client: {why}"))?;
-        Ok(Self { config, client, pace: Pace::new(clock, gap * senders) })
+        Ok(Self { config, client, pace: Pace::new(clock, gap * senders), timed_out_at: Mutex::default() })
+    }
+
+    /// The reason to expect no answer now. A caller that has other work then need not wait for the limit of another call.
+    pub fn silence(&self) -> Option<String> {
+        let timed_out_at = (*self.timed_out_at.lock().unwrap_or_else(PoisonError::into_inner))?;
+        (timed_out_at.elapsed() < SILENT_FOR).then(|| format!("{} did not answer within {} s", self.receiver(), CALL_LIMIT.as_secs()))
+    }
+
+    /// Its name in errors. The address is a secret, so no error contains it.
+    fn receiver(&self) -> &'static str {
+        if self.config.is_for_program() { "the program at EVENTS_URL" } else { "the receiver of notices" }
     }
 
     /// Posts the messages for these `(id, body)` pairs, and begins none after `stop_at`. Returns one result for each pair, in their
@@ -120,22 +137,40 @@ impl<C: Clock> Notifier<C> {
     }
 
     async fn send(&self, id: &str, body: &Value) -> Result<(), Refused> {
-        let call = self.client.post(self.config.url.expose()).header("idempotency-key", id);
-        // The address is a secret, so no error contains it.
-        let sent = call.json(body).send().await;
-        let answer = sent.map_err(|why| Refused::All(format!("the receiver of notices does not answer: {}", why.without_url())))?;
+        let body = body.to_string();
+        let mut call = self.client.post(self.config.url.expose()).header("idempotency-key", id).header(CONTENT_TYPE, "application/json");
+        if self.config.is_for_program() {
+            for (name, value) in standard_webhooks::headers(&self.config.signing_keys, id, now_s(), body.as_bytes()) {
+                call = call.header(name, value);
+            }
+        }
+
+        let answer = call.body(body).send().await.map_err(|why| {
+            if why.is_timeout() {
+                *self.timed_out_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            }
+            Refused::All(format!("{} does not answer: {}", self.receiver(), why.without_url()))
+        })?;
+
         let status = answer.status();
         let asks_to_wait =
             status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error() && answer.headers().contains_key(RETRY_AFTER);
         let wait_s = if asks_to_wait { retry_after_s(answer.headers()) } else { 0 };
         self.pace.answered(Duration::from_secs(wait_s));
-        let why = || format!("the receiver of notices answered {status}");
+        let why = || format!("{} answered {status}", self.receiver());
         match status {
             _ if status.is_success() => Ok(()),
             _ if asks_to_wait => Err(Refused::ForNow(format!("{}; Muster waits for {wait_s} s", why()))),
             StatusCode::REQUEST_TIMEOUT => Err(Refused::All(why())),
             _ if status.is_client_error() => Err(Refused::This(why())),
+            // A program often has a defect that concerns only one event.
+            StatusCode::INTERNAL_SERVER_ERROR if self.config.is_for_program() => Err(Refused::This(why())),
             _ => Err(Refused::All(why())),
         }
     }
+}
+
+#[expect(clippy::disallowed_methods, reason = "the receiver compares the time of a signature with its own clock; nothing of it is stored")]
+fn now_s() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::{Clock, Notifier};
 
-/// Posts the events of the queue `notices`, and returns those that must be delivered again.
+/// Posts the events of the queue `notices` or `program`, and returns those that must be delivered again.
 ///
 /// # Errors
 /// If this is not an SQS event: nothing is posted.

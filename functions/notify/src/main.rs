@@ -6,6 +6,6 @@ use notify::{Notifier, SANDBOXES, SystemClock};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), lambda_runtime::Error> {
-    let function = Function::new(NotifyConfig::from, |config| Notifier::one_of(SANDBOXES, config, SystemClock));
+    let function = Function::new(NotifyConfig::of_function, |config| Notifier::one_of(SANDBOXES, config, SystemClock));
     function.serve(async |notifier, event, stop_at| notify::handle(notifier, event, stop_at).await).await
 }

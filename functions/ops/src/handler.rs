@@ -136,7 +136,7 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
         let answer = relay.under_one_circuit(acting).await?;
         if answer.is("done")
             && publishes_events(&action)
-            && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
+            && let Err(error) = relay.publish_new_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
         {
             tracing::warn!(event = "relay_unavailable", %error);
         }

@@ -119,7 +119,7 @@ async fn settle_all(relay: &Relay, hints: Vec<Hint<'_>>, stop_at: Instant) -> Ve
     });
     let done: BTreeMap<Asked, bool> = done.await.into_iter().collect();
     if done.keys().any(|asked| matches!(asked, Asked::Batch(_)))
-        && let Err(error) = relay.publish_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
+        && let Err(error) = relay.publish_new_events(stop_at.min(Instant::now() + EVENTS_LIMIT)).await
     {
         tracing::warn!(event = "relay_unavailable", %error);
     }

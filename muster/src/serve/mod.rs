@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use adapters::config::Provider;
@@ -219,16 +219,12 @@ impl Server {
         let warnings = if let Some(provider) = &provider { sign_in::warnings(&admit.store, provider).await } else { Vec::new() };
         let forge = CurrentForge::new(settings.runner.clone(), settings.file).map_err(anyhow::Error::msg)?;
         let queue = settings.events_queue.then(|| adapters::runner::cloud(&settings.runner));
-        let notifier = settings.notify.map(Notifier::new).transpose().map_err(anyhow::Error::msg)?;
-        let notifies = queue.is_some() || notifier.is_some();
-        let outbound = Within {
-            queue,
-            notifier,
-            queued: Mutex::default(),
-            rounds: follow_up,
-            hints: hint.clone(),
-            takes_webhooks: settings.takes_webhooks,
-        };
+        let mut notifiers = BTreeMap::new();
+        for (receiver, config) in settings.addresses {
+            notifiers.insert(receiver, Notifier::new(config).map_err(anyhow::Error::msg)?);
+        }
+        let notifies = queue.is_some() || !notifiers.is_empty();
+        let outbound = Within { queue, notifiers, rounds: follow_up, hints: hint.clone(), takes_webhooks: settings.takes_webhooks };
         metrics.set_takes_webhooks(settings.takes_webhooks);
         let background =
             Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics, tasks: Tasks::default() });

@@ -10,6 +10,7 @@ use admit::bearer::Entries;
 use admit::bearer::jobs::JobIssuer;
 use admit::bearer::tokens::{self, Token, new_secret};
 use anyhow::{Result, anyhow, bail};
+use pipeline::outbound::Receiver;
 use serde::Deserialize;
 
 use crate::address::is_here;
@@ -44,8 +45,8 @@ pub struct Settings {
     pub migrate: bool,
     /// `false`: the server only answers calls, and starts no round or sweep.
     pub works: bool,
-    /// Receiver of messages to people; `None`: no messages.
-    pub notify: Option<NotifyConfig>,
+    /// The addresses that get events.
+    pub addresses: BTreeMap<Receiver, NotifyConfig>,
     /// The file of the settings.
     pub file: Option<PathBuf>,
 }
@@ -146,7 +147,7 @@ impl Sources {
             // Without an address the queue is not used, so any valid address is enough here.
             "EVENTS_QUEUE_URL" | "MR_STATUS_QUEUE_URL" => self.get(name).or_else(|| Some("http://localhost".to_owned())),
             // `serve` posts the messages itself.
-            "NOTICES_QUEUE_URL" => None,
+            "NOTICES_QUEUE_URL" | "PROGRAM_QUEUE_URL" => None,
             // `serve` sends its own program.
             "COMMAND_URL" => None,
             "CLAIM_ROUND_FUNCTION" => Some("muster-claim-round".to_owned()),
@@ -163,8 +164,15 @@ impl Sources {
         let sweep_every = self.seconds("SWEEP_EVERY_S", 60, &mut problems);
         let listen = self.get("LISTEN").unwrap_or_else(|| "127.0.0.1:8080".to_owned());
         let migrate = self.get("MIGRATE").is_some_and(|value| value == "true");
-        let notify = NotifyConfig::from(&lookup);
-        let notify = if self.get("NOTIFY_URL").is_some() { noted(notify, &mut problems) } else { None };
+        let mut addresses = BTreeMap::new();
+        for (receiver, url, config) in [
+            (Receiver::Chat, "NOTIFY_URL", NotifyConfig::from(&lookup)),
+            (Receiver::Program, "EVENTS_URL", NotifyConfig::of_program(&lookup)),
+        ] {
+            if self.get(url).is_some() {
+                addresses.extend(noted(config, &mut problems).map(|config| (receiver, config)));
+            }
+        }
         self.unread(&mut problems);
         if self.path.is_empty() && self.get("DATABASE_URL").is_none() && self.get("FORGE_URL").or(self.get("GITLAB_URL")).is_none() {
             bail!(
@@ -192,7 +200,7 @@ impl Sources {
             sweep_every,
             migrate,
             works: true,
-            notify,
+            addresses,
             file: (!self.path.is_empty()).then(|| self.path.into()),
         })
     }

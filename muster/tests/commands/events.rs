@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use adapters::config::NotifyConfig;
-use axum::Json;
+use adapters::standard_webhooks::SigningKey;
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::routing::post;
 use local::gitlab::PipelinePlan;
 use muster_tests::deadline::until;
@@ -23,7 +23,7 @@ use crate::running::Server;
 #[derive(Clone, Default)]
 pub struct Receiver {
     answers: Arc<Mutex<VecDeque<u16>>>,
-    taken: Arc<Mutex<Vec<Value>>>,
+    taken: Arc<Mutex<Vec<(HeaderMap, String)>>>,
 }
 
 impl Receiver {
@@ -36,15 +36,20 @@ impl Receiver {
         (receiver, url)
     }
 
-    async fn take(State(receiver): State<Self>, Json(event): Json<Value>) -> StatusCode {
+    async fn take(State(receiver): State<Self>, headers: HeaderMap, body: String) -> StatusCode {
+        assert_eq!(headers["content-type"], "application/json");
         let answer = receiver.answers.lock().expect("no test panics while it holds this").pop_front().unwrap_or(200);
         if answer == 200 {
-            receiver.taken.lock().expect("no test panics while it holds this").push(event);
+            receiver.taken.lock().expect("no test panics while it holds this").push((headers, body));
         }
         StatusCode::from_u16(answer).expect("a status")
     }
 
     pub fn taken(&self) -> Vec<Value> {
+        self.calls().iter().map(|(_, body)| serde_json::from_str(body).expect("JSON")).collect()
+    }
+
+    fn calls(&self) -> Vec<(HeaderMap, String)> {
         self.taken.lock().expect("no test panics while it holds this").clone()
     }
 }
@@ -108,6 +113,68 @@ async fn a_receiver_gets_each_event_once_after_an_outage() {
     let event = &taken[0];
     assert_eq!((taken.len(), &event["type"], &event["requested_by"]), (1, &json!("request.merged"), &json!("developer@localhost")));
     assert!(event["merge_request"]["url"].is_string(), "{event}");
+}
+
+const OLD_KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
+const NEW_KEY: &str = "YWJjZGVmZ2hpamtsbW5vcHFyc3R1dnd4eXphYmNkZWY=";
+
+fn of_program(url: &str) -> Notifier {
+    let config = NotifyConfig::of_program(&|name| Some(if name == "EVENTS_URL" { url } else { NEW_KEY }.to_owned()));
+    Notifier::new(config.expect("valid")).expect("a client")
+}
+
+fn two_events() -> [(String, String); 2] {
+    ["first", "second"].map(|id| (id.to_owned(), json!({ "id": id, "type": "request.withdrawn" }).to_string()))
+}
+
+#[tokio::test]
+async fn a_program_gets_all_events_with_signatures_and_the_other_address_only_its_own() {
+    let journey = Journey::new().await;
+    let (program, program_url) = Receiver::start(&[503, 503]).await;
+    let (other, other_url) = Receiver::start(&[502, 502]).await;
+    let keys = format!("whsec_{OLD_KEY},whsec_{NEW_KEY}");
+    let server = Server::start(&journey, &[("EVENTS_URL", &program_url), ("EVENTS_SIGNING_KEY", &keys), ("NOTIFY_URL", &other_url)]).await;
+
+    assert_eq!(server.run(&["grant", "ann@example.com", "billing-db", "--wait"]).await.code, Some(0));
+    let waiting = "outbox WHERE kind = 'publish' AND delivered_at IS NULL";
+    until("all events", async || (journey.world.count(waiting).await == 0).then_some(())).await;
+    assert_eq!(server.end().await, Some(0));
+
+    let types = |receiver: &Receiver| {
+        let mut types: Vec<String> = receiver.taken().iter().map(|event| event["type"].as_str().expect("a type").to_owned()).collect();
+        types.sort();
+        types
+    };
+    assert_eq!(types(&program), ["batch.claimed", "batch.succeeded", "request.admitted", "request.merged"]);
+    assert_eq!(types(&other), ["request.merged"]);
+    assert!(!other.calls()[0].0.contains_key("webhook-signature"));
+    assert_described(&program.taken());
+
+    for (headers, body) in program.calls() {
+        let header = |name: &str| headers[name].to_str().expect("a text");
+        let sign =
+            |key| SigningKey::parse(key).expect("a key").signature(header("webhook-id"), header("webhook-timestamp"), body.as_bytes());
+        assert_eq!(header("webhook-signature"), [OLD_KEY, NEW_KEY].map(sign).join(" "));
+    }
+}
+
+#[tokio::test]
+async fn an_event_on_which_a_program_fails_holds_up_no_other() {
+    let (_receiver, url) = Receiver::start(&[500]).await;
+    let results = of_program(&url).post(&two_events(), stop_at()).await;
+    assert_eq!(results, [Err("the program at EVENTS_URL answered 500 Internal Server Error".to_owned()), Ok(())]);
+}
+
+#[tokio::test]
+async fn a_program_that_does_not_answer_counts_as_silent() {
+    let never_accepts = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let notifier = of_program(&format!("http://{}", never_accepts.local_addr().expect("its address")));
+    assert_eq!(notifier.silence(), None);
+
+    let results = notifier.post(&two_events(), stop_at()).await;
+
+    assert!(results.iter().all(Result::is_err), "{results:?}");
+    assert_eq!(notifier.silence().as_deref(), Some("the program at EVENTS_URL did not answer within 5 s"));
 }
 
 #[tokio::test]

@@ -28,6 +28,8 @@ pub enum Scope {
     Partition(PartitionKey),
     /// The events of all partitions.
     Events,
+    /// The events that no relay has tried to publish.
+    NewEvents,
 }
 
 /// An effect to be performed.
@@ -49,6 +51,8 @@ pub struct Delivery {
     pub created_at: String,
     /// This attempt included.
     pub attempts: u32,
+    /// Of an event: one bit for each receiver that has accepted it.
+    pub taken_by: u8,
 }
 
 #[derive(Debug, Clone)]
@@ -79,11 +83,16 @@ const FIND_DUE_EVENTS: &str = "/* deliveries.find_due_events */ \
     WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
       AND (leased_until IS NULL OR leased_until <= CURRENT_TIMESTAMP(6)) ORDER BY due_at, dedup_key LIMIT ?";
 
+const FIND_NEW_EVENTS: &str = "/* deliveries.find_new_events */ \
+    SELECT dedup_key FROM outbox FORCE INDEX (idx_undelivered) \
+    WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
+      AND attempts = 0 ORDER BY due_at, dedup_key LIMIT ?";
+
 /// Rows locked by one statement. The list has a fixed length, because a join with JSON_TABLE does not allow `SKIP LOCKED`.
 const LOCKED_AT_ONCE: usize = 100;
 
 const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts, taken_by \
     FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (\
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
@@ -94,7 +103,7 @@ const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
 
 /// After an unanswered COMMIT: the rows that this pass has leased already. Their attempt is counted.
 const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts, taken_by \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ? ORDER BY dedup_key";
 
 const LEASE_LOCKED_ROWS: &str = sql!(
@@ -122,6 +131,7 @@ impl Guarded for LeaseDeliveries {
             Scope::Batch(batch) => (FIND_DUE_EFFECTS_OF_BATCH, (*batch, *batch, self.most).into()),
             Scope::Partition(partition) => (FIND_DUE_EFFECTS, (partition, self.most).into()),
             Scope::Events => (FIND_DUE_EVENTS, (self.most,).into()),
+            Scope::NewEvents => (FIND_NEW_EVENTS, (self.most,).into()),
         };
         let mut due: Vec<String> = tx.look_one(find, params).await?;
         if due.is_empty() {

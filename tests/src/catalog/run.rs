@@ -461,7 +461,7 @@ fn outcomes(cast: &Cast) -> Vec<(String, DeliveryOutcome)> {
     let token = cast.token().hex();
     vec![
         (format!("request.admitted:{}:1", cast.member), DeliveryOutcome::Delivered),
-        (format!("request.admitted:{}:1", cast.waiting), DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned() }),
+        (format!("request.admitted:{}:1", cast.waiting), DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned(), taken_by: 0 }),
         (format!("batch.claimed:{token}:1"), DeliveryOutcome::Returned),
         (format!("open_merge_request:{token}:1"), DeliveryOutcome::GivenUp { error: "no".to_owned() }),
     ]

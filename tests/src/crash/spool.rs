@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use adapters::outbound::{Outbound, QueueState};
+use adapters::outbound::{Outbound, QueueState, Receiver};
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use serde_json::{Value, json};
@@ -30,12 +30,16 @@ impl Spool {
 
 #[async_trait]
 impl Outbound for Spool {
-    async fn publish(&self, events: &[(String, String)]) -> Result<Vec<Result<(), String>>, String> {
+    fn receivers(&self) -> Vec<Receiver> {
+        vec![Receiver::Queue]
+    }
+
+    async fn publish(&self, _: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
         self.stop_points.pass("queue: publish: before");
         let lines: String = events.iter().map(|(_, body)| format!("{body}\n")).collect();
-        self.append(&lines)?;
+        let appended = self.append(&lines);
         self.stop_points.pass("queue: publish: after");
-        Ok(vec![Ok(()); events.len()])
+        vec![appended; events.len()]
     }
 
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {

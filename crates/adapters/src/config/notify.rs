@@ -2,6 +2,7 @@
 
 use super::reading::{Reading, is_web};
 use super::{ConfigError, Lookup, Secret};
+use crate::standard_webhooks::{KEY_PREFIX, SigningKey};
 
 /// Events that are sent by default: how requests and proposals end, and what needs an operator or an owner.
 pub const USUAL_EVENTS: [&str; 20] = [
@@ -30,6 +31,9 @@ pub const USUAL_EVENTS: [&str; 20] = [
 pub const OTHER_EVENTS: [&str; 7] =
     ["request.admitted", "request.withdrawn", "request.superseded", "request.applied", "batch.claimed", "batch.succeeded", "batch.failed"];
 
+/// The old key and the new one.
+const SIGNING_KEYS_MAX: usize = 2;
+
 /// Form of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
@@ -41,9 +45,10 @@ pub enum Form {
     Teams,
 }
 
+/// One address that gets events: that of a chat, or that of a program.
 #[derive(Debug, Clone)]
 pub struct NotifyConfig {
-    /// `NOTIFY_URL`. Everyone who knows it can post there, so it is a secret.
+    /// `NOTIFY_URL` or `EVENTS_URL`. Everyone who knows a chat's address can post there, so it is a secret.
     pub url: Secret,
     /// `NOTIFY_FORM`: `json`, `slack` or `teams`.
     pub form: Form,
@@ -51,6 +56,8 @@ pub struct NotifyConfig {
     pub events: Vec<String>,
     /// `PUBLIC_URL`: the address at which people open Muster's page, without a slash at its end. Messages link to proposals there.
     pub public_url: Option<String>,
+    /// `EVENTS_SIGNING_KEY`. Only the address of a program has keys.
+    pub signing_keys: Vec<SigningKey>,
 }
 
 impl NotifyConfig {
@@ -58,6 +65,34 @@ impl NotifyConfig {
     /// Names every variable that is missing or malformed.
     pub fn from(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
         Reading::all(lookup, Self::read)
+    }
+
+    /// The address of a program, which gets every event with a signature.
+    ///
+    /// # Errors
+    /// Names every variable that is missing or malformed.
+    pub fn of_program(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
+        Reading::all(lookup, |reading| {
+            let url = reading.secret("EVENTS_URL", "the address of your program, to which Muster posts its events");
+            if !url.expose().is_empty() && !is_web(url.expose()) {
+                reading.refuse("EVENTS_URL is not an http or https address".to_owned());
+            }
+
+            let events = USUAL_EVENTS.into_iter().chain(OTHER_EVENTS).map(str::to_owned).collect();
+            Self { url, form: Form::Json, events, public_url: None, signing_keys: signing_keys(reading) }
+        })
+    }
+
+    /// A stack deploys `notify` once for each address, and gives only one of them `EVENTS_URL`.
+    ///
+    /// # Errors
+    /// Names every variable that is missing or malformed.
+    pub fn of_function(lookup: &Lookup<'_>) -> Result<Self, ConfigError> {
+        if lookup("EVENTS_URL").is_some() { Self::of_program(lookup) } else { Self::from(lookup) }
+    }
+
+    pub fn is_for_program(&self) -> bool {
+        !self.signing_keys.is_empty()
     }
 
     fn read(reading: &mut Reading<'_>) -> Self {
@@ -77,7 +112,25 @@ impl NotifyConfig {
         if let Some(wrong) = public_url.as_ref().filter(|url| !is_web(url) || url.contains(['?', '#', ' '])) {
             reading.refuse(format!("PUBLIC_URL is {wrong:?}; give the address of Muster's page, such as https://muster.example.com"));
         }
-        Self { url, form: form.unwrap_or(Form::Json), events, public_url }
+        Self { url, form: form.unwrap_or(Form::Json), events, public_url, signing_keys: Vec::new() }
+    }
+}
+
+/// Secrets Manager cannot generate a key with its prefix, so the prefix is optional.
+fn signing_keys(reading: &mut Reading<'_>) -> Vec<SigningKey> {
+    const WANTED: &str = "give what `echo whsec_$(openssl rand -base64 32)` prints, or an old and a new key with a comma between them";
+    let Some(value) = reading.optional("EVENTS_SIGNING_KEY") else {
+        reading.refuse(format!("EVENTS_SIGNING_KEY is not set, but EVENTS_URL needs it; {WANTED}"));
+        return Vec::new();
+    };
+
+    let parse = |key: &str| SigningKey::parse(key.strip_prefix(KEY_PREFIX).unwrap_or(key));
+    match value.split(',').map(str::trim).map(parse).collect::<Option<Vec<_>>>() {
+        Some(keys) if keys.len() <= SIGNING_KEYS_MAX => keys,
+        _ => {
+            reading.refuse(format!("EVENTS_SIGNING_KEY is not usable; {WANTED}"));
+            Vec::new()
+        }
     }
 }
 
@@ -95,6 +148,21 @@ mod tests {
         assert_eq!((config.form, config.events), (Form::Json, USUAL_EVENTS.map(str::to_owned).to_vec()));
         let chosen = read(&[("NOTIFY_URL", "http://h"), ("NOTIFY_FORM", "slack"), ("NOTIFY_EVENTS", "request.merged, batch.failed")]);
         assert_eq!(chosen.expect("valid").events, ["request.merged", "batch.failed"]);
+    }
+
+    #[test]
+    fn a_program_needs_one_or_two_keys_and_no_error_shows_them() {
+        const KEY: &str = "MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE=";
+        let keys = |given: &str| {
+            let lookup = |name: &str| Some(if name == "EVENTS_URL" { "https://portal.example.com/events" } else { given }.to_owned());
+            NotifyConfig::of_function(&lookup).map(|config| config.signing_keys.len()).map_err(|error| error.to_string())
+        };
+        assert_eq!([keys(KEY), keys(&format!("whsec_{KEY}\n")), keys(&format!("whsec_{KEY}, {KEY}"))], [Ok(1), Ok(1), Ok(2)]);
+
+        for wrong in ["", "whsec_", "whsec_MDEyMzQ1", "MDEy is no key", &format!("{KEY},"), &[KEY; 3].join(",")] {
+            let error = keys(wrong).expect_err(wrong);
+            assert!(error.contains("openssl rand") && !error.contains("MDEy"), "{error}");
+        }
     }
 
     #[test]

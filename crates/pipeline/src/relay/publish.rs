@@ -1,17 +1,19 @@
-//! Publishes domain events to the queue `events`, and to people.
+//! Publishes domain events to the queue `events`, to people and to a program.
 
 use std::collections::BTreeSet;
 
-use model::ids::{BatchId, OperationId};
+use model::ids::{BatchId, OperationId, Principal};
+use model::state::OperationStatus;
 use serde_json::{Map, Value, json};
 use shared::StoreError;
+use shared::read::access::access_list::expired_grants;
 use shared::read::settle::events::{self, BatchNow, RequestNow};
 use shared::read::values;
 use shared::store::Store;
 use shared::transactions::deliveries::Delivery;
 
 use super::approvals::Approvals;
-use super::{Performed, mentions};
+use super::{Performed, mentions, receivers};
 use crate::outbound::Outbound;
 
 /// States for which an event gives the reason.
@@ -28,6 +30,9 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
     let batches: BTreeSet<BatchId> = events.iter().filter_map(|event| event.batch).collect();
     let requests = events::requests(store, &requests.into_iter().collect::<Vec<_>>()).await?;
     let batches = events::batches(store, &batches.into_iter().collect::<Vec<_>>()).await?;
+    let of_expiry = requests.iter().filter(|(_, request)| request.requested_by == Principal::expiry().as_str());
+    let of_expiry: Vec<OperationId> = of_expiry.map(|(id, _)| id.clone()).collect();
+    let expired = expired_grants(store, of_expiry).await?;
     let approvals = Approvals::read(store, &events).await?;
     let values = values::of_requests(store, &events.iter().filter_map(change_of).collect()).await?;
     let mentions = mentions::read(store, &events, &approvals).await?;
@@ -39,6 +44,10 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
         members.push(("values", json!(change_of(event).and_then(|id| values.get(id)).map(|asked| &asked.values))));
         members.push(("mention", json!(mentions.get(&event.key))));
         let kind = event.payload["type"].as_str().unwrap_or_default();
+        if kind.starts_with("request.") {
+            members.push(("expired_grant", json!(event.operation.as_ref().and_then(|id| expired.get(id)))));
+            members.push(("code", json!(request.and_then(|request| code_of(event, request)))));
+        }
         if has_several || WITH_REPOSITORY.contains(&kind) {
             members.push(("repository", json!(repositories.get(&event.partition))));
         }
@@ -48,18 +57,14 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
         }
         body(event, request, batch, members)
     };
-    let bodies: Vec<(String, String)> = events.iter().map(|event| (event.key.clone(), body_of(event))).collect();
-    let later = |why: String| Performed::Later { delay_s: None, why };
-    Ok(match sink.publish(&bodies).await {
-        Ok(answers) => {
-            // If the sink returns too few results, the rest counts as not sent.
-            let answers = answers
-                .into_iter()
-                .chain(std::iter::repeat_with(|| Err("the queue's answer does not say whether it accepted this event".to_owned())));
-            events.into_iter().zip(answers).map(|(event, answer)| (event, answer.map_or_else(later, |()| Performed::Done))).collect()
-        }
-        Err(why) => events.into_iter().map(|event| (event, later(why.clone()))).collect(),
-    })
+    let bodies: Vec<String> = events.iter().map(body_of).collect();
+    Ok(receivers::send(sink, events, &bodies).await)
+}
+
+/// The code with which the request has ended, if the event has not stored it. After a change of state, the code belongs to the new state.
+fn code_of<'r>(event: &Delivery, request: &'r RequestNow) -> Option<&'r String> {
+    let is_same_end = event.payload["status"] == request.status.name() && request.status != OperationStatus::Waiting;
+    if is_same_end && event.payload["code"].is_null() { request.code.as_ref() } else { None }
 }
 
 /// The id of the request or the proposal, if the event is about a change.

@@ -69,7 +69,8 @@ fn outcome_of(delivery: &Delivery, performed: Performed, jitter: f64) -> Option<
             DeliveryOutcome::GivenUp { error: why }
         }
         Performed::Later { delay_s, why } => {
-            DeliveryOutcome::Postponed { delay_s: delay_s.unwrap_or_else(|| back_off_s(delivery.attempts, jitter)), error: why }
+            let delay_s = delay_s.unwrap_or_else(|| back_off_s(delivery.attempts, jitter));
+            DeliveryOutcome::Postponed { delay_s, error: why, taken_by: delivery.taken_by }
         }
         Performed::GiveUp { why } => DeliveryOutcome::GivenUp { error: why },
         Performed::Untouched => DeliveryOutcome::Returned,
@@ -80,7 +81,7 @@ impl RelayReport {
     fn note(&mut self, delivery: &Delivery, outcome: Option<&DeliveryOutcome>) {
         match outcome {
             None | Some(DeliveryOutcome::Delivered) => self.delivered += 1,
-            Some(DeliveryOutcome::Postponed { delay_s, error }) => {
+            Some(DeliveryOutcome::Postponed { delay_s, error, .. }) => {
                 self.postponed += 1;
                 tracing::info!(event = "effect_postponed", effect = %delivery.key, attempts = delivery.attempts, delay_s, error);
             }

@@ -53,7 +53,8 @@ pub struct Deployment {
 
 impl Deployment {
     pub fn of_stack(config: &OpsConfig) -> Self {
-        Self { provider: config.provider.clone(), notifies: config.runner.notices_queue_url.is_some(), data_folder: None }
+        let notifies = config.runner.notices_queue_url.is_some() || config.runner.program_queue_url.is_some();
+        Self { provider: config.provider.clone(), notifies, data_folder: None }
     }
 
     /// Adds these facts to an event of the action `doctor`.

@@ -6,6 +6,7 @@ use api::{ActiveBatch, Behind, PartitionStatus};
 use model::codes;
 use shared::read::operate::status::status;
 use shared::read::operate::why;
+use shared::read::settle::events;
 use shared::{Store, StoreError, outbox};
 
 /// One passed check for each partition without a problem, else one failed check for each problem.
@@ -23,6 +24,10 @@ pub async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
             checks.push(Check::passed(&name));
         }
         checks.extend(problems.into_iter().map(|(problem, todo)| Check::failed(&name, problem, todo)));
+    }
+    if let Some(why) = events::refusal(store).await? {
+        let todo = "repair the receiver, or correct its address and its key; Muster sends each event again for a day";
+        checks.push(Check::warning("events", format!("events wait for a receiver: {why}"), todo));
     }
     Ok(checks)
 }

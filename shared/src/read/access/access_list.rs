@@ -30,7 +30,7 @@ use crate::read::scope::{self, Scope};
 use crate::read::spellings;
 use crate::read::view::{Page, from_json, from_optional_json};
 use crate::store::Store;
-pub use grants::EarlierGrants;
+pub use grants::{EarlierGrants, ExpiredGrant, expired_grants};
 use statements::{AT_OF_ALL, AT_OF_KEYS, AT_OF_SUBJECT, AT_OF_TARGET, OF_ALL, OF_KEYS, OF_SUBJECT, OF_TARGET, READ_IS_TO_COME};
 
 /// An access that is, or was, in force. Times are RFC 3339, in UTC, with microseconds.

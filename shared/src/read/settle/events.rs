@@ -26,6 +26,7 @@ pub struct RequestNow {
     pub approval_ref: Option<String>,
     /// Why it is in this state, as a text for people; else the code.
     pub reason: Option<String>,
+    pub code: Option<String>,
     /// What its code means.
     pub explanation: Option<&'static str>,
 }
@@ -63,6 +64,14 @@ const READ_REPOSITORIES: &str = "/* events.read_repositories */ SELECT partition
 const READ_MEMBERS: &str = "/* events.read_members */ SELECT operation_id FROM merge_batch_member FORCE INDEX (PRIMARY) \
     WHERE batch_id = ? AND outcome IS NULL";
 
+const FIND_REFUSED_EVENT: &str = "/* events.find_refused */ SELECT last_error FROM outbox FORCE INDEX (idx_undelivered) \
+    WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND last_error IS NOT NULL AND attempts > 1 LIMIT 1";
+
+/// Why one of the waiting events is not published, after more than one attempt.
+pub async fn refusal(store: &Store) -> Result<Option<String>, StoreError> {
+    store.first(FIND_REFUSED_EVENT, ()).await
+}
+
 /// The repository of each partition.
 pub async fn repositories(store: &Store) -> Result<BTreeMap<PartitionKey, String>, StoreError> {
     Ok(store.rows::<(PartitionKey, String)>(READ_REPOSITORIES, ()).await?.into_iter().collect())
@@ -82,7 +91,8 @@ pub async fn requests(store: &Store, ids: &[&OperationId]) -> Result<BTreeMap<Op
     let messages = rows.iter_mut().filter_map(|(.., reason, _, partition)| Some((partition.as_str(), reason.as_mut()?))).collect();
     hide_in_messages(store, messages).await?;
     let request = |(id, status, requested_by, requester, approval_ref, reason, code, _): RequestRow| {
-        (id, RequestNow { status, requested_by, requester, approval_ref, reason, explanation: codes::sentence(code.as_deref()) })
+        let explanation = codes::sentence(code.as_deref());
+        (id, RequestNow { status, requested_by, requester, approval_ref, reason, code, explanation })
     };
     Ok(rows.into_iter().map(request).collect())
 }

@@ -25,10 +25,10 @@ const DELIVER_LEASED_ROWS: &str = sql!(
 const POSTPONE_LEASED_ROWS: &str = sql!(
     "/* deliveries.postpone_leased_rows */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key', \
-        delay_s INT UNSIGNED PATH '$.delay_s', error VARCHAR(1024) PATH '$.error')) AS j \
+        delay_s INT UNSIGNED PATH '$.delay_s', error VARCHAR(1024) PATH '$.error', taken_by INT UNSIGNED PATH '$.taken_by')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.due_at = CURRENT_TIMESTAMP(6) + INTERVAL j.delay_s SECOND, o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, \
-        o.version = o.version + 1 \
+        o.taken_by = j.taken_by, o.version = o.version + 1 \
     WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
 );
 
@@ -56,6 +56,8 @@ pub enum DeliveryOutcome {
     Postponed {
         delay_s: u32,
         error: String,
+        /// As [`Delivery::taken_by`](super::Delivery::taken_by), after this attempt.
+        taken_by: u8,
     },
     /// The relay had no time to perform it: it stays due, and the attempt does not count.
     Returned,
@@ -128,7 +130,9 @@ impl DeliveryOutcome {
     fn row(&self, key: &str) -> serde_json::Value {
         match self {
             Self::Delivered | Self::Returned => json!({ "key": key }),
-            Self::Postponed { delay_s, error } => json!({ "key": key, "delay_s": delay_s, "error": clip(error) }),
+            Self::Postponed { delay_s, error, taken_by } => {
+                json!({ "key": key, "delay_s": delay_s, "error": clip(error), "taken_by": taken_by })
+            }
             Self::GivenUp { error } => json!({ "key": key, "error": clip(error) }),
         }
     }

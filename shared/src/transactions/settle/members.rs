@@ -296,7 +296,7 @@ fn event(batch: &CausingBatch, end: &MemberEnd) -> Option<Effect> {
     // The row of a merged request only says by which batch. Here it also says that there was nothing to change.
     let found_nothing = status == OperationStatus::Merged && end.code.is_some();
     let reason = if found_nothing { end.evidence.as_deref().map(clip) } else { None };
-    Some(Effect::publish_status(&request)?.because(reason.as_deref()))
+    Some(Effect::publish_status(&request)?.with_code(end.code.as_deref()).because(reason.as_deref()))
 }
 
 impl MemberEnd {

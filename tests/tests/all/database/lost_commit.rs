@@ -254,8 +254,9 @@ async fn leased_effects_are_recorded_once_after_a_lost_commit() {
         assert_eq!(leased.len(), 2, "{cut:?}: leased for 90 seconds to one who does not know it");
         assert_eq!(world.count("outbox WHERE kind = 'publish' AND attempts <> 1").await, 0, "{cut:?}");
         // Two kinds of results, because a single kind is recorded without a COMMIT.
-        let outcomes =
-            leased.into_iter().zip([DeliveryOutcome::Delivered, DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned() }]);
+        let outcomes = leased
+            .into_iter()
+            .zip([DeliveryOutcome::Delivered, DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned(), taken_by: 0 }]);
         let _ =
             cut_once(&world, cut, &RecordDeliveries { token, outcomes: outcomes.map(|(one, outcome)| (one.key, outcome)).collect() }).await;
         for state in ["delivered_at IS NOT NULL", "delivered_at IS NULL AND last_error = 'busy' AND lease_token IS NULL"] {

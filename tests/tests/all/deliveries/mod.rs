@@ -1,8 +1,10 @@
 //! I9, the database's part: an effect has one holder at a time, and is recorded once.
 
+mod ends;
 mod event_samples;
 pub mod hints;
 mod notices;
+mod receivers;
 mod relay_reads;
 
 use std::time::Duration;
@@ -57,6 +59,7 @@ async fn a_due_effect_is_leased_to_one_holder() {
         payload: json!({}),
         created_at,
         attempts: 1,
+        taken_by: 0,
     };
     assert_eq!(leased, [expected]);
     let before = world.snapshot().await;
@@ -145,7 +148,7 @@ async fn each_effect_gets_its_own_result_and_lost_leases_are_counted() {
     let token = LeaseToken::random();
     let leased = world.run(&lease(Scope::Events, token)).await;
     let mut outcomes: Vec<(String, DeliveryOutcome)> = leased.into_iter().map(|one| (one.key, DeliveryOutcome::Delivered)).collect();
-    outcomes[1].1 = DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned() };
+    outcomes[1].1 = DeliveryOutcome::Postponed { delay_s: 60, error: "busy".to_owned(), taken_by: 0 };
     outcomes[2].1 = DeliveryOutcome::Returned;
     outcomes[3].1 = DeliveryOutcome::GivenUp { error: "no".to_owned() };
     world.sql("UPDATE outbox SET lease_token = REPEAT('x', 16) WHERE dedup_key = ?", (&outcomes[4].0,)).await;
@@ -215,7 +218,7 @@ async fn a_postponed_effect_is_leased_again_after_its_delay() {
     let token = LeaseToken::random();
     let leased = world.run(&lease(Scope::Batch(batch), token)).await;
     for one in &leased {
-        let outcome = DeliveryOutcome::Postponed { delay_s: 60, error: "ü".repeat(2000) };
+        let outcome = DeliveryOutcome::Postponed { delay_s: 60, error: "ü".repeat(2000), taken_by: 0 };
         assert_eq!(world.run(&record(one.key.clone(), token, outcome)).await, RecordDeliveriesOutcome::Recorded { lost: 0 });
     }
     assert_eq!(world.count("outbox WHERE last_error = REPEAT('ü', 1024) AND lease_token IS NULL").await, 1);
@@ -251,7 +254,7 @@ async fn the_holder_of_an_expired_lease_cannot_record_a_result() {
     let late = || "late".to_owned();
     for outcome in [
         DeliveryOutcome::Delivered,
-        DeliveryOutcome::Postponed { delay_s: 1, error: late() },
+        DeliveryOutcome::Postponed { delay_s: 1, error: late(), taken_by: 0 },
         DeliveryOutcome::Returned,
         DeliveryOutcome::GivenUp { error: late() },
     ] {

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use model::ids::SubjectId;
 use pipeline::deadline::stop_at;
 use pipeline::forge::trailer::carries;
-use pipeline::outbound::{taken, with_notices};
 use pipeline::relay::description::{code, listed};
 use pipeline::search::Names;
 use pipeline::side_by_side::{FutureExt, LANES, share, side_by_side};
@@ -24,17 +23,6 @@ fn a_trailer_must_be_a_whole_line_with_the_exact_token() {
     assert!(!carries("Grant\n\nsee Muster-Batch: 0a1b", "0a1b"));
     assert!(!carries("Grant\n\n  Muster-Batch: 0a1b", "0a1b"));
     assert!(!carries("Grant", "0a1b"));
-}
-
-#[test]
-fn the_receiver_gets_only_events_that_the_queue_has_accepted() {
-    let events = ["a", "b", "c", "d"].map(|id| (id.to_owned(), "{}".to_owned()));
-    let no = |why: &str| Err(why.to_owned());
-    let results = vec![Ok(()), no("full"), Ok(()), Ok(())];
-    assert_eq!(taken(&events, &results), [events[0].clone(), events[2].clone(), events[3].clone()]);
-    let all = with_notices(results, vec![Ok(()), no("away")]);
-    assert_eq!(all[..3], [Ok(()), no("full"), no("away")]);
-    assert!(all[3].is_err(), "it has no result, so it may not have arrived");
 }
 
 #[test]

@@ -12,13 +12,11 @@ use subtle::{Choice, ConstantTimeEq};
 
 use crate::config::Secret;
 use crate::forge::webhook::only;
-use signature::SigningKey;
+use crate::standard_webhooks::{KEY_PREFIX, SIGNATURE_HEADER, SigningKey};
 
 pub const NOT_AUTHENTIC: &str = "the delivery has neither the webhook's secret in X-Gitlab-Token nor a valid signature from the last five \
     minutes; set the same secret in GitLab's webhook and in Muster's WEBHOOK_TOKEN, and check the clock. For Gitea, set FORGE=gitea";
 const TOKEN_HEADER: &str = "x-gitlab-token";
-/// Prefix of a signing secret.
-const SIGNING_PREFIX: &str = "whsec_";
 
 /// The secrets that deliveries are checked against.
 pub struct Secrets {
@@ -30,10 +28,10 @@ impl Secrets {
     /// # Errors
     /// A signing secret is malformed; the sentence does not quote it.
     pub fn new(secrets: Vec<Secret>) -> Result<Self, String> {
-        let (signing, tokens): (Vec<_>, Vec<_>) = secrets.into_iter().partition(|secret| secret.expose().starts_with(SIGNING_PREFIX));
-        let keys: Option<Vec<_>> = signing.iter().map(|secret| SigningKey::parse(&secret.expose()[SIGNING_PREFIX.len()..])).collect();
+        let (signing, tokens): (Vec<_>, Vec<_>) = secrets.into_iter().partition(|secret| secret.expose().starts_with(KEY_PREFIX));
+        let keys: Option<Vec<_>> = signing.iter().map(|secret| SigningKey::parse(&secret.expose()[KEY_PREFIX.len()..])).collect();
         let keys = keys.ok_or_else(|| {
-            format!("WEBHOOK_TOKEN has a signing secret that is not {SIGNING_PREFIX} and base64 of at least 16 bytes; copy it from GitLab's webhook again")
+            format!("WEBHOOK_TOKEN has a signing secret that is not {KEY_PREFIX} and base64 of at least 16 bytes; copy it from GitLab's webhook again")
         })?;
         Ok(Self { tokens, keys })
     }
@@ -44,7 +42,7 @@ impl Secrets {
     }
 
     pub fn may_accept(&self, headers: &HeaderMap) -> bool {
-        self.know_the_token_of(headers) || (!self.keys.is_empty() && headers.contains_key(signature::SIGNATURE_HEADER))
+        self.know_the_token_of(headers) || (!self.keys.is_empty() && headers.contains_key(SIGNATURE_HEADER))
     }
 
     /// Compares the digest of the given token with the digests of all secrets. So the duration shows nothing about the secrets, not even
@@ -93,7 +91,7 @@ mod tests {
         assert!(bears(&["old"], &["old", SIGNING]), "a shared token holds while it is replaced by a signing secret");
         for wrong in ["whsec_", "whsec_!!!!", "whsec_c2hvcnQ="] {
             let error = Secrets::new(vec![Secret::new(wrong)]).err().unwrap();
-            let secret = &wrong[SIGNING_PREFIX.len()..];
+            let secret = &wrong[KEY_PREFIX.len()..];
             assert!(error.contains("WEBHOOK_TOKEN") && (secret.is_empty() || !error.contains(secret)), "{error}");
         }
     }

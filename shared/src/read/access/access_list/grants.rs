@@ -6,7 +6,7 @@ use api::accesses::ByHand;
 use model::columns::truth;
 use model::ids::{OperationId, Principal};
 use model::state::HandChange;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{AccessView, kept_edits};
@@ -133,6 +133,33 @@ pub(super) async fn complete(store: &Store, accesses: &mut [AccessView]) -> Resu
         access.earlier.reasons.truncate(REASONS_MAX);
     }
     Ok(())
+}
+
+/// A grant whose time is over.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct ExpiredGrant {
+    pub operation_id: OperationId,
+    pub requested_by: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub approval_ref: Option<String>,
+}
+
+/// For each of these requests of an expiry: the grant that it ends.
+pub async fn expired_grants(store: &Store, ends: Vec<OperationId>) -> Result<BTreeMap<OperationId, ExpiredGrant>, StoreError> {
+    let all = read(store, ends.clone()).await?;
+    let mut expired = BTreeMap::new();
+    for end in ends {
+        let mut grants = up_to(&all, &end);
+        // The end of a temporary role is a grant itself.
+        grants.retain(|grant| grant.operation_id != end);
+
+        // An edit by hand keeps the expiry of the grant before it.
+        let last_asked = in_force(grants).into_iter().rfind(|grant| grant.edit.is_none());
+        if let Some(Grant { operation_id, requested_by, approval_ref, .. }) = last_asked {
+            expired.insert(end, ExpiredGrant { operation_id, requested_by, approval_ref });
+        }
+    }
+    Ok(expired)
 }
 
 /// The grants without those that Muster has undone. It restores an earlier grant with the end of that grant, which identifies it.

@@ -28,6 +28,7 @@ const TOLD: &[(&str, &str, &str)] = &[
     ("purge the queue", "sqs:PurgeQueue", "MrStatusDeadLetters"),
     ("After the fix, `start-message-move-task`", "sqs:StartMessageMoveTask", "EventsDeadLetters"),
     ("After the fix, `start-message-move-task`", "sqs:SendMessage", "NoticesQueue"),
+    ("After the fix, `start-message-move-task`", "sqs:SendMessage", "ProgramQueue"),
     ("In Logs Insights", "logs:StartQuery", "FunctionLogs"),
     ("In Logs Insights", "logs:GetQueryResults", "*"),
     ("The access log (`/aws/vendedlogs/muster-api`)", "logs:StartQuery", "ApiLogs"),
@@ -112,9 +113,11 @@ fn needed_by(template: &Value, binary: &str, function: &Value) -> BTreeSet<Right
     for action in ["logs:CreateLogStream", "logs:PutLogEvents"] {
         needed.insert((action.to_owned(), arn("FunctionLogs")));
     }
-    // Set only if people get messages.
-    if let Some(queue) = variables["NOTICES_QUEUE_URL"]["Ref"].as_str() {
-        needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
+    // Set only if a chat or a program gets events.
+    for variable in ["NOTICES_QUEUE_URL", "PROGRAM_QUEUE_URL"] {
+        if let Some(queue) = variables[variable]["Ref"].as_str() {
+            needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
+        }
     }
     for variable in ["MR_STATUS_QUEUE_URL", "EVENTS_QUEUE_URL"] {
         if let Some(queue) = variables[variable]["Ref"].as_str() {

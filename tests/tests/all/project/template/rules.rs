@@ -22,8 +22,9 @@ const RETENTION_MAX_S: u64 = 1_209_600;
 const OPEN: [&str; 7] =
     ["GET /", "GET /sign-in", "GET /health", "GET /stack", "GET /openapi.json", "GET /problems/{name}", "GET /download/{name}"];
 
-/// The variables that a configuration reads.
-pub fn asked_by(binary: &str) -> Option<BTreeSet<String>> {
+/// The variables that the configuration of a function reads.
+pub fn asked_by(binary: &str, function: &Value) -> Option<BTreeSet<String>> {
+    let is_for_program = !function["Environment"]["Variables"]["EVENTS_URL"].is_null();
     let asked = RefCell::new(BTreeSet::new());
     let nothing = |name: &str| {
         // Lambda sets variables with this prefix, and a template may not.
@@ -40,6 +41,7 @@ pub fn asked_by(binary: &str) -> Option<BTreeSet<String>> {
         "ops" => drop(OpsConfig::invoked(&nothing)),
         "orders" => drop(OrdersConfig::from(&nothing)),
         "migrate" => drop(MigrateConfig::from(&nothing)),
+        "notify" if is_for_program => drop(NotifyConfig::of_program(&nothing)),
         "notify" => drop(NotifyConfig::from(&nothing)),
         _ => return None,
     }
@@ -51,8 +53,9 @@ pub fn asked_by(binary: &str) -> Option<BTreeSet<String>> {
             asked.insert(reference.to_owned());
         }
     }
-    // Even a local stack has this setting only in a secret.
+    // Even a local stack has these settings only in a secret.
     asked.remove("CALLERS");
+    asked.remove("EVENTS_SIGNING_KEY");
     Some(asked)
 }
 
@@ -62,7 +65,7 @@ pub fn variables(template: &Value) -> Vec<String> {
         let given = function["Environment"]["Variables"].as_object().into_iter().flatten();
         let given: BTreeSet<String> =
             given.filter(|(name, value)| !value.is_null() && *name != "SECRETS_READ_AT").map(|(name, _)| name.clone()).collect();
-        match asked_by(binary) {
+        match asked_by(binary, function) {
             Some(asked) if asked == given => {}
             Some(asked) => breaches.push(format!("{binary} reads {asked:?} and is given {given:?}")),
             None => breaches.push(format!("no function is called {binary}")),

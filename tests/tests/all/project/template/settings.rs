@@ -34,7 +34,7 @@ fn arguments<'s>(source: &'s str, calls: &'s [&str]) -> impl Iterator<Item = &'s
 }
 
 fn variables(template: &Value) -> BTreeSet<String> {
-    let mut names: BTreeSet<String> = functions(template).filter_map(|(binary, _)| asked_by(binary)).flatten().collect();
+    let mut names: BTreeSet<String> = functions(template).filter_map(|(binary, function)| asked_by(binary, function)).flatten().collect();
     // These calls also find the variables of `muster serve`, and those that are read only if another one is set.
     for source in sources() {
         let read = arguments(&source, &["self.get(", "self.seconds(", ".optional(", ".number(", ".lookup)("]);

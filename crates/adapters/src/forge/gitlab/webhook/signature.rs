@@ -1,47 +1,17 @@
-//! The signature of Standard Webhooks: HMAC-SHA256 over `<webhook-id>.<webhook-timestamp>.<raw body>`.
+//! Verifies the signature of a delivery, by the Standard Webhooks specification.
 
 use base64::Engine;
-use base64::alphabet::STANDARD;
-use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use hmac::{Hmac, KeyInit, Mac};
+use hmac::Mac;
 use reqwest::header::HeaderMap;
-use sha2::Sha256;
 use subtle::Choice;
 
 use super::only;
+use crate::standard_webhooks::{BASE64, ID_HEADER, SIGNATURE_HEADER, SigningKey, TIMESTAMP_HEADER};
 
-const ID_HEADER: &str = "webhook-id";
-const TIMESTAMP_HEADER: &str = "webhook-timestamp";
-pub(super) const SIGNATURE_HEADER: &str = "webhook-signature";
 /// Seconds. An attacker may have recorded an older delivery and sent it again.
 const WINDOW_S: u64 = 300;
 /// A sender makes at most two signatures: one with its old key and one with its new key. More than this number are ignored.
 const SIGNATURES_MAX: usize = 8;
-const KEY_BYTES_MIN: usize = 16;
-
-/// Secrets may be written with or without padding.
-const BASE64: GeneralPurpose =
-    GeneralPurpose::new(&STANDARD, GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent));
-
-/// A keyed HMAC, which never shows in logs.
-pub(super) struct SigningKey(Hmac<Sha256>);
-
-impl SigningKey {
-    /// Parses the base64 after `whsec_`.
-    pub fn parse(text: &str) -> Option<Self> {
-        let key = BASE64.decode(text).ok().filter(|key| key.len() >= KEY_BYTES_MIN)?;
-        Hmac::new_from_slice(&key).ok().map(Self)
-    }
-
-    fn mac(&self, parts: [&[u8]; 3]) -> Hmac<Sha256> {
-        let [id, timestamp, body] = parts;
-        let mut mac = self.0.clone();
-        for part in [id, b".", timestamp, b".", body] {
-            mac.update(part);
-        }
-        mac
-    }
-}
 
 /// Whether one of the keys made one of the signatures, within the window. Each key is tried with each signature, so
 /// that the time shows only their number.
@@ -94,8 +64,7 @@ mod tests {
     }
 
     fn sign(by: &str, id: &str, timestamp: &str, body: &[u8]) -> String {
-        let mac = key(by).mac([id.as_bytes(), timestamp.as_bytes(), body]).finalize().into_bytes();
-        format!("v1,{}", BASE64.encode(mac))
+        key(by).signature(id, timestamp, body)
     }
 
     fn headers(id: &str, timestamp: &str, signature: &str) -> HeaderMap {
