@@ -1,5 +1,7 @@
 //! Checks the server against docs/openapi.yaml: calls each operation, and compares each answer with its schema.
 
+mod examples;
+
 use std::collections::BTreeSet;
 
 use muster_tests::journey::Journey;
