@@ -241,7 +241,8 @@ check-alerts: ## Check the alert rules for Prometheus, their test cases and a se
 
 check-python: ## Check the format and types of the scripts in local/python, and lint them
 	@$(MUSTER) tools python
-	@cd local/python && ../../.muster/venv/bin/ruff check --quiet && ../../.muster/venv/bin/ruff format --check --quiet && ../../.muster/venv/bin/mypy --no-error-summary .
+	@cd local/python && ../../.muster/venv/bin/ruff check --quiet . ../../docs/examples && ../../.muster/venv/bin/ruff format --check --quiet . ../../docs/examples
+	@cd local/python && ../../.muster/venv/bin/mypy --no-error-summary .
 
 check-page: ## Check the types of the page's scripts; needs Node.js 20 and npm
 	@local/node/check_page.sh
@@ -258,7 +259,7 @@ check-without-demo: ## Check that `muster` compiles without its feature `demo`, 
 # It changes settings and users of its servers, so they are always new. ARGS='--only serve' runs one half.
 # ARGS='--archive FOLDER' installs an unpacked archive of `make package`.
 journey: ## Run one journey, from setup to a team with two repositories, against `muster serve` and against a stack, on a real Gitea
-	@$(MUSTER) tools stack browser sql
+	@$(MUSTER) tools stack browser sql openapi
 	@.muster/venv/bin/python local/python/chromium.py
 	@cargo build --quiet --workspace --bin muster --bin local
 	@functions=$$($(MUSTER) functions) && env -u DATABASE_URL -u TEST_GITEA $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- \

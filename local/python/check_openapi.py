@@ -35,6 +35,7 @@ def main() -> None:
 
     shutil.rmtree(CLIENTS, ignore_errors=True)
     shutil.copytree(ROOT / "local/openapi", CLIENTS)
+    shutil.copy(ROOT / "docs/examples/portal.py", CLIENTS)
     install_node_packages()
     check_python(description)
     check_typescript(description)
@@ -51,7 +52,9 @@ def check_python(description: Any) -> None:
     fail_on([f"the Python client omits {part}" for part in omitted])
 
     # The generator's own code does not pass mypy, whatever the description says.
-    run("mypy", "--strict", "--follow-imports=silent", f"--cache-dir={TOOLS / 'mypy'}", "typed_use.py")
+    # botocore has no types, and may not be installed.
+    options = ["--strict", "--follow-imports=silent", "--ignore-missing-imports", f"--cache-dir={TOOLS / 'mypy'}"]
+    run("mypy", *options, "typed_use.py", "portal.py")
 
 
 def omitted_answers(description: Any) -> Iterator[str]:

@@ -10,11 +10,13 @@ from collections.abc import Iterator
 from samtranslator.yaml_helper import yaml_parse
 
 from issuer import Issuer
+from journey import guide
 from journey.database import Database
 from journey.gateway import Gateway
 from journey.release import CHECKOUT, Release
 from journey.repository import FILES, Repository
 from journey.shell import Shell
+from local_cloud import free_port
 
 OPERATORS = "muster-operators"
 GROUPS = {"olga": [OPERATORS], "otto": [OPERATORS], "rita": ["auditors"]}
@@ -42,7 +44,7 @@ class Deployment(abc.ABC):
         self.shell = Shell(
             release.muster, self.folder, {"PATH": os.environ["PATH"], "HOME": str(self.folder / "callers"), "USER": "nobody"}
         )
-        rules = pathlib.Path(__file__).with_name("rules.yaml").read_text().replace("JOB_ISSUER", self.jobs.url)
+        rules = pathlib.Path(__file__).with_name("rules.yaml").read_text().replace("JOB_ISSUER", self.jobs.url) + guide.rules()
         self.repository = Repository(self.name, FILES | {"muster-rules.yaml": rules})
         self.installer = self.repository.clone(self.shell).given(HOME=str(self.folder / "installer"))
         # `muster setup` takes the address of the forge from the remote. So Muster calls the gateway, and the steps call Gitea itself.
@@ -50,6 +52,9 @@ class Deployment(abc.ABC):
         self.remote = f"{self.gateway.url}/{self.repository.project}.git"
         self.installer.run("git", "remote", "set-url", "origin", self.remote)
         self.portal_token = self.shell.answer("token portal")
+        # The portal listens only from its own step on. Until then, Muster works with a program that is down.
+        self.portal_port = free_port()
+        self.to_portal = Gateway(f"http://127.0.0.1:{self.portal_port}")
         self.running.enter_context(self.repository.with_ci())
 
     @abc.abstractmethod
@@ -59,6 +64,10 @@ class Deployment(abc.ABC):
     @abc.abstractmethod
     def log(self) -> list[str]:
         """The lines that the server or the functions have written."""
+
+    @abc.abstractmethod
+    def signing_key(self) -> str:
+        """A key with which Muster signs its events."""
 
     def hurry_next_look(self) -> None:
         """Ends the pause that Muster makes between two looks at the checks that apply."""

@@ -1,4 +1,4 @@
-"""A proxy between Muster and Gitea, which can fail for some routes."""
+"""A proxy in front of Gitea, Muster or the portal, which can fail for some calls."""
 
 import contextlib
 import http.client
@@ -17,9 +17,13 @@ OWN_HEADERS = {"connection", "content-length", "keep-alive", "transfer-encoding"
 
 
 class Gateway:
-    def __init__(self, forge_url: str) -> None:
-        self.forge = urllib.parse.urlsplit(forge_url).netloc
+    def __init__(self, server_url: str) -> None:
+        self.server = urllib.parse.urlsplit(server_url).netloc
         self.has_files = True
+        # The server gets the next call, but its caller gets 502.
+        self.loses_next_answer = False
+        # Its headers and its body.
+        self.last_call: tuple[dict[str, str], bytes] = ({}, b"")
         gateway = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -53,10 +57,15 @@ class Gateway:
             return
 
         headers = {name: value for name, value in call.headers.items() if name.lower() not in OWN_HEADERS}
-        with contextlib.closing(http.client.HTTPConnection(self.forge, timeout=LIMIT_S)) as connection:
+        self.last_call = (headers, body)
+        with contextlib.closing(http.client.HTTPConnection(self.server, timeout=LIMIT_S)) as connection:
             connection.request(call.command, call.path, body or None, headers)
             answer = connection.getresponse()
-            reply(call, answer.status, answer.getheaders(), answer.read())
+            if self.loses_next_answer:
+                self.loses_next_answer = False
+                reply(call, 502, [("Content-Type", "text/plain")], b"Bad Gateway")
+            else:
+                reply(call, answer.status, answer.getheaders(), answer.read())
 
 
 def reply(call: http.server.BaseHTTPRequestHandler, status: int, headers: list[tuple[str, str]], body: bytes) -> None:

@@ -1,5 +1,6 @@
 """Muster as one process."""
 
+import base64
 import contextlib
 import pathlib
 import re
@@ -38,6 +39,8 @@ class OnServe(Deployment):
         self.log_file = self.folder / "serve.log"
         self.log_file.touch()
         self.chat = Chat()
+        # The team is replacing its key.
+        self.signing_keys = [f"whsec_{base64.b64encode(secrets.token_bytes(32)).decode()}" for _ in ("old", "new")]
 
     def open_to_team(self, callers: str) -> str:
         self.installer.muster(f"migrate {self.database_option} --fence")
@@ -50,12 +53,17 @@ class OnServe(Deployment):
             "operator_value": OPERATORS,
             "notify_url": self.chat.url,
             "notify_form": "slack",
+            "events_url": self.to_portal.url,
+            "events_signing_key": ",".join(self.signing_keys),
             "webhook_token": secrets.token_hex(16),
         }
         [file] = self.folder.glob("installer/.local/share/muster/*/muster.toml")
         file.write_text(file.read_text() + "".join(f'{name} = "{value}"\n' for name, value in settings.items()) + callers)
         _, self.url = start_server(self.installer, [str(self.installer.program), "serve"], self.log_file, self.running)
         return settings["webhook_token"]
+
+    def signing_key(self) -> str:
+        return self.signing_keys[-1]
 
     def events(self) -> list[str]:
         return self.chat.messages

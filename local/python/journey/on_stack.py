@@ -151,6 +151,9 @@ class OnStack(Deployment):
         self.installer.muster(line, says="accepts the token portal")
         return self.secret(self.staging.outputs["WebhookTokenSecret"])
 
+    def signing_key(self) -> str:
+        return self.secret(self.staging.outputs["EventsSigningKeySecret"])
+
     def events(self) -> list[str]:
         client = self.aws("sqs")
         queue = self.staging.outputs["EventsQueueUrl"]

@@ -1,4 +1,5 @@
 # The rules of the journey's repository. JOB_ISSUER becomes the address of the jobs' issuer.
+# The rules of docs/guides/SERVICE.md are added at the end.
 readers: ["group:auditors"]
 rules:
   - name: billing
@@ -8,12 +9,6 @@ rules:
     roles: [reader]
     longest: 8h
     approvers: [bob@example.com]
-  - name: wiki
-    actions: [grant]
-    targets: [wiki]
-    callers: ["token:portal"]
-    subjects: ["*"]
-    roles: [reader]
   - name: incident
     actions: [change]
     targets: [default]

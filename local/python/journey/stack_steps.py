@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 import package
+from journey import guide, program_steps
 from journey.deployment import DOMAIN, OPERATORS
 from journey.on_stack import PRODUCTION, STAGING, OnStack
 from journey.repository import Repository
@@ -42,7 +43,7 @@ def two_stacks_are_deployed_and_migrate_their_databases(site: OnStack) -> None:
     rarely = "rate(7 days)"
     site.production = site.deploy(PRODUCTION, RoundSchedule=rarely, SweepSchedule=rarely, AuditSchedule=rarely)
     people = {"JwtIssuer": site.people.url, "JwtAudience": site.people.audience, "PersonClaim": "email", "OperatorValue": OPERATORS}
-    addresses = {"ForgeUrl": site.gateway.url, "CommandUrl": site.serve_files(site.folder / "published")}
+    addresses = {"ForgeUrl": site.gateway.url, "CommandUrl": site.serve_files(site.folder / "published"), "EventsUrl": site.to_portal.url}
     site.staging = site.deploy(STAGING, CallersSignInWith="tokens", MemberClaims=f"hd={DOMAIN}", **addresses, **people)
     site.url = site.staging.url
 
@@ -89,6 +90,12 @@ def the_new_profiles_work_and_the_others_stay(site: OnStack) -> None:
 
 
 @after
+def the_portal_signs_its_calls_with_aws_credentials(site: OnStack) -> None:
+    portal = program_steps.in_portal(site, site.installer.given(MUSTER_URL=site.production.url))
+    portal.run("bash", "-c", guide.command("portal.py whoami"), says="arn:aws:")
+
+
+@after
 def aws_credentials_do_not_help_an_offboarded_operator(site: OnStack) -> None:
     otto = site.installer.given(**site.person("otto").variables)
     otto.muster("unlock otto@example.com -m back", exits=NOT_ALLOWED, says="locked out")
@@ -131,7 +138,7 @@ def neither_the_list_of_functions_nor_the_log_shows_a_secret(site: OnStack) -> N
     documents = [json.loads(text) for text in site.secrets().values() if text.startswith("{")]
     values = {value for one in documents for key, value in one.items() if key.endswith(("password", "token")) and value}
     assert values > {site.repository.muster_token, site.database.password}, "the secrets have other keys"
-    same([value for value in [*values, site.portal_token["token"]] if value in shown], [])
+    same([value for value in [*values, site.portal_token["token"], site.signing_key()] if value in shown], [])
 
 
 @after
