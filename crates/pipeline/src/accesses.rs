@@ -9,10 +9,8 @@ mod own_changes;
 mod past;
 mod record;
 pub mod rejected_end;
-mod rename;
 
 pub use compare::{Difference, Finding, compare};
 pub(crate) use compare::{folded, of_access};
 pub use own_changes::compare_own_changes;
 pub use record::{AT_ONCE, Recorder};
-pub use rename::{Renaming, rename_targets};

@@ -7,6 +7,7 @@ mod accesses;
 mod changed;
 mod failing_files;
 mod file;
+mod heads;
 mod left;
 mod line;
 pub mod lost_batches;
@@ -21,31 +22,35 @@ mod reader;
 pub mod rewrites;
 mod secrets;
 mod series;
+mod stored;
 mod unlisted;
 pub mod values;
 mod waiting;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
 
 use model::ids::PartitionKey;
-use places::Places;
-use shared::read::partitions::{Partition, partition, partitions};
-use shared::read::sweep::branches::{self, Position};
+use model::moment::Moment;
+use shared::read::moves::{FileMove, onwards};
+use shared::read::partitions::{Partition, partition};
+use shared::read::sweep::branches;
 use shared::read::sweep::unread;
 use shared::store::Store;
-use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 use shared::{BoxFuture, StoreError};
 
 use crate::forge::{ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
 pub(crate) use failing_files::await_failing_files;
 pub use file::ChangedFile;
+pub use heads::note_heads;
 pub(crate) use members::{Followed, follow_members};
 pub use moved::Moved;
 use next::{Goal, OwnFiles};
-pub use notes::note_heads;
 pub use read::Occasion;
-pub use reader::Reader;
+pub use reader::{Reader, tell_unread};
+pub use stored::{partitions_of, places_of, position};
+use values::first::Inventory;
 
 /// Moves the position to the head, and returns it. It looks at no file.
 ///
@@ -98,20 +103,37 @@ pub async fn follow_history(relay: &Relay, project: &ProjectRef, paths: &BTreeSe
     reach(relay, project, Goal::History(OwnFiles { paths, matches: &no_other_file })).await
 }
 
-/// As [`head`], and makes the comparisons of targets that are due.
-async fn compare_due_targets(relay: &Relay, project: &ProjectRef) -> Result<String, EffectError> {
-    let places = places_of(&relay.store, project).await?;
-    let matches = |path: &str| places.iter().any(|places| places.is_source(path, None));
-    reach(relay, project, Goal::DueTargets(OwnFiles { paths: &BTreeSet::new(), matches: &matches })).await
+/// Reads the commits that concern these files, also at each later path. Returns the moves of each file that has left its path.
+pub(crate) async fn follow_onwards(
+    relay: &Relay,
+    project: &ProjectRef,
+    paths: &BTreeSet<&str>,
+) -> Result<BTreeMap<String, Vec<FileMove>>, EffectError> {
+    let mut followed: BTreeSet<String> = paths.iter().map(ToString::to_string).collect();
+    loop {
+        follow_files(relay, project, &followed).await?;
+        let chains = onwards(&relay.store, &project.path, &project.target_branch, paths).await?;
+
+        let known = followed.len();
+        followed.extend(chains.values().flatten().map(|moved| moved.to.clone()));
+        if followed.len() == known {
+            return Ok(chains);
+        }
+    }
 }
 
-/// The places of the open partitions of a branch.
+/// Records the values that the deploy files of a partition have at the head: one part, and more until `stop_at` or until the branch moves.
 ///
 /// # Errors
-/// The database did not answer.
-pub async fn places_of(store: &Store, project: &ProjectRef) -> Result<Vec<Places>, StoreError> {
-    let partitions = partitions_of(store, project).await?;
-    Ok(partitions.iter().map(|partition| partition.settings.layout().places().into_owned()).collect())
+/// If the database or the forge does not answer. The parts before stay done.
+pub async fn take_inventory(relay: &Relay, partition: &Partition, inventory: &mut Inventory, stop_at: Instant) -> Result<(), EffectError> {
+    let project = &ProjectRef::of(&partition.settings);
+    let (begun_at, head) = if inventory.is_dry_run {
+        (Moment::default(), relay.forge.target_head(project).await?)
+    } else {
+        (position(&relay.store, project).await?.now, follow(relay, project).await?)
+    };
+    inventory.go_on(relay, partition, head, begun_at, stop_at).await
 }
 
 fn no_other_file(_: &str) -> bool {
@@ -138,10 +160,6 @@ pub async fn follow_all(relay: &Relay) {
         }
         Err(error) => tracing::warn!(event = "branch_not_checked", %error),
     }
-}
-
-pub fn tell_unread(project: &ProjectRef, error: &EffectError) {
-    tracing::warn!(event = "branch_not_checked", project = project.path, branch = project.target_branch, %error);
 }
 
 /// The branches that have an open partition.
@@ -174,19 +192,6 @@ pub async fn commits_after(relay: &Relay, project: &ProjectRef, oldest: &str) ->
     Ok(branches::commits_after(&relay.store, &project.path, &project.target_branch, oldest).await?)
 }
 
-/// The position of a branch. The first use creates it.
-///
-/// # Errors
-/// The database did not answer.
-pub async fn position(store: &Store, project: &ProjectRef) -> Result<Position, StoreError> {
-    if let Some(position) = branches::position(store, &project.path, &project.target_branch).await? {
-        return Ok(position);
-    }
-    note(store, project, BranchNote::Followed).await?;
-    let created = branches::position(store, &project.path, &project.target_branch).await?;
-    created.ok_or_else(|| StoreError::corrupt(format!("the position just written for {} could not be read", project.path)))
-}
-
 /// The code with which a claimed batch fails, if a read has paused its partition.
 pub(crate) async fn stopping_code(store: &Store, key: &PartitionKey) -> Result<Option<&'static str>, StoreError> {
     let Some(found) = partition(store, key).await? else { return Ok(None) };
@@ -194,18 +199,4 @@ pub(crate) async fn stopping_code(store: &Store, key: &PartitionKey) -> Result<O
         return Ok(Some(lost_batches::LOST_BATCHES));
     }
     Ok(rewrites::has_paused(&found).then_some(rewrites::LOST_MERGES))
-}
-
-async fn note(store: &Store, project: &ProjectRef, note: BranchNote) -> Result<bool, StoreError> {
-    store.run(&NoteBranch { project: project.path.clone(), branch: project.target_branch.clone(), note }).await
-}
-
-/// The open partitions of a branch.
-///
-/// # Errors
-/// The database did not answer.
-pub async fn partitions_of(store: &Store, project: &ProjectRef) -> Result<Vec<Partition>, StoreError> {
-    let mut all = partitions(store).await?;
-    all.retain(|one| one.closed_at.is_none() && project.is(&one.settings.project, &one.settings.target_branch));
-    Ok(all)
 }

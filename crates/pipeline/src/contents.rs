@@ -101,12 +101,18 @@ pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<Base
     Ok(existing.into_iter().map(|(path, found)| (path, file(found))).collect())
 }
 
+/// As [`exist`], without hashes.
+pub(crate) async fn at_paths(at: At<'_>, paths: &[impl AsRef<str> + Sync]) -> ForgeResult<BaseFiles> {
+    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.as_ref().to_owned(), hash: false }).collect();
+    exist(at, &queries).await
+}
+
 /// The object ids of the paths that are files.
 ///
 /// # Errors
 /// The forge did not answer.
-pub async fn file_ids(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<BTreeMap<String, String>> {
-    let found = exist(at, queries).await?;
+pub async fn file_ids(at: At<'_>, paths: &[impl AsRef<str> + Sync]) -> ForgeResult<BTreeMap<String, String>> {
+    let found = at_paths(at, paths).await?;
     Ok(found.into_iter().filter(|(_, file)| file.kind == Kind::File).map(|(path, file)| (path, file.blob_id)).collect())
 }
 

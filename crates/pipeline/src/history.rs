@@ -17,9 +17,9 @@ use shared::read::moves::FileMove;
 use shared::read::values::current;
 use shared::store::Store;
 
-use crate::contents::texts;
 use crate::forge::trailer::carries;
-use crate::forge::{Commit, ExistingFile, Forge, ForgeError, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{Commit, Forge, ForgeError, ForgeResult, ProjectRef};
+use crate::past::{Commits, Contents};
 use crate::relay::Relay;
 
 pub enum Changer {
@@ -43,7 +43,7 @@ pub struct History<'h> {
     pub head: &'h str,
     /// The reader of the branch has skipped commits, so a list of them may always fail. Then only the files are compared.
     pub has_gap: bool,
-    paths: Vec<PathQuery>,
+    paths: Vec<String>,
     /// The edits of all changes, by file.
     edits: BTreeMap<String, Vec<Edit>>,
     /// The merges of batches, and the commits of others in which the reader of the branch has found the present values.
@@ -57,11 +57,10 @@ pub struct History<'h> {
     /// The commits that follow those in `starts`.
     commits: BTreeMap<String, Commit>,
     starts: BTreeSet<String>,
-    files: BTreeMap<String, BTreeMap<String, ExistingFile>>,
-    texts: BTreeMap<String, Option<String>>,
+    contents: Contents<'h>,
     /// By path and blob id. So a text is parsed once for all changes.
     entries: BTreeMap<(String, String), Entries>,
-    /// The result of [`line::former_heads`] for each start.
+    /// The result of [`Commits::former_heads`] for each start.
     lines: BTreeMap<String, Option<Vec<String>>>,
     /// By the present path of a file: its moves, the oldest first.
     moves: BTreeMap<String, Vec<FileMove>>,
@@ -85,7 +84,7 @@ impl<'h> History<'h> {
                 edits.entry(file.path.clone()).or_default().push(file.edit.clone());
             }
         }
-        let paths = edits.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
+        let paths = edits.keys().cloned().collect();
         Self {
             forge: &*relay.forge,
             store: &relay.store,
@@ -100,8 +99,7 @@ impl<'h> History<'h> {
             before_own_commits: BTreeSet::new(),
             commits: BTreeMap::new(),
             starts: BTreeSet::new(),
-            files: BTreeMap::new(),
-            texts: BTreeMap::new(),
+            contents: Contents::new(&*relay.forge, project),
             entries: BTreeMap::new(),
             lines: BTreeMap::new(),
             moves: BTreeMap::new(),
@@ -119,19 +117,13 @@ impl<'h> History<'h> {
 
     pub async fn blob(&mut self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
         let (commit, path) = self.locate(commit, path);
-        if !self.files.contains_key(&commit) {
-            self.files.insert(commit.clone(), self.forge.existing_paths(self.project, &commit, &self.paths).await?);
-        }
-        Ok(self.files.get(&commit).and_then(|files| files.get(&path)).map(|file| file.blob_id.clone()))
+        self.contents.read_ids(&commit, &self.paths).await?;
+        Ok(self.contents.id(&commit, &path).cloned())
     }
 
-    async fn read_text(&mut self, commit: &str, path: &str, blob: &str) -> ForgeResult<()> {
-        if !self.texts.contains_key(blob) {
-            let (commit, path) = self.locate(commit, path);
-            let text = texts(self.project.at(self.forge, &commit), &[(path, blob.to_owned())]).await?.pop().and_then(Result::ok);
-            self.texts.insert(blob.to_owned(), text);
-        }
-        Ok(())
+    async fn read_text(&mut self, commit: &str, path: &str) -> ForgeResult<()> {
+        let (commit, path) = self.locate(commit, path);
+        self.contents.read_texts(&commit, &[path]).await
     }
 
     /// The values that the places of the change have in this file at a commit. `None`: they cannot be read.
@@ -140,8 +132,8 @@ impl<'h> History<'h> {
         if change.files().iter().any(|file| file.path == path) {
             return Ok(Some(vec![Some(json!(blob))]));
         }
-        self.read_text(commit, path, &blob).await?;
-        let (Some(text), Some(all)) = (&self.texts[&blob], self.edits.get(path)) else { return Ok(None) };
+        self.read_text(commit, path).await?;
+        let (Some(text), Some(all)) = (self.contents.text_of(&blob), self.edits.get(path)) else { return Ok(None) };
         let entries = self.entries.entry((path.to_owned(), blob)).or_insert_with(|| edits::entries_at(path, text, &Vec::from_iter(all)));
         let own = all.iter().zip(entries).filter(|(edit, _)| change.edits().iter().any(|file| file.edit == **edit && file.path == path));
         Ok(own.map(|(_, value)| value.clone().ok()).collect())
@@ -153,10 +145,8 @@ impl<'h> History<'h> {
         if let Some(file) = change.files().iter().find(|file| file.path == path) {
             return Ok((file.content.as_deref().map(blob_id) != blob).then(|| json!(blob)));
         }
-        if let Some(blob) = &blob {
-            self.read_text(commit, path, blob).await?;
-        }
-        let text = blob.and_then(|blob| self.texts.get(&blob)?.as_deref());
+        self.read_text(commit, path).await?;
+        let text = blob.and_then(|blob| self.contents.text_of(&blob));
         let edits = change.edits().iter().filter(|file| file.path == path).map(|file| Edit { was: None, ..file.edit.clone() }).collect();
         // The edits that would undo the change contain the old values. A missing key and a missing file have no value.
         let mut undo = match edits::apply(path, text, &[edits]).outcomes.pop() {
@@ -222,7 +212,10 @@ impl<'h> History<'h> {
             return Ok(None);
         }
         self.list(since).await?;
-        let line = self.lines.entry(since.to_owned()).or_insert_with(|| line::former_heads(&self.commits, &self.known, self.head, since));
+        let line = self.lines.entry(since.to_owned()).or_insert_with(|| {
+            let line = Commits::of(self.commits.values()).former_heads(&self.known, self.head, since)?;
+            Some(line.into_iter().map(str::to_owned).collect())
+        });
         let Some(line) = line.clone() else {
             // After a rebase, old commits look like new ones. So only the two ends count.
             self.find_in_removed(since, path).await?;
@@ -263,7 +256,7 @@ impl<'h> History<'h> {
                 return Ok(None);
             }
             // Bisects the line for a commit that has the values of the tip, while its first parent does not.
-            let line = line::first_parents(&self.commits, &tip).map(str::to_owned).collect::<Vec<_>>();
+            let line: Vec<String> = Commits::of(self.commits.values()).first_parents(&tip).into_iter().map(str::to_owned).collect();
             let mut has = 0;
             let mut lacks = line.iter().position(|id| id == since).unwrap_or(line.len() - 1);
             if self.replaced(&line[lacks], path, change).await? == now {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::render::{BaseFile, BaseFiles};
 use model::paths::{check_names, folders_above};
+use model::request::Change;
 use places::{Places, Wish};
 
 use crate::forge::{At, Depth, FolderEntry, ForgeError, ForgeResult, Kind};
@@ -90,4 +91,16 @@ impl Sources {
         }
         paths
     }
+}
+
+/// The paths that these requests may change, without those that only a wildcard matches.
+pub(crate) fn paths_of(places: &Places, changes: &[&Change]) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
+    for change in changes {
+        paths.extend(change.all_files().map(|file| file.path.clone()));
+        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+        paths.extend(change.wishes(places).iter().flat_map(|wish| places.sources(Some(wish)).paths));
+    }
+    paths.retain(|path| is_possible(path));
+    paths
 }

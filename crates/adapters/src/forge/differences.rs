@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pipeline::contents::file_ids;
 
-use super::{At, FileDifference, FolderEntry, ForgeError, ForgeResult, Kind, PathQuery};
+use super::{At, FileDifference, FolderEntry, ForgeError, ForgeResult, Kind};
 
 /// Object ids by path.
 type Ids = BTreeMap<String, String>;
@@ -27,13 +27,13 @@ pub(super) async fn of_comparison(
     after: At<'_>,
     named: ForgeResult<Option<BTreeSet<String>>>,
 ) -> ForgeResult<Vec<FileDifference>> {
-    let queries: Vec<PathQuery> = match named {
-        Ok(Some(paths)) => paths.into_iter().map(|path| PathQuery { path, hash: false }).collect(),
+    let paths = match named {
+        Ok(Some(paths)) => Vec::from_iter(paths),
         // A large diff ends in a time-out or a server error.
         Ok(None) | Err(ForgeError::Unreachable { .. } | ForgeError::Unexpected { .. }) => return of_folders(before, after).await,
         Err(error) => return Err(error),
     };
-    Ok(between(file_ids(before, &queries).await?, file_ids(after, &queries).await?))
+    Ok(between(file_ids(before, &paths).await?, file_ids(after, &paths).await?))
 }
 
 pub(super) async fn of_folders(before: At<'_>, after: At<'_>) -> ForgeResult<Vec<FileDifference>> {

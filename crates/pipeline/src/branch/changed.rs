@@ -9,7 +9,7 @@ use super::next::FileRows;
 use super::reader::Reader;
 use super::{ChangedFile, accesses, partitions_of, values};
 use crate::contents::{each_text, file_ids};
-use crate::forge::{ForgeResult, PathQuery};
+use crate::forge::ForgeResult;
 use crate::relay::EffectError;
 
 impl Reader<'_> {
@@ -26,7 +26,7 @@ impl Reader<'_> {
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
         Box::pin(self.try_awaited_files(part, &at_head)).await?;
-        Box::pin(values::record(self, &moved, &partitions, &compared, &files)).await?;
+        Box::pin(values::record(self.relay, &moved, self.read_at, &partitions, &compared, &files)).await?;
         Box::pin(accesses::record(self.relay, &moved, &partitions, &files)).await
     }
 
@@ -44,16 +44,16 @@ impl Reader<'_> {
     /// The ids of those files that the head has.
     async fn ids_at_head(&self, part: &[FileRows<'_>]) -> ForgeResult<BTreeMap<String, String>> {
         let mut ids = BTreeMap::new();
-        let mut queries = Vec::new();
+        let mut unknown = Vec::new();
         for file in part {
             match file.ids() {
                 Some([_, after]) if file.newest().work.after_sha == self.head => {
                     ids.extend(after.clone().map(|id| (file.path.clone(), id)))
                 }
-                _ => queries.push(PathQuery { path: file.path.clone(), hash: false }),
+                _ => unknown.push(file.path),
             }
         }
-        ids.extend(file_ids(self.project.at(&*self.relay.forge, &self.head), &queries).await?);
+        ids.extend(file_ids(self.project.at(&*self.relay.forge, &self.head), &unknown).await?);
         Ok(ids)
     }
 }

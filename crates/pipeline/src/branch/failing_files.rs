@@ -15,7 +15,7 @@ use super::members::Files;
 use super::next::{PART_FILES, has_failed};
 use super::position;
 use crate::contents::file_ids;
-use crate::forge::{At, ForgeError, PathQuery, ProjectRef, SpareCalls};
+use crate::forge::{At, ForgeError, ProjectRef, SpareCalls};
 use crate::relay::Relay;
 
 /// The search ends after so many failing files, so that their errors do not stop all calls of the forge.
@@ -61,22 +61,22 @@ async fn file_rows(store: &Store, project: &ProjectRef) -> Result<Vec<Unread>, S
 }
 
 /// Some files of the members. Those that the reader has failed to read come first.
-fn likely_files(places: &Places, members: &Members, rows: &[Unread]) -> Vec<PathQuery> {
+fn likely_files(places: &Places, members: &Members, rows: &[Unread]) -> Vec<String> {
     let changes: Vec<&Change> = members.iter().map(|(_, change)| change).collect();
     let files = Files::of(places, &changes);
     let mut failed: BTreeSet<String> = rows.iter().filter(|row| has_failed(row)).flat_map(|row| row.work.paths()).cloned().collect();
     failed.retain(|path| files.paths.contains(path) || files.matches(path));
 
     let paths = failed.iter().chain(files.paths.difference(&failed));
-    paths.take(PART_FILES).map(|path| PathQuery { path: path.clone(), hash: false }).collect()
+    paths.take(PART_FILES).cloned().collect()
 }
 
-async fn failing_files(at: At<'_>, queries: Vec<PathQuery>) -> BTreeSet<String> {
+async fn failing_files(at: At<'_>, paths: Vec<String>) -> BTreeSet<String> {
     let mut failing = BTreeSet::new();
     // If this call fails too, the cause is not a single file.
-    let Ok(ids) = file_ids(at, &queries).await else { return failing };
+    let Ok(ids) = file_ids(at, &paths).await else { return failing };
 
-    for PathQuery { path, .. } in queries {
+    for path in paths {
         if failing.len() == FAILING_MAX || at.forge.spare_calls() != SpareCalls::Available {
             break;
         }

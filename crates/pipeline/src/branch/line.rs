@@ -1,11 +1,10 @@
 //! The new commits of a branch as one chain.
 
-use std::collections::BTreeMap;
-
 use model::ids::BatchId;
 
 use super::Moved;
 use crate::forge::Commit;
+use crate::past::Commits;
 
 /// A chain of commits up to the head. Its start has the number 0.
 pub(super) struct Line<'m> {
@@ -24,13 +23,16 @@ pub(super) struct Step {
 
 impl<'m> Line<'m> {
     pub fn of(moved: &'m Moved<'_>) -> Self {
-        if let Some(start) = moved.from
-            && let Some(commits) = chain(moved, start)
-        {
-            return Self { start, commits, moved };
-        }
-        let commits: Vec<&Commit> = moved.line().into_iter().rev().filter(|commit| !commit.parents.is_empty()).collect();
-        Self { start: commits.first().map_or(moved.head, |&oldest| oldest.parents[0].as_str()), commits, moved }
+        let listed = Commits::of(&moved.commits);
+        let to_position = moved.from.and_then(|from| listed.former_heads(&moved.merges(), moved.head, from));
+        let mut ids = to_position.unwrap_or_else(|| listed.first_parents(moved.head));
+
+        let start = ids.pop().unwrap_or(moved.head);
+        Self { start, commits: ids.into_iter().rev().filter_map(|id| listed.get(id)).collect(), moved }
+    }
+
+    pub fn newest_first(&self) -> Vec<&'m Commit> {
+        self.commits.iter().rev().copied().collect()
     }
 
     pub fn commit(&self, number: usize) -> Option<&'m Commit> {
@@ -99,18 +101,4 @@ pub(super) fn parts(before: usize, after: usize, short: usize) -> Vec<(usize, us
     }
     let middle = before.midpoint(after);
     vec![(before, middle), (middle, after)]
-}
-
-/// The commits after `start` up to the head. It prefers first parents, but after a `git pull` only a second parent leads there.
-fn chain<'m>(moved: &'m Moved<'_>, start: &str) -> Option<Vec<&'m Commit>> {
-    let mut unseen: BTreeMap<&str, &Commit> = moved.commits.iter().map(|commit| (commit.id.as_str(), commit)).collect();
-    let mut chain = vec![unseen.remove(moved.head)?];
-    while let Some(&last) = chain.last() {
-        match last.parents.iter().find(|parent| *parent == start || unseen.contains_key(parent.as_str())) {
-            Some(parent) if parent == start => return Some(chain.into_iter().rev().collect()),
-            Some(parent) => chain.extend(unseen.remove(parent.as_str())),
-            None => chain.truncate(chain.len() - 1),
-        }
-    }
-    None
 }

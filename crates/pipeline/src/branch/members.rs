@@ -15,7 +15,7 @@ use super::read::Occasion;
 use super::reader::Reader;
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
-use crate::sources::{is_possible, matched_files_of_targets};
+use crate::sources::{matched_files_of_targets, paths_of};
 
 pub(crate) enum Followed {
     /// No unread commit up to this one has moved a file of a member.
@@ -33,16 +33,8 @@ pub(super) struct Files<'p> {
 
 impl<'p> Files<'p> {
     pub fn of(places: &'p Places, changes: &[&Change]) -> Self {
-        let mut paths = BTreeSet::new();
-        let mut wishes: Vec<Wish> = Vec::new();
-        for change in changes {
-            paths.extend(change.all_files().map(|file| file.path.clone()));
-            paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
-            wishes.extend(change.wishes(places));
-        }
-        paths.extend(wishes.iter().flat_map(|wish| places.sources(Some(wish)).paths));
-        paths.retain(|path| is_possible(path));
-        Self { places, paths, wishes }
+        let wishes = changes.iter().flat_map(|change| change.wishes(places)).collect();
+        Self { places, paths: paths_of(places, changes), wishes }
     }
 
     /// Whether a place with a wildcard may have an entry of one of the requests in this file.

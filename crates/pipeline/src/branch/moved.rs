@@ -32,11 +32,15 @@ impl<'m> Moved<'m> {
         self.batches.get(commit).copied()
     }
 
-    /// The head and its first parents, as far as they are listed.
-    pub fn line(&self) -> Vec<&Commit> {
-        let by_id: BTreeMap<&str, &Commit> = self.commits.iter().map(|commit| (commit.id.as_str(), commit)).collect();
-        let line = std::iter::successors(by_id.get(self.head), |commit| by_id.get(commit.parents.first()?.as_str()));
-        line.take(self.commits.len()).copied().collect()
+    /// The commits by which batches have come to the branch. Below a merge commit, the commit of its batch was never the head.
+    pub(super) fn merges(&self) -> BTreeSet<String> {
+        let mut merges: BTreeSet<String> = self.batches.keys().cloned().collect();
+        for commit in &self.commits {
+            for parent in commit.parents.iter().filter(|parent| self.batch_of(parent) == self.batch_of(&commit.id)) {
+                merges.remove(parent);
+            }
+        }
+        merges
     }
 
     /// Whether the list shows that the head contains this commit.

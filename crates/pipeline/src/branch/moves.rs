@@ -2,11 +2,12 @@
 
 mod carry;
 mod halves;
+mod rename;
 mod replaced;
 mod reused;
 mod texts;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use edits::Format;
 use model::decide::moves::{Move, Pair, Unpaired};
@@ -18,21 +19,21 @@ use shared::read::partitions::Partition;
 use shared::transactions::values::record_moves::{NewMove, RecordMoves, RecordMovesOutcome};
 
 use self::texts::{File, Texts};
-use super::{follow_files, partitions_of, secrets};
+use super::{partitions_of, secrets};
 use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 pub(super) use carry::carry;
 pub(crate) use carry::carry_batch;
 pub(super) use replaced::with_moved_contents;
 pub use texts::has_returned;
-pub(crate) use texts::{has_changed_more_than_entries, is_other_file, moved_text};
+pub(crate) use texts::{has_changed_more_than_entries, is_other_file};
 
 /// If more files of a commit are deleted or added without an equal one, their texts are not compared.
 const COMPARED_TEXTS_MAX: usize = 300;
 /// So many possible new paths of a file are stored.
 const DOUBTFUL_ROWS_MAX: usize = 3;
 /// The columns for a path have this size.
-const PATH_BYTES_MAX: usize = 1_024;
+pub(super) const PATH_BYTES_MAX: usize = 1_024;
 
 /// The files that differ between two commits.
 pub(super) struct Comparison<'c> {
@@ -127,25 +128,6 @@ async fn search_and_store(relay: &Relay, project: &ProjectRef, comparison: &Comp
     match relay.store.run(&transaction).await? {
         RecordMovesOutcome::Recorded | RecordMovesOutcome::AlreadyRecorded => Ok(()),
         RecordMovesOutcome::Preempted => Err(outrun(project)),
-    }
-}
-
-/// Reads the commits that concern these files, also at each later path. Returns the moves of each file that has left its path.
-pub(crate) async fn follow_onwards(
-    relay: &Relay,
-    project: &ProjectRef,
-    paths: &BTreeSet<&str>,
-) -> Result<BTreeMap<String, Vec<FileMove>>, EffectError> {
-    let mut followed: BTreeSet<String> = paths.iter().map(ToString::to_string).collect();
-    loop {
-        follow_files(relay, project, &followed).await?;
-        let chains = stored::onwards(&relay.store, &project.path, &project.target_branch, paths).await?;
-
-        let known = followed.len();
-        followed.extend(chains.values().flatten().map(|moved| moved.to.clone()));
-        if followed.len() == known {
-            return Ok(chains);
-        }
     }
 }
 

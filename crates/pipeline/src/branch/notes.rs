@@ -4,59 +4,20 @@
 //! later. In doubt, a commit counts as later.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
 
 use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
 use shared::StoreError;
-use shared::read::access::comparisons;
 use shared::read::sweep::branches::{self, RecentBatch, Unnoted};
-use shared::transactions::sweep::note_branch::BranchNote;
 use shared::transactions::values::note_head::NoteHead;
 
-use super::{Moved, compare_due_targets, note, position};
-use crate::forge::{Commit, ProjectRef};
-use crate::relay::{EffectError, Relay};
+use super::Moved;
+use super::line::Line;
+use crate::forge::Commit;
+use crate::relay::Relay;
 
 /// A head that arrives this soon after an admission counts as the head at the admission. It is enough for a queue and a cold start.
 const PROMPT_US: i64 = 5_000_000;
-/// After this time, a process leaves further changes to the next admission or sweep, and does its own work.
-const READING_FOR_OTHERS: Duration = Duration::from_secs(10);
-
-/// Reads the head while a change has none, and then makes the comparisons that are due. If another process does that already, it returns at
-/// once: that process looks for new changes after its read. If the forge does not answer, a later read notes the head.
-///
-/// # Errors
-/// Only if the database did not answer.
-pub async fn note_heads(relay: &Relay, project: &ProjectRef) -> Result<(), StoreError> {
-    let store = &relay.store;
-    let begun = Instant::now();
-    let mut has_compared = false;
-    while begun.elapsed() < READING_FOR_OTHERS {
-        let ProjectRef { path, target_branch, .. } = project;
-        let is_unnoted = !branches::unnoted(store, path, target_branch).await?.is_empty();
-        let must_compare = !is_unnoted && !has_compared && !comparisons::due(store, path, target_branch, None).await?.is_empty();
-        if !is_unnoted && !must_compare {
-            break;
-        }
-
-        if position(store, project).await?.is_leased || !note(store, project, BranchNote::Leased).await? {
-            break;
-        }
-        let followed = if must_compare { compare_due_targets(relay, project).await } else { super::head(relay, project).await };
-        has_compared |= must_compare;
-        note(store, project, BranchNote::Released).await?;
-        match followed {
-            Ok(_) => {}
-            Err(EffectError::Store(error)) => return Err(error),
-            Err(EffectError::Forge(error)) => {
-                tracing::warn!(event = "head_not_noted", project = project.path, branch = project.target_branch, %error);
-                break;
-            }
-        }
-    }
-    Ok(())
-}
 
 /// What a read knows about the times of the new commits.
 pub(super) struct Evidence<'e> {
@@ -70,7 +31,7 @@ impl<'e> Evidence<'e> {
     /// `earlier`: the changes that were admitted before the forge was asked.
     pub async fn note(&self, relay: &Relay, earlier: &[Unnoted]) -> Result<(), StoreError> {
         let Moved { project, from, head, .. } = *self.moved;
-        let line = self.moved.line();
+        let line = Line::of(self.moved).newest_first();
         let mut meanwhile = Vec::new();
         if from != Some(head) {
             // The next read takes this head as older than each change without a note. That can be wrong for one that came during the call.

@@ -15,7 +15,8 @@ use shared::transactions::sweep::note_branch::BranchNote;
 
 use super::left::Found;
 use super::notes::Evidence;
-use super::{Moved, lost_batches, note, own, position, rewrites, values};
+use super::stored::{note, position};
+use super::{Moved, lost_batches, own, rewrites, values};
 use crate::forge::{Commit, ForgeError, ForgeResult, LISTED_COMMITS_MAX, ProjectRef};
 use crate::relay::{EffectError, Relay};
 

@@ -10,9 +10,8 @@ use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
 use super::next::{self, FileRows, Goal, REFUSALS_MAX, Run, is_unlisted, may_move};
 use super::read::{self, CommitList, Occasion};
-use super::series::Compared;
 use super::{Moved, accesses, own, places_of, position};
-use crate::forge::{ForgeError, ProjectRef, SpareCalls};
+use crate::forge::{FileDifference, ForgeError, ProjectRef, SpareCalls};
 use crate::relay::{EffectError, Relay};
 
 /// A run ends after so many failures in a row, because the forge is then probably down.
@@ -34,6 +33,13 @@ pub struct Reader<'r> {
     /// In a row.
     failures: usize,
     pub(super) error: Option<ForgeError>,
+}
+
+/// The files that differ between two commits.
+pub(super) struct Compared {
+    pub before: String,
+    pub after: String,
+    pub files: Vec<FileDifference>,
 }
 
 /// How an attempt has ended.
@@ -211,7 +217,7 @@ impl<'r> Reader<'r> {
         self.note(versions, WorkNote::Failed { pause_s, error: error.to_string() }).await?;
 
         let EffectError::Forge(error) = error else { return Err(error) };
-        super::tell_unread(self.project, &error.clone().into());
+        tell_unread(self.project, &error.clone().into());
         self.failures = if matches!(error, ForgeError::RateLimited { .. }) { FAILURES_MAX } else { self.failures + 1 };
         self.error = Some(error);
         Ok(Attempt::NotDone)
@@ -266,6 +272,10 @@ impl<'r> Reader<'r> {
         let has_gap = position(&self.relay.store, self.project).await?.skipped_at >= Some(row.work.since_at);
         Ok(row.attempts >= if has_gap { 1 } else { REFUSALS_MAX })
     }
+}
+
+pub fn tell_unread(project: &ProjectRef, error: &EffectError) {
+    tracing::warn!(event = "branch_not_checked", project = project.path, branch = project.target_branch, %error);
 }
 
 /// With the present one.

@@ -9,24 +9,15 @@ use shared::read::partitions::Partition;
 use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 
 use super::line::{Line, parts};
-use super::moves::{self, Comparison};
+use super::moves::{self, Comparison, PATH_BYTES_MAX};
 use super::next::{PART_FILES, REFUSALS_MAX, is_unlisted};
-use super::reader::Reader;
+use super::reader::{Compared, Reader};
 use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult};
 use crate::relay::EffectError;
 
 /// A longer series is halved. A shorter one is divided into its commits.
 const SHORT_SERIES: usize = 4;
-/// The columns for a path have this size.
-const PATH_BYTES_MAX: usize = 1_024;
-
-/// The files that differ between two commits.
-pub(super) struct Compared {
-    before: String,
-    after: String,
-    files: Vec<FileDifference>,
-}
 
 enum Change {
     /// No partition has one of the files.
@@ -173,7 +164,7 @@ impl Reader<'_> {
             return Ok(());
         }
         moved.head = before;
-        values::record_before_move(self, &moved, left).await
+        values::record_before_move(self.relay, &moved, &head, self.read_at, left).await
     }
 
     pub(super) async fn list_all_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {

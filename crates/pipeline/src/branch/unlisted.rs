@@ -10,16 +10,16 @@ use super::moves::is_other_file;
 use super::reader::Reader;
 use super::{partitions_of, places_of};
 use crate::contents::{file_ids, texts};
-use crate::forge::{FileDifference, ForgeError, ForgeResult, PathQuery};
+use crate::forge::{FileDifference, ForgeError, ForgeResult};
 use crate::relay::EffectError;
 
 impl Reader<'_> {
     /// Those of these files that differ between the two commits of the row.
     pub(super) async fn differing(&self, row: &Unread, paths: &BTreeSet<String>) -> ForgeResult<Vec<FileDifference>> {
         let forge = &*self.relay.forge;
-        let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-        let mut before = file_ids(self.project.at(forge, &row.work.before_sha), &queries).await?;
-        let mut after = file_ids(self.project.at(forge, &row.work.after_sha), &queries).await?;
+        let asked = Vec::from_iter(paths);
+        let mut before = file_ids(self.project.at(forge, &row.work.before_sha), &asked).await?;
+        let mut after = file_ids(self.project.at(forge, &row.work.after_sha), &asked).await?;
 
         let files = paths.iter().map(|path| FileDifference { path: path.clone(), before: before.remove(path), after: after.remove(path) });
         Ok(files.filter(|file| file.before != file.after).collect())

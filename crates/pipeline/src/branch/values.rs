@@ -1,10 +1,10 @@
 //! Keeps the history of values equal to the branch: the commits of others, and keys that Muster has never set.
 
-mod contents;
 pub mod earlier;
 mod file;
 pub mod first;
 pub mod image_names;
+mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,17 +21,15 @@ use shared::read::values::{Branches, Present, keys};
 use shared::store::Store;
 use shared::transactions::values::record_commits::{FileCommit, RecordCommits, RecordCommitsOutcome};
 
-use self::contents::Contents;
 use self::file::KnownFile;
 use super::line::Line;
-use super::{ChangedFile, Moved, Reader, own, partitions_of};
+use super::{ChangedFile, Moved, own, partitions_of};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
+use crate::past::Contents;
 use crate::relay::{EffectError, Relay};
 
 /// The history is read again if another process has recorded commits meanwhile.
 const ATTEMPTS: usize = 3;
-
-type Files<'f> = BTreeMap<&'f str, KnownFile<'f>>;
 
 /// The files of the branch that have a history.
 pub(super) async fn known_files(store: &Store, project: &ProjectRef) -> Result<BTreeSet<String>, StoreError> {
@@ -41,15 +39,17 @@ pub(super) async fn known_files(store: &Store, project: &ProjectRef) -> Result<B
     Ok(known.into_iter().filter(|key| branches.of(&key.partition_key) == branches.of(&partition.key)).map(|key| key.path).collect())
 }
 
-/// A second call for the same commits records nothing. `compared`: the rows of the files, which know some of their ids.
+/// A second call for the same commits records nothing. `moved` ends at the position, for which the forge was asked after `read_at`.
+/// `compared`: the rows of the files, which know some of their ids.
 pub(super) async fn record(
-    reader: &Reader<'_>,
+    relay: &Relay,
     moved: &Moved<'_>,
+    read_at: Moment,
     partitions: &[Partition],
     compared: &[&Work],
     files: &[ChangedFile],
 ) -> Result<(), EffectError> {
-    let mut recorder = Recorder::of(reader, moved).await?;
+    let mut recorder = Recorder::new(relay, moved, moved.head, read_at).await?;
     for file in files {
         recorder.contents.know(moved.head, &file.path, file.blob_id.as_ref());
     }
@@ -71,10 +71,16 @@ pub(super) async fn record(
     if recorder.has_position_moved { Err(outrun(moved.project)) } else { Ok(()) }
 }
 
-/// Records the commits at paths that files have left. `moved` ends just before the move.
-pub(super) async fn record_before_move(reader: &Reader<'_>, moved: &Moved<'_>, left: &BTreeSet<&str>) -> Result<(), EffectError> {
-    let mut recorder = Recorder::of(reader, moved).await?;
-    for partition in partitions_of(&reader.relay.store, moved.project).await? {
+/// Records the commits at paths that files have left. `moved` ends just before the move, and `read_head` is the position.
+pub(super) async fn record_before_move(
+    relay: &Relay,
+    moved: &Moved<'_>,
+    read_head: &str,
+    read_at: Moment,
+    left: &BTreeSet<&str>,
+) -> Result<(), EffectError> {
+    let mut recorder = Recorder::new(relay, moved, read_head, read_at).await?;
+    for partition in partitions_of(&relay.store, moved.project).await? {
         recorder.record(Pass::CommitsBeforeMove, &partition, left).await?;
     }
     Ok(())
@@ -126,11 +132,10 @@ struct Recorder<'r> {
 }
 
 impl<'r> Recorder<'r> {
-    async fn of(reader: &'r Reader<'r>, moved: &'r Moved<'r>) -> Result<Self, StoreError> {
-        let relay = reader.relay;
+    async fn new(relay: &'r Relay, moved: &'r Moved<'r>, read_head: &'r str, begun_at: Moment) -> Result<Self, StoreError> {
         let merged = own::landed(&relay.store, moved).await?.unsettled;
         let contents = Contents::new(&*relay.forge, moved.project);
-        Ok(Self { relay, moved, read_head: &reader.head, begun_at: reader.read_at, merged, contents, has_position_moved: false })
+        Ok(Self { relay, moved, read_head, begun_at, merged, contents, has_position_moved: false })
     }
 
     async fn record(&mut self, pass: Pass, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
@@ -153,7 +158,7 @@ impl<'r> Recorder<'r> {
                 });
             }
             let known: BTreeSet<&str> = present.iter().map(|key| key.path.as_str()).collect();
-            let mut files: Files<'_> =
+            let mut files: BTreeMap<&str, KnownFile<'_>> =
                 known.iter().map(|path| (*path, KnownFile::new(path, &places, &present, &rows, &partition.settings.secrets))).collect();
             let commits =
                 if pass == Pass::Head { self.compare(&line, &mut files).await? } else { self.follow(pass, &line, &mut files).await? };
@@ -179,14 +184,19 @@ impl<'r> Recorder<'r> {
         Err(outrun(moved.project))
     }
 
-    async fn follow(&mut self, pass: Pass, line: &Line<'_>, files: &mut Files<'_>) -> Result<Vec<FileCommit>, EffectError> {
+    async fn follow(
+        &mut self,
+        pass: Pass,
+        line: &Line<'_>,
+        files: &mut BTreeMap<&str, KnownFile<'_>>,
+    ) -> Result<Vec<FileCommit>, EffectError> {
         let contents = &mut self.contents;
         let paths = files.keys().map(ToString::to_string).collect();
         let ranges = line.ranges(|commit| files.values().any(|file| file.has_row_of(commit, line)));
-        let mut steps = contents.steps(line, ranges, paths).await?;
+        let mut steps = steps::find(contents, line, ranges, paths).await?;
         // A file that has come back, here or at another path, has not lost its values.
-        let has_file = |commit: &str, path: &str| contents.at(commit).contains_key(path);
-        steps.retain(|step| has_file(line.id(step.after), &step.path) || pass == Pass::Commits && !has_file(line.head(), &step.path));
+        let is_gone = |path: &str| pass == Pass::Commits && !contents.has(line.head(), path);
+        steps.retain(|step| contents.has(line.id(step.after), &step.path) || is_gone(&step.path));
 
         let ProjectRef { path, target_branch, .. } = self.moved.project;
         let changed: BTreeSet<&str> = steps.iter().map(|step| step.path.as_str()).collect();
@@ -200,7 +210,7 @@ impl<'r> Recorder<'r> {
         Ok(steps.iter().filter_map(|step| files.get_mut(step.path.as_str())?.follow(step, line, contents)).collect())
     }
 
-    async fn compare(&mut self, line: &Line<'_>, files: &mut Files<'_>) -> ForgeResult<Vec<FileCommit>> {
+    async fn compare(&mut self, line: &Line<'_>, files: &mut BTreeMap<&str, KnownFile<'_>>) -> ForgeResult<Vec<FileCommit>> {
         let contents = &mut self.contents;
         let paths: Vec<String> = files.values().filter(|file| file.has_values()).map(|file| file.path.to_owned()).collect();
         contents.read_texts(line.head(), &paths).await?;
@@ -211,7 +221,7 @@ impl<'r> Recorder<'r> {
 
         let paths = files.keys().map(ToString::to_string).collect();
         let ranges = line.ranges(|_| false);
-        let steps = contents.steps(line, ranges, paths).await?;
+        let steps = steps::find(contents, line, ranges, paths).await?;
         // After a force-push, the commits show whether an open batch is merged. Otherwise it may be.
         let is_rewritten = self.moved.from.is_some_and(|from| !self.moved.contains(from));
         let may_be_merged = |row: &CurrentRow| !is_rewritten || !row.is_underway || self.merged.contains(&row.batch_id);

@@ -6,15 +6,15 @@ use shared::StoreError;
 use shared::read::moves::{self, FileMove};
 
 use super::History;
-use crate::forge::{ForgeError, ForgeResult, PathQuery};
+use crate::forge::{ForgeError, ForgeResult};
 
 impl History<'_> {
     /// From now on, the last path of these moves stands for the file in each commit. Call it before any file is read.
     pub fn follow(&mut self, chain: Vec<FileMove>) {
         let Some(path) = chain.last().map(|last| last.to.clone()) else { return };
         for moved in &chain {
-            if self.paths.iter().all(|query| query.path != moved.from) {
-                self.paths.push(PathQuery { path: moved.from.clone(), hash: false });
+            if !self.paths.contains(&moved.from) {
+                self.paths.push(moved.from.clone());
             }
         }
 
@@ -67,7 +67,7 @@ impl History<'_> {
         }
 
         let (read, _) = self.locate(commit, path);
-        let last = self.moves[path].iter().rfind(|moved| self.files[&read].contains_key(&moved.from));
+        let last = self.moves[path].iter().rfind(|moved| self.contents.has(&read, &moved.from));
         if let Some(old) = last.map(|moved| moved.from.clone()) {
             self.removed.insert((commit.to_owned(), path.to_owned()), (read, old));
         }

@@ -23,7 +23,7 @@ use shared::transactions::values::redirect_change::{RedirectChange, RedirectChan
 use super::{DraftScope, EffectError, Relay};
 use crate::branch;
 use crate::contents::file_ids;
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::forge::{At, ForgeError, ForgeResult};
 use crate::history::History;
 
 const SEND_AGAIN: &str = "send the change again with the new path";
@@ -68,7 +68,7 @@ struct OldPaths<'o> {
 pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
     let at = scope.project.at(&*relay.forge, head);
     let left = left_paths(relay, at, members).await?;
-    let present = ids_of(at, &left.iter().map(String::as_str).collect()).await?;
+    let present = file_ids(at, &Vec::from_iter(&left)).await?;
     let (taken, gone): (BTreeSet<&str>, BTreeSet<&str>) = left.iter().map(String::as_str).partition(|path| present.contains_key(*path));
 
     let moved = moved_away(relay, at, &gone).await?;
@@ -132,21 +132,16 @@ async fn moved_away(relay: &Relay, head: At<'_>, gone: &BTreeSet<&str>) -> Resul
         return Ok(BTreeMap::new());
     }
 
-    let chains = branch::moves::follow_onwards(relay, head.project, gone).await?;
+    let chains = branch::follow_onwards(relay, head.project, gone).await?;
     let mut moved: BTreeMap<String, MovedAway> = BTreeMap::new();
     for (old, mut earlier) in chains {
         moved.extend(earlier.pop().map(|last| (old, MovedAway { earlier, last })));
     }
 
     let new_paths: BTreeSet<&str> = moved.values().map(|file| file.last.to.as_str()).collect();
-    let present = ids_of(head, &new_paths).await?;
+    let present = file_ids(head, &Vec::from_iter(new_paths)).await?;
     moved.retain(|_, file| present.contains_key(&file.last.to));
     Ok(moved)
-}
-
-async fn ids_of(at: At<'_>, paths: &BTreeSet<&str>) -> ForgeResult<BTreeMap<String, String>> {
-    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
-    file_ids(at, &queries).await
 }
 
 /// A claim takes no two changes of one place. But one of them may have named the old path of the file.
@@ -268,7 +263,7 @@ impl OldPaths<'_> {
 
     /// `None` also if the forge has lost the commit.
     async fn id_at(&self, commit: &str, path: &str) -> ForgeResult<Option<String>> {
-        match ids_of(At { commit, ..self.head }, &BTreeSet::from([path])).await {
+        match file_ids(At { commit, ..self.head }, &[path]).await {
             Err(ForgeError::NotFound { .. }) => Ok(None),
             ids => Ok(ids?.remove(path)),
         }

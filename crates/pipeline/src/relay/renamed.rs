@@ -21,7 +21,7 @@ use shared::store::Store;
 use super::{DraftScope, EffectError, Relay};
 use crate::branch;
 use crate::contents::{file_ids, texts};
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::forge::{At, ForgeError, ForgeResult};
 use crate::sources::matched_files_of_targets;
 
 const NOT_ALLOWED: &str = "renamed_target_refused";
@@ -101,8 +101,7 @@ async fn may_mean_next_file(head: At<'_>, moves: &[FileMove], sent_at: Moment) -
 
 /// Whether the commit of a move has another file at the old path, and is older than this time. Git counts whole seconds.
 async fn was_replaced_before(head: At<'_>, moved: &FileMove, time: Moment) -> ForgeResult<bool> {
-    let old_path = [PathQuery { path: moved.from.clone(), hash: false }];
-    if file_ids(At { commit: &moved.commit_sha, ..head }, &old_path).await?.is_empty() {
+    if file_ids(At { commit: &moved.commit_sha, ..head }, &[&moved.from]).await?.is_empty() {
         return Ok(false);
     }
 
@@ -146,7 +145,7 @@ async fn linked_holder(store: &Store, person: &SubjectId, target: &TargetKey) ->
 
 /// `None`: the commit has no valid rules file.
 async fn rules_at(at: At<'_>) -> Result<Option<Rules>, EffectError> {
-    let found = file_ids(at, &[PathQuery { path: FILE.to_owned(), hash: false }]).await?;
+    let found = file_ids(at, &[FILE]).await?;
     let text = texts(at, &Vec::from_iter(found)).await?.pop().and_then(Result::ok);
     Ok(text.and_then(|text| Rules::parse(&text).ok()))
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::decide::landed::Judged;
 use model::decide::render::{BaseFiles, Expelled, Members};
-use places::Places;
+use model::request::Change;
 use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;
 use shared::{BoxFuture, StoreError};
@@ -12,10 +12,10 @@ use shared::{BoxFuture, StoreError};
 use super::look::report;
 use super::replaced_files;
 use crate::branch;
-use crate::contents::{base, exist, missing, read_texts};
-use crate::forge::{At, ForgeResult, PathQuery};
+use crate::contents::{at_paths, base, missing, read_texts};
+use crate::forge::At;
 use crate::relay::{EffectError, Relay, project_of};
-use crate::sources::is_possible;
+use crate::sources::paths_of;
 
 #[derive(Debug, Default)]
 pub struct Checked {
@@ -62,9 +62,10 @@ pub fn check<'a>(
             return Ok(checked);
         }
 
-        let paths = paths_of(&places, members);
-        let before = files_at(At { commit: start, ..at }, &paths).await?;
-        let after = files_at(at, &paths).await?;
+        let changes: Vec<&Change> = members.iter().map(|(_, change)| change).collect();
+        let paths = Vec::from_iter(paths_of(&places, &changes));
+        let before = at_paths(At { commit: start, ..at }, &paths).await?;
+        let after = at_paths(at, &paths).await?;
         let gone: BTreeSet<&str> = before.keys().filter(|path| !after.contains_key(*path)).map(String::as_str).collect();
         if !gone.is_empty() {
             checked.moves = Box::pin(add_moved_files(relay, at, &gone, &mut now)).await?;
@@ -83,9 +84,9 @@ pub fn check<'a>(
 
 /// Puts each file that has moved at its earlier path.
 async fn add_moved_files(relay: &Relay, at: At<'_>, gone: &BTreeSet<&str>, files: &mut BaseFiles) -> Result<Moves, EffectError> {
-    let chains = branch::moves::follow_onwards(relay, at.project, gone).await?;
-    let new_paths = chains.values().flatten().map(|moved| moved.to.clone()).collect();
-    let mut new_files = files_at(at, &new_paths).await?;
+    let chains = branch::follow_onwards(relay, at.project, gone).await?;
+    let new_paths: BTreeSet<String> = chains.values().flatten().map(|moved| moved.to.clone()).collect();
+    let mut new_files = at_paths(at, &Vec::from_iter(&new_paths)).await?;
     read_texts(at, &mut new_files, &new_paths).await?;
 
     let mut moves = Moves::default();
@@ -97,22 +98,6 @@ async fn add_moved_files(relay: &Relay, at: At<'_>, gone: &BTreeSet<&str>, files
     }
     moves.all.sort_by_key(|moved| moved.id);
     Ok(moves)
-}
-
-fn paths_of(places: &Places, members: &Members) -> BTreeSet<String> {
-    let mut paths = BTreeSet::new();
-    for (_, change) in members {
-        paths.extend(change.all_files().map(|file| file.path.clone()));
-        paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
-        paths.extend(change.wishes(places).iter().flat_map(|wish| places.sources(Some(wish)).paths));
-    }
-    paths.retain(|path| is_possible(path));
-    paths
-}
-
-async fn files_at(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<BaseFiles> {
-    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-    exist(at, &queries).await
 }
 
 /// The holds, the numbers and the history of the batch follow these moves. Returns whether that is done.

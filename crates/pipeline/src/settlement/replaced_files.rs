@@ -9,8 +9,9 @@ use shared::read::moves::{self, FileMove};
 use shared::read::settle::batch::Batch;
 
 use crate::branch;
-use crate::contents::{exist, read_texts};
-use crate::forge::{At, ForgeError, ForgeResult, PathQuery};
+use crate::contents::{at_paths, read_texts};
+use crate::forge::{At, ForgeError, ForgeResult};
+use crate::past::commits_from;
 use crate::relay::{EffectError, Relay};
 
 /// The file of a batch that has left its path to another one.
@@ -61,20 +62,21 @@ async fn search(
     if chains.is_empty() {
         return Ok(Vec::new());
     }
-    let commits = at.forge.commits_between(at.project, start, &head).await?;
-    chains.retain(|_, chain| commits.iter().any(|commit| commit.id == chain[0].commit_sha));
+    let head = At { commit: &head, ..at };
+    let from_start = commits_from(head, start).await?;
+    chains.retain(|_, chain| chain[0].commit_sha != start && from_start.contains(&chain[0].commit_sha));
 
     // A file that has moved only after the merge was still at its path.
-    let later = if head == at.commit { Vec::new() } else { at.forge.commits_between(at.project, at.commit, &head).await? };
-    chains.retain(|_, chain| chain[0].before_sha != at.commit && later.iter().all(|commit| commit.id != chain[0].before_sha));
+    let from_merge = commits_from(head, at.commit).await?;
+    chains.retain(|_, chain| !from_merge.contains(&chain[0].before_sha));
 
     Ok(with_files(at, chains).await?)
 }
 
 /// The paths that have another image, another chart or mostly other persons than in the commit of the batch.
 async fn other_files(own_commit: At<'_>, places: &Places, merged: &BaseFiles) -> ForgeResult<BTreeSet<String>> {
-    let with_texts: BTreeSet<String> = merged.keys().filter(|path| text_of(merged, path).is_some()).cloned().collect();
-    let mut own = exist(own_commit, &queries(&with_texts)).await?;
+    let with_texts: Vec<&String> = merged.keys().filter(|path| text_of(merged, path).is_some()).collect();
+    let mut own = at_paths(own_commit, &with_texts).await?;
     own.retain(|path, file| merged.get(path).is_some_and(|now| now.blob_id != file.blob_id));
 
     let mut paths: BTreeSet<String> = own.keys().cloned().collect();
@@ -88,7 +90,7 @@ async fn other_files(own_commit: At<'_>, places: &Places, merged: &BaseFiles) ->
 
 async fn with_files(at: At<'_>, chains: BTreeMap<String, Vec<FileMove>>) -> ForgeResult<Vec<Replaced>> {
     let new_paths: BTreeSet<String> = chains.values().flatten().map(|moved| moved.to.clone()).collect();
-    let mut new_files = exist(at, &queries(&new_paths)).await?;
+    let mut new_files = at_paths(at, &Vec::from_iter(&new_paths)).await?;
     read_texts(at, &mut new_files, &new_paths).await?;
 
     let mut replaced = Vec::new();
@@ -97,10 +99,6 @@ async fn with_files(at: At<'_>, chains: BTreeMap<String, Vec<FileMove>>) -> Forg
         replaced.push(Replaced { file: new_files.get(&moved.to).cloned(), in_words: moved.in_words(&path), path });
     }
     Ok(replaced)
-}
-
-fn queries(paths: &BTreeSet<String>) -> Vec<PathQuery> {
-    paths.iter().map(|path| PathQuery { path: path.clone(), hash: false }).collect()
 }
 
 fn text_of<'f>(files: &'f BaseFiles, path: &str) -> Option<&'f str> {

@@ -22,7 +22,7 @@ pub async fn adopt(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answe
         return Ok(OpsAnswer::done(&AdoptedValues::default()));
     }
     let mut inventory = Inventory { is_dry_run: command.dry_run, after: after.clone(), ..Inventory::default() };
-    match inventory.go_on(relay, &partition, stop_at).await {
+    match pipeline::branch::take_inventory(relay, &partition, &mut inventory, stop_at).await {
         Err(EffectError::Store(error)) => Err(error.into()),
         Err(EffectError::Forge(error)) if inventory.after == after => Ok(branch::refusal(&error)),
         Ok(()) | Err(EffectError::Forge(_)) => {

@@ -16,7 +16,7 @@ use model::request::{FileEdit, subject};
 use model::rules::Identity;
 use model::settings::apply_checks::checks_of;
 use pipeline::contents::{Text, file_ids, texts};
-use pipeline::forge::{At, ForgeResult, PathQuery, ProjectRef};
+use pipeline::forge::{At, ForgeResult, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::StoreError;
@@ -146,8 +146,7 @@ fn unclear(name: UnclearName) -> Halt {
 
 /// The texts of those paths that are files.
 async fn read_files(at: At<'_>, paths: &[&str]) -> ForgeResult<BTreeMap<String, Text>> {
-    let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: (*path).to_owned(), hash: false }).collect();
-    let ids = Vec::from_iter(file_ids(at, &queries).await?);
+    let ids = Vec::from_iter(file_ids(at, paths).await?);
     let texts = texts(at, &ids).await?;
     Ok(ids.into_iter().map(|(path, _)| path).zip(texts).collect())
 }

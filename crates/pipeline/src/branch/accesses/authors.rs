@@ -10,8 +10,9 @@ use shared::transactions::access::by_hand::Committed;
 use super::touched::Touched;
 use crate::accesses::{Finding, folded};
 use crate::branch::Moved;
+use crate::branch::line::Line;
 use crate::contents::{file_ids, texts};
-use crate::forge::{At, ForgeResult, PathQuery};
+use crate::forge::{At, ForgeResult};
 use crate::survey::{Known, Selection};
 
 /// Each commit costs about two calls. An edit in an older one gets no author.
@@ -27,7 +28,8 @@ pub(super) async fn find(
     if !moved.is_complete {
         return Ok(());
     }
-    let mut commits = moved.line();
+    let line = Line::of(moved);
+    let mut commits = line.newest_first();
     commits.retain(|commit| !moved.own.contains(&commit.id));
     let is_single = commits.len() == 1;
 
@@ -36,8 +38,8 @@ pub(super) async fn find(
         if open.is_empty() {
             break;
         }
-        let Some(parent) = commit.parents.first() else { break };
-        let parent = At { commit: parent, ..at };
+        let Some(number) = line.number_of(&commit.id) else { break };
+        let parent = At { commit: line.id(number - 1), ..at };
         // The path of an own file is its entry, so a move is an edit of it.
         if whole.places.needs_texts() {
             passed_moves.extend(touched.arrivals.iter().filter(|arrival| arrival.commit_sha == commit.id));
@@ -65,8 +67,8 @@ async fn before_moves(parent: At<'_>, moves: &[&FileMove]) -> ForgeResult<Known>
     if moves.is_empty() {
         return Ok(Known::new());
     }
-    let queries: Vec<PathQuery> = moves.iter().map(|file| PathQuery { path: file.from.clone(), hash: false }).collect();
-    let ids = file_ids(parent, &queries).await?.into_iter().map(|(path, id)| (path, Some(id)));
+    let paths: Vec<&String> = moves.iter().map(|file| &file.from).collect();
+    let ids = file_ids(parent, &paths).await?.into_iter().map(|(path, id)| (path, Some(id)));
 
     let mut old_files = files_at(parent, ids.collect()).await?;
     Ok(moves.iter().filter_map(|file| Some((file.to.clone(), old_files.remove(&file.from)?))).collect())

@@ -8,15 +8,13 @@ use shared::read::partitions::Partition;
 use shared::transactions::values::move_files::{Carrying, MoveFiles, MoveFilesOutcome};
 
 use super::outrun;
-use crate::accesses::{Renaming, rename_targets};
+use super::rename::{Renaming, rename_targets};
+use crate::branch::next::PART_FILES;
 use crate::branch::partitions_of;
-use crate::branch::values::first::target_of;
+use crate::branch::stored::target_of;
 use crate::forge::ProjectRef;
 use crate::known_targets;
 use crate::relay::{EffectError, Relay};
-
-/// Moves in one transaction.
-const GROUP_MAX: usize = 100;
 
 /// Leaves out the moves that are carried already. `merged`: the batches that the branch has, although they are not settled.
 pub(in crate::branch) async fn carry(
@@ -72,7 +70,7 @@ pub(crate) async fn carry_batch(
 /// The first moves that share no path. Their order does not matter.
 fn first_group(moves: Vec<FileMove>) -> Vec<FileMove> {
     let mut paths = BTreeSet::new();
-    moves.into_iter().take(GROUP_MAX).take_while(|moved| paths.insert(moved.from.clone()) && paths.insert(moved.to.clone())).collect()
+    moves.into_iter().take(PART_FILES).take_while(|moved| paths.insert(moved.from.clone()) && paths.insert(moved.to.clone())).collect()
 }
 
 async fn move_files(

@@ -10,7 +10,7 @@ use shared::transactions::values::record_moves::NewMove;
 use super::{COMPARED_TEXTS_MAX, Search};
 use crate::branch::position;
 use crate::contents::file_ids;
-use crate::forge::{ForgeError, ForgeResult, PathQuery};
+use crate::forge::{ForgeError, ForgeResult};
 use crate::relay::EffectError;
 
 /// The halves of so many comparisons count, for so long.
@@ -67,8 +67,8 @@ impl Search<'_> {
 
     /// `copies`: their halves, with the paths of the originals. Returns the edited ones, each with the id of its present content.
     async fn add_unchanged_copies(&mut self, copies: Vec<FileMove>) -> ForgeResult<Vec<(FileMove, String)>> {
-        let queries: Vec<PathQuery> = copies.iter().map(|copy| PathQuery { path: copy.to.clone(), hash: false }).collect();
-        let mut present = file_ids(self.project.at(&*self.relay.forge, self.comparison.after), &queries).await?;
+        let paths: Vec<&String> = copies.iter().map(|copy| &copy.to).collect();
+        let mut present = file_ids(self.project.at(&*self.relay.forge, self.comparison.after), &paths).await?;
 
         let mut edited = Vec::new();
         for copy in copies {

@@ -11,7 +11,7 @@ use shared::transactions::values::record_moves::NewMove;
 
 use super::replaced::temporary_suffix;
 use crate::contents::{each_text, file_ids, texts};
-use crate::forge::{At, ForgeResult, PathQuery, ProjectRef};
+use crate::forge::{At, ForgeResult, ProjectRef};
 use crate::relay::Relay;
 
 /// A path, and the id of its content.
@@ -84,7 +84,7 @@ pub(crate) fn is_other_file(places: &[Places], path: &str, old: &str, new: &str)
 /// # Errors
 /// The forge did not answer.
 pub async fn has_returned(head: At<'_>, places: &[Places], moved: &FileMove) -> ForgeResult<bool> {
-    let ids = file_ids(head, &[PathQuery { path: moved.from.clone(), hash: false }]).await?;
+    let ids = file_ids(head, &[&moved.from]).await?;
     let Some(id) = ids.get(&moved.from) else { return Ok(false) };
     if *id == moved.blob_id {
         return Ok(true);
@@ -101,7 +101,7 @@ pub(crate) async fn has_changed_more_than_entries(at: At<'_>, places: &[Places],
         return Ok(false);
     }
     let before = At { commit: &moved.before_sha, ..at };
-    let old_file = file_ids(before, &[PathQuery { path: moved.from.clone(), hash: false }]).await?.pop_first();
+    let old_file = file_ids(before, &[&moved.from]).await?.pop_first();
     let Some(old_file) = old_file.filter(|(_, id)| *id != moved.blob_id) else { return Ok(false) };
 
     let old = lines_beside_entries(places, &moved.from, &text(before, old_file).await?);
@@ -110,7 +110,7 @@ pub(crate) async fn has_changed_more_than_entries(at: At<'_>, places: &[Places],
 }
 
 /// The text of a file just after its move. No commit has a file at a temporary path.
-pub(crate) async fn moved_text(at: At<'_>, moved: &FileMove) -> ForgeResult<String> {
+pub(super) async fn moved_text(at: At<'_>, moved: &FileMove) -> ForgeResult<String> {
     let is_temporary = moved.to.contains(&temporary_suffix(&moved.commit_sha));
     let (commit, path) = if is_temporary { (&moved.before_sha, &moved.from) } else { (&moved.commit_sha, &moved.to) };
     text(At { commit, ..at }, (path.clone(), moved.blob_id.clone())).await

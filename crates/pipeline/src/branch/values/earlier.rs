@@ -12,11 +12,11 @@ use shared::read::values::rollbacks;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
-use super::contents::Contents;
 use super::first::{has_short_name, is_same_value, rows_of_commits, transaction};
 use super::{Stored, outrun};
 use crate::branch::moves::{is_other_file, with_moved_contents};
 use crate::forge::{At, Commit, ForgeError, ForgeResult, ProjectRef};
+use crate::past::{Commits, Contents};
 use crate::relay::{EffectError, Relay};
 
 /// So many of the newest commits of a file are read.
@@ -193,10 +193,8 @@ async fn commits_on_branch(tip: At<'_>, path: &str) -> ForgeResult<Vec<Commit>> 
     let [_, .., oldest] = &of_file[..] else { return Ok(Vec::new()) };
     let between = tip.forge.commits_between(tip.project, &oldest.id, tip.commit).await?;
     let mut unseen: BTreeMap<&str, &Commit> = between.iter().chain(&of_file).map(|commit| (commit.id.as_str(), commit)).collect();
-    let line: Vec<&Commit> = std::iter::successors(unseen.get(tip.commit), |commit| unseen.get(commit.parents.first()?.as_str()))
-        .take(unseen.len())
-        .copied()
-        .collect();
+    let listed = Commits::of(between.iter().chain(&of_file));
+    let line: Vec<&Commit> = listed.first_parents(tip.commit).into_iter().filter_map(|id| listed.get(id)).collect();
     let mut bringing = Vec::new();
     for commit in line.into_iter().rev() {
         let mut open = vec![commit.id.as_str()];

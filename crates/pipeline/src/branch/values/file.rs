@@ -12,9 +12,9 @@ use places::Places;
 use shared::read::values::current::CurrentRow;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit};
 
-use super::contents::Contents;
 use crate::branch::line::{Line, Step};
 use crate::forge::Commit;
+use crate::past::Contents;
 
 pub(super) struct KnownFile<'f> {
     pub path: &'f str,
@@ -67,7 +67,7 @@ impl<'f> KnownFile<'f> {
         if edits.is_empty() {
             vec![Kept::Unknown; self.keys.len()]
         } else {
-            in_base(self.places, contents.at(commit), self.path, &edits, self.patterns)
+            in_base(self.places, &contents.as_base(commit, self.path), self.path, &edits, self.patterns)
         }
     }
 
@@ -75,7 +75,7 @@ impl<'f> KnownFile<'f> {
     fn is_unreadable(&self, commit: &str, contents: &Contents<'_>) -> bool {
         let Some(place) = self.keys.iter().find_map(|key| key.place.as_ref()) else { return false };
         let is_broken = |text| edits::documents_as_written(self.path, text, place.format).is_err();
-        contents.at(commit).contains_key(self.path) && contents.text(commit, self.path).is_none_or(is_broken)
+        contents.has(commit, self.path) && contents.text(commit, self.path).is_none_or(is_broken)
     }
 
     /// The newest row of the key that counts, and those of later batches.
@@ -90,7 +90,7 @@ impl<'f> KnownFile<'f> {
             return None;
         }
         // The history has passed over the version before, so the old values are its own.
-        let was_absent = step.before < self.since || !contents.at(old_sha).contains_key(self.path);
+        let was_absent = step.before < self.since || !contents.has(old_sha, self.path);
         let was_unreadable = self.is_unreadable(old_sha, contents);
         let is_later =
             |row: &CurrentRow| [&row.commit_sha, &row.start_sha, &row.merge_sha].iter().any(|id| line.is_from(step, id.as_ref()));

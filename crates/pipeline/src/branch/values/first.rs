@@ -5,27 +5,26 @@ use std::time::Instant;
 
 use edits::Edit;
 use model::decide::order::ChangedPlace;
-use model::decide::route::{NO_TARGET, no_target_in};
 use model::decide::values::changed::Landed;
 use model::decide::values::recording::{KEY_BYTES_MAX, ValueChange};
 use model::decide::values::{Kept, deployed, found};
-use model::ids::TargetKey;
+use model::moment::Moment;
 use model::paths::{included, is_allowed};
 use shared::StoreError;
 use shared::read::partitions::Partition;
 use shared::read::sweep::branches::RecentBatch;
 use shared::read::values::current::{self, RowId};
 use shared::read::values::{HISTORY_MAX, Present, rollbacks};
-use shared::read::{siblings, targets};
 use shared::store::Store;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
-use super::contents::Contents;
 use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, outrun};
 use crate::branch::next::PART_FILES;
-use crate::branch::{ChangedFile, Moved, follow, partitions_of, position};
+use crate::branch::stored::target_of;
+use crate::branch::{ChangedFile, Moved, partitions_of, position};
 use crate::forge::{At, Depth, Kind, ProjectRef};
+use crate::past::Contents;
 use crate::relay::{EffectError, Relay};
 
 /// Reads the deploy files of a partition, part by part. It also corrects the values that the history has.
@@ -40,17 +39,16 @@ pub struct Inventory {
 }
 
 impl Inventory {
-    /// Does one part, and more until `stop_at` or until the branch moves.
-    ///
-    /// # Errors
-    /// If the database or the forge does not answer. The parts before stay done.
-    pub async fn go_on(&mut self, relay: &Relay, partition: &Partition, stop_at: Instant) -> Result<(), EffectError> {
+    /// The forge was asked for `head` after `begun_at`.
+    pub(in crate::branch) async fn go_on(
+        &mut self,
+        relay: &Relay,
+        partition: &Partition,
+        head: String,
+        begun_at: Moment,
+        stop_at: Instant,
+    ) -> Result<(), EffectError> {
         let project = &ProjectRef::of(&partition.settings);
-        let (begun_at, head) = if self.is_dry_run {
-            (Default::default(), relay.forge.target_head(project).await?)
-        } else {
-            (position(&relay.store, project).await?.now, follow(relay, project).await?)
-        };
         let moved = Moved::new(project, Some(&head), &head);
         let mut files = deploy_files(relay, project.at(&*relay.forge, &head), partition).await?;
         files.retain(|(path, _)| *path > self.after);
@@ -268,15 +266,4 @@ pub(super) async fn transaction(store: &Store, partition: &Partition, read_head:
         replaced: BTreeSet::new(),
         commits: Vec::new(),
     })
-}
-
-/// The target of a change that names none, on the branch of this partition.
-pub(in crate::branch) async fn target_of(store: &Store, partition: &Partition) -> Result<TargetKey, StoreError> {
-    let parse = |name: String| TargetKey::parse(name).map_err(|why| StoreError::corrupt(why.to_string()));
-    let default = parse(NO_TARGET.to_owned())?;
-    let branch = siblings::keys(store, &partition.key).await?;
-    if targets::home(store, &default).await?.is_some_and(|home| branch.contains(&home)) {
-        return Ok(default);
-    }
-    parse(no_target_in(&partition.key))
 }

@@ -10,10 +10,10 @@ use shared::read::values::rollbacks;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
-use super::contents::Contents;
 use super::first::{has_short_name, is_same_value, transaction};
 use super::{Stored, outrun};
 use crate::forge::{ForgeError, ForgeResult, ProjectRef};
+use crate::past::Contents;
 use crate::relay::{EffectError, Relay};
 
 /// So many of the newest commits of a tag are read.

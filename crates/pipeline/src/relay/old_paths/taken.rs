@@ -7,6 +7,7 @@ use shared::read::moves::{self, FileMove};
 use super::stopped_by;
 use crate::branch;
 use crate::forge::{At, ForgeError, ForgeResult};
+use crate::past::commits_from;
 use crate::relay::{EffectError, Relay};
 
 /// `own`: the marks of the members at paths that a file has left, and that the head has.
@@ -44,8 +45,8 @@ async fn was_sent_before(head: At<'_>, mark: &Mark, moved: &FileMove) -> ForgeRe
         return Ok(true);
     }
 
-    match head.forge.commits_between(head.project, noted, head.commit).await {
+    match commits_from(head, noted).await {
         Err(ForgeError::NotFound { .. }) => Ok(false),
-        commits => Ok(commits?.iter().any(|commit| commit.id == moved.before_sha)),
+        commits => Ok(commits?.contains(&moved.before_sha)),
     }
 }

@@ -7,7 +7,7 @@ use api::ops::checks::Check;
 use edits::{Cause, Edit};
 use model::paths::is_allowed;
 use pipeline::contents::{file_ids, texts};
-use pipeline::forge::{At, PathQuery, ProjectRef, SpareCalls};
+use pipeline::forge::{At, ProjectRef, SpareCalls};
 use pipeline::relay::{EffectError, Relay};
 use shared::StoreError;
 use shared::read::partitions::Partition;
@@ -80,8 +80,7 @@ async fn unreadable_among(at: At<'_>, places: &BTreeMap<String, Edit>) -> Result
     if places.is_empty() {
         return Ok(Vec::new());
     }
-    let queries: Vec<PathQuery> = places.keys().map(|path| PathQuery { path: path.clone(), hash: false }).collect();
-    let files = Vec::from_iter(file_ids(at, &queries).await?);
+    let files = Vec::from_iter(file_ids(at, &Vec::from_iter(places.keys())).await?);
 
     let mut unreadable = Vec::new();
     for ((path, _), text) in files.iter().zip(texts(at, &files).await?) {

@@ -14,7 +14,8 @@ use shared::transactions::access::by_hand::Committed;
 use shared::transactions::access::rename_target::{RENAME, RenameOutcome, RenameTarget, Share};
 use shared::transactions::command::Command;
 
-use crate::branch::{self, partitions_of};
+use super::texts::moved_text;
+use crate::branch::partitions_of;
 use crate::forge::{ForgeError, ProjectRef};
 use crate::relay::{EffectError, Relay};
 use crate::survey::{Known, Part, Selection};
@@ -109,7 +110,7 @@ async fn text_of(relay: &Relay, project: &ProjectRef, file: &FileMove, places: &
         return Ok(String::new());
     }
     let at = project.at(&*relay.forge, &file.commit_sha);
-    Ok(branch::moves::moved_text(at, file).await?)
+    Ok(moved_text(at, file).await?)
 }
 
 /// Each target of the file, with its name before and after the move.
