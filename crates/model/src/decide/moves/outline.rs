@@ -73,7 +73,10 @@ impl Outline {
     }
 
     fn note_version(&mut self, value: &str, keys: &[String]) {
-        let names_version = |key: &String| TAG_KEYS.iter().chain(&VERSION_KEYS).any(|end| key.trim_end_matches('s').ends_with(end));
+        let names_version = |key: &String| {
+            let kind = KeyKind::of(key.trim_end_matches('s'));
+            matches!(kind, KeyKind::Tag | KeyKind::Digest | KeyKind::Version | KeyKind::Revision | KeyKind::Sha)
+        };
         // Each Kubernetes object has an `apiVersion`.
         let is_version = keys.iter().any(|key| key != "apiversion" && names_version(key));
         self.has_version |= is_version && !value.is_empty() && value != "latest";
@@ -180,14 +183,16 @@ impl Outline {
         }
 
         if !self.members.is_empty() && !new.members.is_empty() {
-            let is_same_team = self.members.is_subset(&new.members) && self.shares_most_persons(new);
+            // One person often leads several teams.
+            let may_be_other = self.persons().len() == 1 && has_replaced(&self.texts, &new.texts);
+            let is_same_team = self.members.is_subset(&new.members) && self.shares_most_persons(new) && !may_be_other;
             return if is_same_team { MoveEvidence::SamePersons } else { MoveEvidence::SimilarLines };
         }
 
         if self.has_same_images(new) {
             return MoveEvidence::SameImages;
         }
-        if !self.tags.is_empty() && self.tags == new.tags {
+        if !self.tags.is_empty() && self.tags == new.tags && !has_replaced(&self.names, &new.names) {
             return MoveEvidence::SameTags;
         }
 
@@ -233,6 +238,7 @@ mod tests {
             ("image: {repository: fax, tag: v8}\nhost: a", "image: {repository: fax, tag: v9}\nhost: b", SameImages),
             ("image: old.io/fax:v8", "image: new.io:5000/fax:v9", SameImages),
             ("image: nginx:v8\nnameOverride: fax", "image: nginx:v1\nnameOverride: chat", SimilarLines),
+            ("image: nginx:v8\nnameOverride: fax", "image: nginx:v8\nnameOverride: chat", SimilarLines),
             ("imageTag: v8\nhost: fax", "imageTag: v8\nhost: telefax", SameTags),
             ("imageTag: latest\nhost: fax", "imageTag: latest\nhost: chat", SimilarLines),
             ("imageTag: v8\nname: fax", "imageTag: v9\nname: fax\nteam: a", SameTexts),
@@ -245,6 +251,16 @@ mod tests {
             let outline = |text: &str| Outline::of("values.yaml", &format!("{TEMPLATE}{text}\n"), BTreeSet::new());
             assert_eq!(outline(old).evidence(&outline(new), "fax/values.yaml", "chat/values.yaml"), Some(expected), "{old} to {new}");
         }
+    }
+
+    #[test]
+    fn a_team_of_one_person_also_needs_its_texts() {
+        let lead = || BTreeSet::from([Member { person: "ann".into(), role: "admin".into() }]);
+        let team = |about: &str| Outline::of("team.yaml", &format!("{TEMPLATE}about: {about}\n"), lead());
+        let evidence = |about| team("Marketing").evidence(&team(about), "ads.yaml", "vault.yaml");
+
+        assert_eq!(evidence("Marketing # renamed"), Some(MoveEvidence::SamePersons));
+        assert_eq!(evidence("Secrets"), Some(MoveEvidence::SimilarLines));
     }
 
     #[test]
