@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use shared::read::sweep::unread::{Unread, WorkKind};
 
+use crate::forge::ForgeError;
+
 /// Only the texts of so many files are in memory.
 pub(super) const PART_FILES: usize = 100;
 /// After this time, the process that has taken a row counts as dead.
@@ -11,8 +13,9 @@ const LEASE_S: i64 = 60;
 /// The same for a reader that a request waits for. Each step can be repeated, so a wrong guess only costs calls.
 const SHORT_LEASE_S: i64 = 15;
 const PAUSE_MAX_S: u32 = 60;
-/// After so many attempts, a refusal of the forge counts as final. The sweep needs at least five minutes for them.
-pub(super) const REFUSALS_MAX: u32 = 10;
+/// A refusal of the forge counts as final after so many attempts, and so many seconds. Requests can use up the attempts within seconds.
+const REFUSALS_MAX: u32 = 10;
+const REFUSED_MIN_S: i64 = 300;
 
 /// The files of a request.
 #[derive(Clone, Copy)]
@@ -74,6 +77,13 @@ pub(super) fn is_unlisted(row: &Unread) -> bool {
 /// Whether an attempt has failed, or has ended its process.
 pub(super) fn has_failed(row: &Unread) -> bool {
     row.last_error.is_some() || row.attempts > 1
+}
+
+/// Whether the forge has refused the row for good. An outage may have used up the attempts, so the last error must be the same.
+pub(super) fn is_final(row: &Unread, error: &ForgeError) -> bool {
+    // The row has only the beginning of a long error.
+    let is_repeated = row.last_error.as_ref().is_some_and(|last| error.to_string().starts_with(last));
+    is_repeated && row.attempts >= REFUSALS_MAX && row.age_s >= REFUSED_MIN_S
 }
 
 /// The pause after so many attempts.

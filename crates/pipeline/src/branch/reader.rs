@@ -8,7 +8,7 @@ use shared::read::sweep::branches::Position;
 use shared::read::sweep::unread::{self, Unread, Work, WorkKind};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
-use super::next::{self, FileRows, Goal, REFUSALS_MAX, Run, is_unlisted, may_move};
+use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
 use super::read::{self, CommitList, Occasion};
 use super::{Moved, accesses, own, places_of, position};
 use crate::forge::{FileDifference, ForgeError, ProjectRef, SpareCalls};
@@ -255,7 +255,7 @@ impl<'r> Reader<'r> {
         let list = match self.list.take().filter(|list| list.start == since && list.head == head) {
             Some(list) => list,
             None => match CommitList::read(self.relay, self.project, since, head).await {
-                Err(error) if read::may_last(&error) && self.has_given_up_list(row).await? => return Ok(moved),
+                Err(error) if read::may_last(&error) && self.has_given_up_list(row, &error).await? => return Ok(moved),
                 list => list?,
             },
         };
@@ -268,9 +268,9 @@ impl<'r> Reader<'r> {
     }
 
     /// The position may have moved without the list. The log says so, and a second attempt of the row then needs none either.
-    async fn has_given_up_list(&self, row: &Unread) -> Result<bool, StoreError> {
+    async fn has_given_up_list(&self, row: &Unread, error: &ForgeError) -> Result<bool, StoreError> {
         let has_gap = position(&self.relay.store, self.project).await?.skipped_at >= Some(row.work.since_at);
-        Ok(row.attempts >= if has_gap { 1 } else { REFUSALS_MAX })
+        Ok(if has_gap { row.attempts >= 1 } else { next::is_final(row, error) })
     }
 }
 

@@ -10,7 +10,7 @@ use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 
 use super::line::{Line, parts};
 use super::moves::{self, Comparison, PATH_BYTES_MAX};
-use super::next::{PART_FILES, REFUSALS_MAX, is_unlisted};
+use super::next::{PART_FILES, is_final, is_unlisted};
 use super::reader::{Compared, Reader};
 use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult};
@@ -62,9 +62,8 @@ impl Reader<'_> {
     /// The forge may have lost a commit, or may refuse a very large comparison for good. Then all files are read.
     async fn go_on_without_list(&self, row: &Unread, error: ForgeError) -> Result<Vec<Work>, EffectError> {
         let gives_up = match error {
-            _ if row.attempts < REFUSALS_MAX => false,
-            // A replica may only lag, and an outage may have used up the attempts.
-            ForgeError::NotFound { .. } => row.last_error == Some(error.to_string()),
+            _ if !is_final(row, &error) => false,
+            ForgeError::NotFound { .. } => true,
             // The row stays if a held file may have moved.
             ForgeError::Refused { .. } | ForgeError::Unexpected { .. } => !self.may_continue(row, &BTreeSet::new()).await?,
             _ => false,

@@ -77,6 +77,8 @@ pub struct Unread {
     /// `None`: no process works on it.
     pub taken_for_s: Option<i64>,
     pub attempts: u32,
+    /// Seconds since its commits were found.
+    pub age_s: i64,
     pub last_error: Option<String>,
 }
 
@@ -98,12 +100,14 @@ struct WorkRow {
     is_due: bool,
     taken_for_s: Option<i64>,
     attempts: u32,
+    age_s: i64,
     last_error: Option<String>,
 }
 
 const LIST_OF_BRANCH: &str = "/* unread.list_of_branch */ \
     SELECT id, version, JSON_QUOTE(kind) AS kind, number, step, since_sha, since_at, before_sha, after_sha, files, found_at, \
-        due_at <= CURRENT_TIMESTAMP(6) AS is_due, TIMESTAMPDIFF(SECOND, taken_at, CURRENT_TIMESTAMP(6)) AS taken_for_s, attempts, last_error \
+        due_at <= CURRENT_TIMESTAMP(6) AS is_due, TIMESTAMPDIFF(SECOND, taken_at, CURRENT_TIMESTAMP(6)) AS taken_for_s, attempts, last_error, \
+        TIMESTAMPDIFF(SECOND, found_at, CURRENT_TIMESTAMP(6)) AS age_s \
     FROM unread_work FORCE INDEX (idx_unread_branch) WHERE project = ? AND target_branch = ?";
 
 /// In the order of the commits.
@@ -114,8 +118,8 @@ pub async fn of_branch(store: &Store, project: &str, branch: &str) -> Result<Vec
     let unread = |row: WorkRow| {
         let WorkRow { kind, number, step, since_sha, since_at, before_sha, after_sha, files, found_at, .. } = row;
         let work = Work { kind, number, step, since_sha, since_at, before_sha, after_sha, files, found_at };
-        let WorkRow { id, version, is_due, taken_for_s, attempts, last_error, .. } = row;
-        Unread { id, version, work, is_due, taken_for_s, attempts, last_error }
+        let WorkRow { id, version, is_due, taken_for_s, attempts, age_s, last_error, .. } = row;
+        Unread { id, version, work, is_due, taken_for_s, attempts, age_s, last_error }
     };
     Ok(rows.into_iter().map(unread).collect())
 }

@@ -297,6 +297,18 @@ async fn a_lagging_replica_loses_no_move() {
 }
 
 #[tokio::test]
+async fn many_quick_attempts_do_not_give_up_a_move() {
+    let journey = shop().await;
+    move_unknown_to_forge(&journey, u32::MAX).await;
+
+    for _ in 0..13 {
+        journey.world.sql("UPDATE unread_work SET due_at = since_at, found_at = CURRENT_TIMESTAMP(6)", ()).await;
+        follow_all(&journey.relay).await;
+    }
+    assert_eq!(journey.world.count("unread_work WHERE attempts >= 10").await, 1);
+}
+
+#[tokio::test]
 async fn the_log_names_a_commit_that_the_forge_has_lost_for_good() {
     let journey = shop().await;
     move_unknown_to_forge(&journey, u32::MAX).await;
