@@ -47,6 +47,8 @@ async fn answer(State(calls): State<Calls>, uri: Uri, headers: HeaderMap, body: 
     } else if header("x-amz-sso_bearer_token") == "token-of-the-portal" {
         let keys = json!({ "accessKeyId": "AKIDSSO", "secretAccessKey": "secret", "sessionToken": "session", "expiration": 4_070_908_800_000_u64 });
         json!({ "roleCredentials": keys }).to_string()
+    } else if header("x-amz-security-token") == "session" && uri.path().ends_with("/repositories") {
+        json!({ "partitions": [] }).to_string()
     } else if header("x-amz-security-token") == "session" {
         // There are two pages, so a command that reads all of them signs twice.
         json!({ "accesses": [], "next_cursor": (!uri.to_string().contains("cursor=")).then_some("2") }).to_string()
