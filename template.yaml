@@ -1119,8 +1119,8 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 59
-      Grants: "544b1f5f42d8"
+      Schema: 60
+      Grants: "178d15eabe3c"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
       # DependsOn cannot have a condition.

@@ -113,6 +113,8 @@ GRANT INSERT ON muster.merge_batch_request TO 'muster_claim_round'@'%', 'muster_
 GRANT UPDATE (status, code, message, ended_at, version) ON muster.proposal TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- sweep notes the roles that return after their revoke. Each other revoke of such an access prevents that return.
+-- That return checks the lock-outs. Older servers need UPDATE for a shared lock.
+GRANT UPDATE ON muster.lockout_gate TO 'muster_sweep'@'%';
 GRANT INSERT ON muster.due_return TO 'muster_sweep'@'%';
 GRANT DELETE ON muster.due_return TO 'muster_admit'@'%', 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 

@@ -179,7 +179,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
         }
         Next::Fail => {
             let outcome = store.run(&Fail { batch: batch.id, by: signature("settlement") }).await?;
-            if matches!(batch.fail_code.as_deref(), Some(VALUE_REPLACED | TARGET_RED)) {
+            if matches!(batch.fail_code.as_deref(), Some(VALUE_REPLACED | TARGET_RED | FAILS_EVERYBODY)) {
                 newer_values::replace(store, batch).await?;
             }
             (outcome, Some(Progress::Failed))

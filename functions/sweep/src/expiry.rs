@@ -43,7 +43,7 @@ pub(super) async fn revoke_expired_accesses(relay: &Relay, report: &mut SweepRep
                 // The access stays in the list until that grant is merged.
                 let waits =
                     must_wait(relay, &access, &mut edited).await? || restore_earlier(relay, &access, *earlier, failed, report).await?;
-                if waits { None } else { Some(instead_of_return(revoke, failed.batches > 0)) }
+                if waits { None } else { Some(instead_of_return(revoke, failed.batches > 0 || failed.has_outage)) }
             }
             Some(AtEnd::ReturnAfterRevoke) => Some(instead_of_return(revoke, true)),
             Some(AtEnd::GiveUpReturn) => Some(instead_of_return(revoke, false)),

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use model::ids::{OperationId, Principal, RequestKey};
-use model::request::Request;
+use model::request::{Earlier, Request};
 use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::read::settle::convictions::doubtful_grants;
@@ -52,27 +52,36 @@ pub(super) async fn retry_returns(relay: &Relay, report: &mut SweepReport, stop_
 }
 
 async fn retry_return(relay: &Relay, due: DueReturn) -> Result<Handled, StoreError> {
-    if let Some(earlier) = due.earlier()? {
-        let reason = format!("the earlier role returns after the revoke {}", due.revoke);
-        let member = Member {
-            principal: Principal::muster(),
-            key: RequestKey::parse(format!("return:{}", due.revoke))?,
-            operation: OperationId::new(),
-            request: Request { reason: Some(reason), ..Request::restoring(due.subject_id, due.target_key, earlier) },
-            is_operator: true,
-            caller: None,
-            read_version: due.version,
-        };
-        match admit_one(&relay.store, member, Terms::STRICT_TARGETS).await? {
+    let refusal = match due.earlier()? {
+        None => None,
+        Some(_) if due.is_old => Some("too_late"),
+        Some(earlier) => match grant_again(relay, &due, earlier).await? {
             // The row stays until the next sweep. So a revoke that has just read the ended access still finds it, and reads again.
             AdmitOutcome::Admitted(_) | AdmitOutcome::Replayed(_) => return Ok(Handled::Left),
             AdmitOutcome::AccessChanged | AdmitOutcome::Preempted | AdmitOutcome::Unknown => return Ok(Handled::Left),
-            refused => tracing::error!(event = "alarm", alarm = "role_not_returned", operation = %due.revoke, outcome = refused.name()),
-        }
+            refused => Some(refused.name()),
+        },
+    };
+    if let Some(outcome) = refusal {
+        tracing::error!(event = "alarm", alarm = "role_not_returned", operation = %due.revoke, outcome);
     }
 
     relay.store.run(&EndDueReturn { revoke: due.revoke }).await?;
     Ok(Handled::Gone)
+}
+
+async fn grant_again(relay: &Relay, due: &DueReturn, earlier: Earlier) -> Result<AdmitOutcome, StoreError> {
+    let reason = format!("the earlier role returns after the revoke {}", due.revoke);
+    let member = Member {
+        principal: Principal::muster(),
+        key: RequestKey::parse(format!("return:{}", due.revoke))?,
+        operation: OperationId::new(),
+        request: Request { reason: Some(reason), ..Request::restoring(due.subject_id.clone(), due.target_key.clone(), earlier) },
+        is_operator: true,
+        caller: None,
+        read_version: due.version,
+    };
+    admit_one(&relay.store, member, Terms::STRICT_TARGETS).await
 }
 
 async fn retry(relay: &Relay, operation: OperationId, version: u64, report: &mut SweepReport) -> Result<Handled, StoreError> {

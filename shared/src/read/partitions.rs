@@ -75,6 +75,7 @@ pub struct Outage {
     pub reason: String,
     /// The batch that has begun the outage, and the failed trials.
     pub failures: u64,
+    pub is_trial_due: bool,
 }
 
 macro_rules! select_partition {
@@ -90,7 +91,7 @@ macro_rules! select_partition {
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
              IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL) AS pause_cause, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
-             outage_since, outage_reason, outage_failures, \
+             outage_since, outage_reason, outage_failures, (outage_trial_at <= CURRENT_TIMESTAMP(6)) IS TRUE AS is_trial_due, \
              closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
              COALESCE(former_projects, '[]') AS former_projects \
              FROM merge_partition ",
@@ -142,6 +143,7 @@ pub(crate) struct Row {
     outage_since: Option<Moment>,
     outage_reason: Option<String>,
     outage_failures: u64,
+    is_trial_due: bool,
     closed_at: Option<Moment>,
     created_at: Moment,
     updated_at: Moment,
@@ -195,7 +197,12 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             holds: row.pause_holds,
             spares_revokes: row.pause_spares_revokes,
         }),
-        outage: row.outage_since.zip(row.outage_reason).map(|(since, reason)| Outage { since, reason, failures: row.outage_failures }),
+        outage: row.outage_since.zip(row.outage_reason).map(|(since, reason)| Outage {
+            since,
+            reason,
+            failures: row.outage_failures,
+            is_trial_due: row.is_trial_due,
+        }),
         settings: Settings {
             project: row.project,
             target_branch: row.target_branch,

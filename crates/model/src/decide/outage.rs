@@ -62,16 +62,14 @@ pub struct FailedReturns {
 pub enum NextReturn {
     Now,
     Later,
-    /// The pipeline passes other changes, so the return itself is bad.
-    Never,
-    /// Nothing shows whether the pipeline works. The revoke finds that out.
+    /// The return itself seems bad. A revoke ends the higher role, and its merge shows that the pipeline works.
     AfterRevoke,
 }
 
 impl FailedReturns {
     pub fn next(self) -> NextReturn {
         if self.passed_between {
-            NextReturn::Never
+            NextReturn::AfterRevoke
         } else if self.count == 0 || self.passed_since {
             NextReturn::Now
         } else if self.since_first_s >= RETURN_MAX_S {
@@ -115,13 +113,13 @@ mod tests {
     }
 
     #[test]
-    fn a_return_is_given_up_only_if_another_batch_has_passed_between_its_failures() {
+    fn a_revoke_goes_first_after_an_hour_or_if_another_batch_has_passed_between_the_failures() {
         let twice = FailedReturns { count: 2, since_first_s: 600, since_last_s: 119, ..FailedReturns::default() };
         let old = FailedReturns { since_first_s: 3_600, ..twice };
 
         assert_eq!(twice.next(), NextReturn::Later);
         assert_eq!(FailedReturns { since_last_s: 120, ..twice }.next(), NextReturn::Now);
-        assert_eq!(FailedReturns { passed_between: true, ..twice }.next(), NextReturn::Never);
+        assert_eq!(FailedReturns { passed_between: true, ..twice }.next(), NextReturn::AfterRevoke);
         assert_eq!(old.next(), NextReturn::AfterRevoke);
         assert_eq!(FailedReturns { passed_since: true, ..old }.next(), NextReturn::Now);
     }

@@ -70,7 +70,8 @@ fn shown(plan: &Plan, waiting: usize, members: &Members, changes: Option<Planned
 
 /// The outcome that a scheduled round would return now.
 fn outcome(plan: &Plan) -> &'static str {
-    if plan.partition.pause.as_ref().is_some_and(|pause| pause.holds && !(pause.spares_revokes && plan.passes)) {
+    let waits_for_trial = plan.partition.outage.as_ref().is_some_and(|outage| !outage.is_trial_due);
+    if waits_for_trial || plan.partition.pause.as_ref().is_some_and(|pause| pause.holds && !(pause.spares_revokes && plan.passes)) {
         "paused"
     } else if plan.holder.is_some() {
         "slot_occupied"

@@ -130,7 +130,11 @@ const OVERDUE: &str = recorded!(
     "binding FORCE INDEX (idx_status_expires)",
     "WHERE binding.status IN ({AccessStatus::Active}, {AccessStatus::Revoking}, {AccessStatus::Failed}) \
         AND binding.expires_at <= CURRENT_TIMESTAMP(6) AND granted.status = {OperationStatus::Merged} \
-        AND (binding.expiry_rejections > 0 OR binding.expires_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? MINUTE)"
+        AND (binding.expiry_rejections > 0 OR binding.expires_at <= CURRENT_TIMESTAMP(6) - INTERVAL ? MINUTE \
+            OR EXISTS (SELECT 1 FROM operation failed FORCE INDEX (idx_subject_target) \
+                WHERE failed.subject_id = binding.subject_id AND failed.target_key = binding.target_key \
+                    AND failed.operation_id > binding.granted_by_operation_id AND failed.requested_by = 'muster:expiry' \
+                    AND failed.code = 'pipeline_failed'))"
 );
 
 const ENDING_NEXT: &str = recorded!(

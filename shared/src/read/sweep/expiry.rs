@@ -98,6 +98,8 @@ pub struct FailedAttempts {
     /// Also those together with other requests, and in trials.
     pub batches: u64,
     pub since_first_s: u64,
+    /// The pipeline of its partition fails for everybody, so the return may not get a batch.
+    pub has_outage: bool,
 }
 
 /// What must happen to an expired access.
@@ -110,9 +112,9 @@ pub enum AtEnd {
     Wait,
     /// It has no earlier state.
     Revoke,
-    /// Its earlier state cannot return, so the whole access ends.
+    /// Its return was rejected too often, so the whole access ends.
     GiveUpReturn,
-    /// Its return has failed for an hour, and no other batch has passed. The revoke goes first, and then the earlier state is granted.
+    /// The pipeline fails its return. The revoke goes first, and then the earlier state is granted.
     ReturnAfterRevoke,
     /// It has changed since it was listed, so it may have another end now.
     Changed,
@@ -134,7 +136,6 @@ pub async fn at_end(store: &Store, access: &ExpiredAccess) -> Result<AtEnd, Stor
     Ok(match next {
         NextReturn::Now => AtEnd::Return(Box::new(earlier), attempts),
         NextReturn::Later => AtEnd::Wait,
-        NextReturn::Never => AtEnd::GiveUpReturn,
         NextReturn::AfterRevoke => AtEnd::ReturnAfterRevoke,
     })
 }

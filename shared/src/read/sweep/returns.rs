@@ -26,6 +26,10 @@ const LIST_FAILED_BATCHES: &str = sql!(
     ORDER BY batch.id"
 );
 
+const FIND_OUTAGE: &str = "/* returns.find_outage */ SELECT 1 FROM target FORCE INDEX (PRIMARY) \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = target.partition_key \
+    WHERE target.target_key = ? AND settings.outage_since IS NOT NULL";
+
 /// A batch with the code `already_applied` had no pipeline.
 const FIND_NEXT_PASS: &str = sql!(
     "/* returns.find_next_pass */ SELECT created_at FROM merge_batch FORCE INDEX (idx_partition_created) \
@@ -37,7 +41,7 @@ const FIND_NEXT_PASS: &str = sql!(
 const LIST_DUE_RETURNS: &str = sql!(
     "/* returns.list_due_returns */ \
     SELECT due.operation_id, request.subject_id, request.target_key, request.status, request.code, binding.version, content.content, \
-        CURRENT_TIMESTAMP(6) AS now \
+        CURRENT_TIMESTAMP(6) AS now, request.settled_at < CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY AS is_old \
     FROM due_return due STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = due.operation_id \
     LEFT JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = request.subject_id AND binding.target_key = request.target_key \
         AND binding.operation_id = due.operation_id \
@@ -56,7 +60,11 @@ struct FailedBatch {
 
 pub(super) async fn attempts(store: &Store, access: &ExpiredAccess) -> Result<(FailedAttempts, NextReturn), StoreError> {
     let failed: Vec<FailedBatch> = store.rows(LIST_FAILED_BATCHES, (&access.subject, &access.target, &access.granted_by)).await?;
-    let attempts = FailedAttempts { batches: failed.len() as u64, since_first_s: failed.first().map_or(0, |batch| batch.age_s) };
+    let attempts = FailedAttempts {
+        batches: failed.len() as u64,
+        since_first_s: failed.first().map_or(0, |batch| batch.age_s),
+        has_outage: store.first::<i64>(FIND_OUTAGE, (&access.target,)).await?.is_some(),
+    };
 
     let convictions: Vec<&FailedBatch> = failed.iter().filter(|batch| batch.is_conviction).collect();
     let Some((first, last)) = convictions.first().zip(convictions.last()) else { return Ok((attempts, NextReturn::Now)) };
@@ -83,6 +91,8 @@ pub struct DueReturn {
     code: Option<String>,
     /// Of the access. `None`: it has a newer request.
     pub version: Option<u64>,
+    /// No sweep of this release has run for a day. Release 0.5.0 does not note a person's revoke, so the role may be unwanted.
+    pub is_old: bool,
     content: Option<String>,
     now: Moment,
 }
@@ -90,8 +100,8 @@ pub struct DueReturn {
 impl DueReturn {
     /// The state to grant. `None`: the revoke has not removed the entry, the access has a newer request, or the earlier state has ended.
     pub fn earlier(&self) -> Result<Option<Earlier>, StoreError> {
-        // With a code, the entry was gone already: a person has removed it.
-        if self.status != OperationStatus::Merged || self.code.is_some() {
+        let was_removed_by_hand = self.code.as_deref() == Some(ALREADY_APPLIED);
+        if self.status != OperationStatus::Merged || was_removed_by_hand {
             return Ok(None);
         }
         let Some(content) = &self.content else { return Ok(None) };

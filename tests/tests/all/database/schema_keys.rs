@@ -103,6 +103,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "binding_history",
         "branch_commit",
         "decision",
+        "due_return",
         "grant_role",
         "hot_intent",
         "hot_log",

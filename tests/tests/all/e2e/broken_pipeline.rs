@@ -24,7 +24,11 @@ fn repair(journey: &Journey) {
 }
 
 async fn deploy(journey: &Journey, service: &str) -> OperationId {
-    let edit = json!({ "path": format!("access/apps/{service}.yaml"), "at": ["tag"], "set": "v2", "create": true });
+    deploy_tag(journey, service, "v2").await
+}
+
+async fn deploy_tag(journey: &Journey, service: &str, tag: &str) -> OperationId {
+    let edit = json!({ "path": format!("access/apps/{service}.yaml"), "at": ["tag"], "set": tag, "create": true });
     journey.world.admitted(request(&json!({ "subject_id": service, "action": "change", "change": { "edits": [edit] } }))).await
 }
 
@@ -186,6 +190,20 @@ async fn a_trial_does_not_pass_an_older_request_for_the_same_file() {
         skip_to_trial(&journey).await;
         assert_eq!(round(&journey).await, Some(vec![older.clone()]));
     }
+}
+
+#[tokio::test]
+async fn a_newer_build_replaces_a_bad_one_that_has_failed_its_trial() {
+    let journey = Journey::new().await;
+    in_outage(&journey).await;
+    skip_to_trial(&journey).await;
+    let trial = journey.claimed().await;
+    let newer = deploy_tag(&journey, "service-1", "v3").await;
+    end(&journey, trial).await;
+
+    repair(&journey);
+    skip_to_trial(&journey).await;
+    assert_eq!(round(&journey).await, Some(vec![newer]));
 }
 
 #[tokio::test]

@@ -5,9 +5,11 @@ use model::layout::attributes::attributes;
 use model::state::{Action, HandChange};
 use places::Places;
 use shared::StoreError;
+use shared::read::access::recorded::Recorded;
 use shared::store::Store;
 use shared::transactions::access::by_hand::ComparedHead;
 use shared::transactions::access::note_comparison::{NoteComparison, PendingEdit};
+use shared::transactions::admit::due_return::EndDueReturn;
 
 use super::postponed::{accesses_of, comparison, members_of};
 use crate::accesses::{Difference, Finding, Recorder, folded, of_access};
@@ -54,6 +56,9 @@ impl Pending {
     pub async fn note(self, recorder: &Recorder<'_>, compared: &ComparedHead) -> Result<bool, StoreError> {
         for (finding, (kind, role)) in self.findings.into_iter().zip(self.edits) {
             let Some(own) = finding.recorded else { continue };
+            if kind.is_some() && own.row.last_action == Action::Revoke && !is_earlier_role(&own, role.as_deref()) {
+                recorder.store.run(&EndDueReturn { revoke: own.row.last_request.clone() }).await?;
+            }
             let comparison = comparison(own.row.last_request, recorder.partition, finding.key.1, kind.and(finding.by));
             let edit = Box::new(PendingEdit { comparison, kind, role });
             if !recorder.store.run(&NoteComparison::Pending { compared: compared.clone(), edit }).await? {
@@ -62,6 +67,12 @@ impl Pending {
         }
         Ok(true)
     }
+}
+
+/// Whether a person has written the role that would return after a temporary one. Any other edit prevents that return.
+fn is_earlier_role(own: &Recorded, role: Option<&str>) -> bool {
+    let earlier = own.granted.earlier_at(own.row.now).and_then(|earlier| earlier.granted.listed.as_ref()?.get("role"));
+    earlier.is_some_and(|earlier| Some(earlier.to_string().as_str()) == role)
 }
 
 /// A removal that a revoke asks for is no difference.

@@ -8,6 +8,7 @@ use pipeline::relay::Relay;
 use shared::StoreError;
 use shared::read::access::accesses::{Unended, unended};
 use shared::read::partitions::Partition;
+use shared::transactions::admit::due_return::EndDueReturn;
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_or_rehearse};
 use shared::transactions::command::Command;
 use shared::transactions::settle::recover::{Recover, RecoverOutcome, RecoverTo};
@@ -106,6 +107,8 @@ async fn try_revokes(
     let shown = |access: &Unended, operation: Option<&OperationId>| listed_revoke(partition, &access.subject, &access.target, operation);
     let mut lost = Vec::new();
     for access in &revoked {
+        // Without this, an earlier role could return after `unlock`.
+        relay.store.run_or_rehearse(&EndDueReturn { revoke: access.operation.clone() }, command.dry_run).await?;
         if access.status == OperationStatus::Failed {
             let again = Recover {
                 operation: access.operation.clone(),

@@ -31,13 +31,18 @@ async fn team() -> Journey {
     with_places(teams(), &[(CORE, NOBODY), ("teams/web.yaml", NOBODY)]).await
 }
 
-/// Ann is a permanent reader, and her time as an admin ends. This pipeline fails the first return.
-async fn after_failed_return(journey: Journey, pipeline: PipelinePlan) -> Journey {
+/// Ann is a permanent reader, and an admin for some time.
+async fn with_temporary_role(journey: Journey) -> Journey {
     journey.world.sql("UPDATE merge_partition SET job_retries = 0", ()).await;
     ended(&journey, with_role("ann", "core", "reader")).await;
     let admin = json!({ "attributes": { "role": "admin" }, "expires_at": "2098-01-01T00:00:00Z", "temporary": true });
     ended(&journey, grant_with("ann", "core", admin)).await;
+    journey
+}
 
+/// Her time as an admin ends, and this pipeline fails the first return.
+async fn after_failed_return(journey: Journey, pipeline: PipelinePlan) -> Journey {
+    let journey = with_temporary_role(journey).await;
     journey.forge.set_pipeline(pipeline);
     expire(&journey, "ann").await;
     journey
@@ -93,13 +98,15 @@ async fn the_permanent_role_returns_after_an_outage_of_more_than_an_hour() {
 
 #[tokio::test]
 async fn the_permanent_role_returns_after_it_has_waited_for_a_day_in_an_outage() {
-    let journey = team().await;
+    let journey = with_temporary_role(team().await).await;
     journey.world.sql("UPDATE merge_partition SET convictions = 2", ()).await;
-    let journey = after_failed_return(journey, broken()).await;
+    journey.forge.set_pipeline(broken());
     ended(&journey, with_role("ben", "web", "reader")).await;
-    sweep_after(&journey, 1).await;
+    journey.world.admitted(with_role("eve", "web", "reader")).await;
     journey.settle_until(journey.claimed().await, Progress::Failed).await;
-    assert_eq!(journey.round().await["outcome"], "paused");
+    journey.world.sql("UPDATE binding SET expires_at = created_at WHERE subject_id = 'ann'", ()).await;
+    journey.sweep().await;
+    assert_eq!(returns(&journey).await, 1);
 
     journey.world.sql("UPDATE operation SET created_at = created_at - INTERVAL 2 DAY", ()).await;
     journey.world.sql("UPDATE merge_partition SET outage_trial_at = outage_since", ()).await;
@@ -114,6 +121,8 @@ async fn the_permanent_role_returns_after_it_has_waited_for_a_day_in_an_outage()
 #[tokio::test]
 async fn the_higher_role_ends_if_its_return_is_bad_and_nothing_else_runs() {
     let journey = after_failed_return(team().await, without_readers()).await;
+    journey.world.sql("UPDATE binding SET expires_at = CURRENT_TIMESTAMP(6)", ()).await;
+    assert!(order(&journey, "doctor", json!({})).await.to_string().contains("still in force after their end"));
 
     land_after(&journey, 60).await;
     assert_eq!(file(&journey, CORE), NOBODY);
@@ -130,8 +139,9 @@ async fn the_whole_access_ends_if_others_pass_between_the_failures_of_its_return
     let journey = after_failed_return(team().await, without_readers()).await;
     ended(&journey, with_role("ben", "web", "admin")).await;
 
-    land_after(&journey, 0).await;
-    land_all(&journey).await;
+    for _ in 0..2 {
+        land_after(&journey, 0).await;
+    }
 
     assert_eq!((file(&journey, CORE).as_str(), returns(&journey).await), (NOBODY, 2));
     assert_eq!(journey.binding_of("ann", "core").await, "CLOSED");
@@ -154,28 +164,47 @@ async fn a_batch_without_a_pipeline_does_not_count_against_a_return() {
 enum Removal {
     Revoke,
     RevokeAfterMerge,
-    Offboard,
+    OffboardAndUnlock,
+    OffboardAfterMerge,
     ByHand,
 }
 
 #[tokio::test]
 async fn the_role_does_not_return_if_a_person_has_removed_the_access_meanwhile() {
-    for removal in [Removal::Revoke, Removal::RevokeAfterMerge, Removal::Offboard, Removal::ByHand] {
+    for removal in [Removal::Revoke, Removal::RevokeAfterMerge, Removal::OffboardAndUnlock, Removal::OffboardAfterMerge, Removal::ByHand] {
         let journey = with_waiting_revoke(team().await).await;
-        if removal == Removal::RevokeAfterMerge {
+        if matches!(removal, Removal::RevokeAfterMerge | Removal::OffboardAfterMerge) {
             finish(&journey).await;
         }
         match removal {
             Removal::Revoke | Removal::RevokeAfterMerge => {
                 assert!(matches!(journey.world.run(&admit(revoke("ann", "core"))).await, AdmitOutcome::BindingHeld { .. }));
             }
-            Removal::Offboard => drop(order(&journey, "offboard", json!({ "subject_id": "ann" })).await),
+            Removal::OffboardAndUnlock => {
+                order(&journey, "offboard", json!({ "subject_id": "ann" })).await;
+                assert_eq!(order(&journey, "unlock", json!({ "subject_id": "ann" })).await["outcome"], "done");
+            }
+            Removal::OffboardAfterMerge => drop(order(&journey, "offboard", json!({ "subject_id": "ann" })).await),
             Removal::ByHand => push(&journey, &[(CORE, NOBODY)]).await,
         }
 
         land_all(&journey).await;
 
         assert_eq!((file(&journey, CORE).as_str(), returns(&journey).await), (NOBODY, 1), "{removal:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_role_returns_after_an_edit_by_hand_only_if_the_edit_has_that_role() {
+    let places = json!([{ "path": "teams/{target_key}.yaml", "at": ["{subject_id}"], "value": "{role}" }]);
+    for (written, wanted) in [("zoe: admin\nann: reader\n", "ACTIVE"), ("zoe: admin\nann: guest\n", "CLOSED")] {
+        let journey = with_waiting_revoke(with_places(places.clone(), &[(CORE, "zoe: admin\n")]).await).await;
+        push(&journey, &[(CORE, written)]).await;
+        journey.sweep().await;
+
+        land_all(&journey).await;
+
+        assert_eq!(journey.binding_of("ann", "core").await, wanted, "{written}");
     }
 }
 
