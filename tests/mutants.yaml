@@ -2333,11 +2333,11 @@
   replacement: ""
   killers: [settle::outages::no_round_claims_before_the_next_trial]
 
-- id: R-outage-once
+- id: S-outage-once
   what: "the failure of a batch counts once"
-  file: shared/src/transactions/operate/note_outage.rs
-  text: "is_recorded || !tx.exists(FIND_ACTIVE_BATCH, (self.batch,)).await?"
-  replacement: "!tx.exists(FIND_ACTIVE_BATCH, (self.batch,)).await?"
+  statement: command.read_recorded_command
+  text: "dedup_key = ?"
+  replacement: "dedup_key = ? AND FALSE"
   killers: [settle::outages::the_failure_of_a_batch_counts_once]
 
 - id: S-outage-returns
@@ -2381,6 +2381,13 @@
   text: "operation_id = ?"
   replacement: "operation_id = ? AND FALSE"
   killers: [places::e2e::failed_returns::the_role_does_not_return_if_a_person_has_removed_the_access_meanwhile]
+
+- id: S-return-outage
+  what: "a return that has got no trial in an outage is still owed"
+  statement: returns.find_outage
+  text: "IS NOT NULL"
+  replacement: "IS NULL"
+  killers: [places::e2e::failed_returns::the_permanent_role_returns_after_it_has_waited_for_a_day_in_an_outage]
 
 - id: S-return-ends
   what: "a return that is no longer due loses its row"

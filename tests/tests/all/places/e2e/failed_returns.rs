@@ -7,7 +7,7 @@ use std::time::Duration;
 use local::gitlab::PipelinePlan;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::probes::{At, Pause};
-use muster_tests::{admit, grant, revoke, with_role};
+use muster_tests::{admit, revoke, with_role};
 use pipeline::relay::Relay;
 use pipeline::settlement::Progress;
 use serde_json::json;
@@ -60,7 +60,7 @@ async fn land_after(journey: &Journey, minutes: u32) {
 }
 
 async fn returns(journey: &Journey) -> u64 {
-    journey.world.count("operation WHERE action = 1 AND requested_by LIKE 'muster%'").await
+    journey.world.count("operation WHERE action = 1 AND subject_id = 'ann' AND requested_by LIKE 'muster%'").await
 }
 
 /// The pipeline has been broken for an hour, so Muster's revoke waits. Now the pipeline works again.
@@ -212,7 +212,9 @@ async fn the_role_returns_after_an_edit_by_hand_only_if_the_edit_has_that_role()
 async fn the_role_does_not_return_over_a_newer_grant() {
     let journey = with_waiting_revoke(Journey::new().await).await;
     finish(&journey).await;
-    ended(&journey, grant("ann", "core")).await;
+    for role in ["writer", "admin"] {
+        ended(&journey, with_role("ann", "core", role)).await;
+    }
     ended(&journey, revoke("ann", "core")).await;
 
     land_all(&journey).await;
