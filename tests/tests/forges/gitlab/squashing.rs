@@ -67,6 +67,8 @@ async fn a_squash_that_wins_against_the_close_merges_the_withdrawn_request() {
     tested.gitlab().set_knobs(|knobs| knobs.closed_yet_merged = 1);
 
     let _ = handlers.world.run(&muster_tests::withdraw(&withdrawn)).await;
+    // A round closes the merge request of a batch with a withdrawn member.
+    handlers.round().await;
     handlers.sweep_until_ended().await;
 
     assert_eq!([handlers.status_of(&withdrawn).await, handlers.status_of(&other).await], ["MERGED"; 2]);
