@@ -85,7 +85,8 @@ impl Team {
 
     pub(super) async fn break_ci(&mut self) -> Verdict {
         self.act("the CI breaks");
-        self.muster.world.sql("UPDATE merge_partition SET convictions = 3", ()).await;
+        // There are two applications, and a new build closes the FAILED one before it.
+        self.muster.world.sql("UPDATE merge_partition SET convictions = 2", ()).await;
         for app in APPS.iter().cycle().take(BATCHES_IN_OUTAGE) {
             if self.open_batch().await?.is_none() {
                 self.change(Kind::Deploy, &[app, "tag"]).await?;
