@@ -8,6 +8,7 @@ pub mod glab;
 pub mod interrupt;
 pub mod mutants;
 pub mod progress;
+pub mod rounds;
 pub mod stack;
 pub mod tools;
 

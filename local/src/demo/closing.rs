@@ -1,33 +1,22 @@
-//! The end of the demo: the resulting repository, and the addresses for more.
+//! The end of the demo: its result, and the addresses for more.
 
 use anyhow::{Context, Result, ensure};
 use local::gitea::User;
 use local::progress::{heading, say};
+use local::rounds;
 use local::stack::{Stack, TARGET_BRANCH};
+use serde_json::Value;
 use servers::sample::SampleForge;
 
 use crate::caller::Caller;
 use crate::shell;
 
-/// Shows the batches and the history of the target branch, and checks that the branch has the requested files.
-pub async fn show_history(stack: &Stack, landed: &[&str], absent: &[&str]) -> Result<()> {
-    heading("GET /batches");
-    let caller = Caller::of(&stack.api)?;
-    let batches = caller.get("/batches").await?;
-    for batch in batches["batches"].as_array().with_context(|| format!("no batches in {batches}"))?.iter().rev() {
-        let word = |field: &str| batch[field].as_str().unwrap_or("-").to_owned();
-        println!(
-            "  batch {:<3} {:<9} {:<9} {} members  {:<16} {}",
-            word("batch_id"),
-            word("trigger"),
-            word("status"),
-            batch["member_count"],
-            word("code"),
-            batch["merge_request"]["url"].as_str().unwrap_or("-"),
-        );
-    }
-    heading(&format!("git log --stat {TARGET_BRANCH}"));
-    println!("{}", stack.own_forge()?.git(&["log", "--stat", "--stat-width=100", TARGET_BRANCH]).await?);
+/// Shows the rounds, and checks that the target branch has the requested files.
+pub async fn show_result(stack: &Stack, landed: &[&str], absent: &[&str]) -> Result<()> {
+    let batches = read_batches(&Caller::of(&stack.api)?).await?;
+    heading("the result: one merge request for each round");
+    println!("{}", rounds::table(&batches));
+
     let tree = stack.own_forge()?.git(&["ls-tree", "-r", "--name-only", TARGET_BRANCH]).await?;
     // The path template percent-encodes characters that file names should not contain.
     let tree: Vec<String> = tree.lines().map(|path| path.replace("%40", "@")).collect();
@@ -40,6 +29,20 @@ pub async fn show_history(stack: &Stack, landed: &[&str], absent: &[&str]) -> Re
     println!();
     say(format!("{TARGET_BRANCH} holds exactly what was granted: {} files, none of the revoked or refused", landed.len()));
     Ok(())
+}
+
+/// The batches with their members, oldest first.
+async fn read_batches(caller: &Caller) -> Result<Vec<Value>> {
+    let page = caller.get("/batches").await?;
+    let listed = page["batches"].as_array().with_context(|| format!("no batches in {page}"))?;
+
+    // The list does not have the members.
+    let mut batches = Vec::new();
+    for batch in listed.iter().rev() {
+        let id = batch["batch_id"].as_str().with_context(|| format!("no batch_id in {batch}"))?;
+        batches.push(caller.get(&format!("/batches/{id}")).await?);
+    }
+    Ok(batches)
 }
 
 /// The addresses, shown as soon as all servers answer.

@@ -37,7 +37,7 @@ pub async fn play(stack: &Stack, repository: &Repository, caller: &Caller, watch
     check_webhooks(stack).await?;
     let files = GRANTS.map(|(person, target, ..)| format!("access/{target}/{person}@example.com.json"));
     let landed: Vec<&str> = files[1..].iter().map(String::as_str).chain([TEAM]).collect();
-    closing::show_history(stack, &landed, &[&files[0], "access/billing-db/oskar@example.com.json"]).await
+    closing::show_result(stack, &landed, &[&files[0], "access/billing-db/oskar@example.com.json"]).await
 }
 
 async fn many_requests(stack: &Stack, repository: &Repository, caller: &Caller, watching: &mut Watching<'_>) -> Result<()> {

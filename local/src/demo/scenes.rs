@@ -46,7 +46,7 @@ pub async fn play(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -
     manual_round(stack, caller, watching).await?;
     failing_pipeline(stack, caller, watching).await?;
     hanging_pipeline(stack, caller, watching).await?;
-    closing::show_history(stack, &LANDED, &ABSENT).await
+    closing::show_result(stack, &LANDED, &ABSENT).await
 }
 
 fn ordinary_pipeline() -> PipelinePlan {
