@@ -2,7 +2,7 @@
 
 usage: local_test.py LOCAL [PART...]    LOCAL is the program `local`
 
-run       the README's commands on `make run`
+run       the commands of the README and of DEVELOP.md on `make run`
 watch     the samples in events/ on `make watch`
 gitea     Gitea's webhooks on `make watch FORGE=gitea`
 plain     an invocation of each function under `cargo lambda watch` without settings
@@ -32,10 +32,14 @@ READY = "\n    muster round\n"
 # These variables would name servers of the developer.
 OWN_SERVERS = ("DATABASE_", "AWS_ENDPOINT_URL", "FORGE", "GITLAB_", "WEBHOOK_", "STAGE")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(OWN_SERVERS)}
-# A text that each command of the README prints, in their order.
+# The pages and headings whose commands run, in this order.
+SECTIONS = [("README.md", "Try it"), ("docs/internals/DEVELOP.md", "Run the whole stack")]
+# A text that each of these commands prints.
 PRINTED = [
+    '"status":"WAITING"',
     "default",
     "MERGED",
+    "v42",
     "v41\tv42",
     "v42 → v41",
     "deploy/pay has passed",
@@ -93,9 +97,14 @@ def check(name: str, found: str, wanted: list[str]) -> bool:
     return not missing
 
 
+def commands_of(page: str, heading: str) -> list[str]:
+    section = (CHECKOUT / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    lines = section.replace("\\\n", " ").splitlines()
+    return [line.split("#")[0].strip() for line in lines if line.startswith(("curl ", "muster ", "MUSTER_TOKEN="))]
+
+
 def readme_commands(local: str) -> Iterator[bool]:
-    section = (CHECKOUT / "README.md").read_text().split("\n## Try it\n")[1].split("\n## ")[0]
-    commands = [line.split("#")[0].strip() for line in section.splitlines() if line.startswith(("muster ", "MUSTER_TOKEN="))]
+    commands = [command for page, heading in SECTIONS for command in commands_of(page, heading)]
     with running([local, "run"], READY):
         for command, printed in zip(commands, PRINTED, strict=True):
             done = shell(f". .muster/env; {command}{' --yes' if command.startswith(ASKING) else ''}")

@@ -1,4 +1,4 @@
-# The files that the README's commands and the samples in events/ need, by their paths.
+# The files that the README, DEVELOP.md and the samples in events/ need, by their paths.
 
 muster-rules.yaml: |
   rules:

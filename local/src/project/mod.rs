@@ -1,4 +1,4 @@
-//! What the README's commands need: applications with a history, rules, an access to review, and a proposal.
+//! What the commands of the README and of DEVELOP.md need: applications with a history, rules, an access to review, and a proposal.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;

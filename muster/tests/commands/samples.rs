@@ -1,4 +1,4 @@
-//! `muster serve --demo --samples` shows what the README promises.
+//! `muster serve --demo --samples` shows what the guides promise.
 
 use std::time::Duration;
 

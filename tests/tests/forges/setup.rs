@@ -1,4 +1,4 @@
-//! The README's three commands on a new repository, with the MySQL that `muster serve` starts itself.
+//! The first three commands of INSTALL.md on a new repository, with the MySQL that `muster serve` starts itself.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -67,10 +67,9 @@ async fn says(mut command: Command, code: i32, words: &str) {
     assert!(done.status.code() == Some(code) && printed.contains(words), "{words}: {}: {printed}", done.status);
 }
 
-fn readme_commands() -> [String; 3] {
-    let readme = std::fs::read_to_string(local::places::checkout().join("README.md")).expect("the README");
-    let block = readme.split("```").skip(1).step_by(2).find(|block| block.contains("\nmuster setup")).expect("a block with muster setup");
-    let lines = block.lines().filter(|line| line.starts_with("muster ")).map(|line| line.split('#').next().unwrap_or(line).to_owned());
+fn first_commands_of_guide() -> [String; 3] {
+    let guide = std::fs::read_to_string(local::places::checkout().join("docs/guides/INSTALL.md")).expect("the guide");
+    let lines = guide.lines().filter(|line| line.starts_with("muster ")).take(3).map(str::to_owned);
     lines.collect::<Vec<_>>().try_into().expect("three commands")
 }
 
@@ -121,7 +120,7 @@ async fn three_commands_merge_an_access_that_survives_a_kill() {
     let folder = machine.home.join(".local/share/muster").join(name);
     // An earlier setup was interrupted.
     std::fs::create_dir_all(folder.join("mysql")).and_then(|()| std::fs::write(folder.join("mysql.unfinished"), "")).expect("new files");
-    let [setup, serve, grant] = readme_commands();
+    let [setup, serve, grant] = first_commands_of_guide();
 
     let started = Instant::now();
     let token = format!("{}\n", gitea.token(User::Muster));

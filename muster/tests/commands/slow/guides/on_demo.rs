@@ -59,28 +59,18 @@ async fn the_guide_for_operators() {
 }
 
 #[tokio::test]
-async fn the_first_commands_of_the_readme() {
-    let printed = [
-        "default",
-        "MERGED",
-        "v41\tv42",
-        "v42 → v41",
-        "deploy/pay has passed",
-        "olga@example.com",
-        "is APPROVED",
-        "billing-db",
-        "bob@example.com",
-    ];
+async fn the_example_of_the_readme() {
+    let printed = [r#""status":"WAITING""#, "default", "MERGED", "v42"];
     let readme = std::fs::read_to_string(local::places::checkout().join("README.md")).expect("the README");
     let section = readme.split("\n## ").find(|section| section.starts_with("Try it")).expect("the section");
-    let commands: Vec<&str> = section.lines().filter(|line| line.starts_with("muster ") || line.starts_with("MUSTER_TOKEN=")).collect();
+    let section = section.replace("\\\n", " ");
+    let commands: Vec<&str> = section.lines().filter(|line| line.starts_with("curl ") || line.starts_with("muster ")).collect();
     assert_eq!(commands.len(), printed.len());
     let world = World::empty().await;
     let demo = Demo::start(&world).await;
     demo.until_idle().await;
     for (command, printed) in commands.into_iter().zip(printed) {
-        let confirmed = command.replace("muster approve", "muster approve --yes").replace("muster rollback", "muster rollback --yes");
-        let done = run(demo.shell(&format!("cd /; {confirmed}"))).await;
+        let done = run(demo.shell(&format!("cd /; {command}"))).await;
         assert!(done.code == Some(0) && (done.out.contains(printed) || done.err.contains(printed)), "{command}: {done:?}");
     }
 }
