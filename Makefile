@@ -144,7 +144,7 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 	@$(MUSTER) with-mysql -- cargo nextest run --workspace --profile long --run-ignored only --no-capture -E 'test(=stress::model::soak)'
 	@cat .muster/soak.txt
 
-# SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories. docs/internals/HISTORIES.md has more settings.
+# SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories. muster/tests/commands/histories/README.md has more settings.
 histories: ## Let a random team use the real program, and judge it by the manual and Git; up to an hour. FORGE=gitea: on a real Gitea
 	@$(MUSTER) with-mysql -- $(if $(filter gitea,$(FORGE)),$(MUSTER) with-gitea --) cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
 
@@ -204,7 +204,12 @@ bench-kernel: ## Compare admissions with the least work of the database, and onl
 	@$(BUILD_DIST) --package muster-bench --bin admission
 	@$(MUSTER) with-replicated-mysql -- $(DIST)/admission --quick $(filter-out --quick,$(ARGS))
 
-# ARGS names parts, --report or --quick: see the end of docs/benchmarks/day.md.
+# It keeps each part in .muster/day until the end, and continues there after an interruption. ARGS can have:
+# - names of parts, or their beginnings: rough-three, rough-six, rough-pulls, rough-runners, reviewed, clean-muster, clean, burst, tenfold.
+#   It measures only these. Several such commands can run at once.
+# - --report: writes the page and the plot. It takes the kept parts, and the other runs from day.json.
+#   The four parts of the rough day are only replaced together.
+# - --quick: a trial with five changes, which writes only into .muster.
 bench-day: ## Replay a rough and a clean day of deploy jobs on a real Gitea, with and without Muster; writes docs/benchmarks (hours, or by parts)
 	@[ '$(ARGS)' = --report ] || $(BUILD_MEASURED)
 	@export BENCH_MUSTER='$(MEASURED)'; DAY='$(ARGS)' $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- cargo test --quiet --workspace --test forges -- --ignored --exact --nocapture day::the_busy_day_and_a_burst
@@ -336,7 +341,7 @@ test-jobs: ## Run action.yml and templates/set.yml against Muster and a real Git
 	@$(MUSTER) with-gitea -- python3 local/python/jobs_test.py "$${CARGO_TARGET_DIR:-target}/debug/muster"
 
 # ARGS=watch runs one part: see local_test.py.
-test-local: ## Run the README's commands on `make run`, and each sample of events/ on `make watch`; some minutes
+test-local: ## Run the commands of the README and DEVELOP.md on `make run`, and each sample of events/ on `make watch`; some minutes
 	@$(MUSTER) tools lambda
 	@python3 local/python/local_test.py "$${CARGO_TARGET_DIR:-target}/debug/local" $(ARGS)
 

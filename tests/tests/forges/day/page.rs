@@ -28,26 +28,13 @@ const LIMITS: &str = "\
 - Each run was made once. The P95 of the rough day depends on when its bad changes arrive, so another seed gives another P95.
 - The jobs of (d) and (e) test every build. Jobs that skip a build when a newer one waits would need fewer pipelines, and would wait less.
 - Gitea uses SQLite, and all programs run on one machine.
-
-## Run it
-
-`make bench-day` measures all parts, which takes hours on two cores. It keeps each part in `.muster/day` until the end, and continues there after
-an interruption. `ARGS` can have:
-
-- names of parts, or their beginnings: `rough-three`, `rough-six`, `rough-pulls`, `rough-runners`, `reviewed`, `clean-muster`, `clean`, `burst`, `tenfold`.
-  It measures only these. Several such commands can run at once.
-- `--report`: writes this page and the plot. It takes the kept parts, and the other runs from `day.json`.
-  The four parts of the rough day are only replaced together.
-- `--quick`: a trial with five changes, which writes only into `.muster`.
-
-The command builds `muster` with the profile of `make package`. `BENCH_MUSTER=FILE` names such a build of the same version.
 ";
 
 pub fn markdown(results: &Results) -> String {
     let mut page = format!(
         "# A busy day of deploy jobs
 
-`make bench-day` writes this page, [day.json](day.json) and the plot. Each change sets the image tag in one file of a protected branch on a real
+`make bench-day` writes this page, [day.json](day.json) and the plot. The JSON also has the calls by route. Each change sets the image tag in one file of a protected branch on a real
 Gitea {}. A pipeline takes {}.
 
 Each row of Muster names the version that it shows. It is a release build, unless the row says *debug*. The rows with a dash do not use Muster.
@@ -64,7 +51,7 @@ Each row of Muster names the version that it shows. It is a release build, unles
             page += &notes(results, load);
         }
     }
-    format!("{page}{}\n{}\n{LIMITS}", routes(results), method(results))
+    format!("{page}\n{}\n{LIMITS}", method(results))
 }
 
 fn table(results: &Results, load: Kind) -> String {
@@ -105,23 +92,8 @@ fn notes(results: &Results, load: Kind) -> String {
     text
 }
 
-/// Muster's calls for each batch, by route.
-fn routes(results: &Results) -> String {
-    let Some(run) = results.run(Kind::RoughDay, Way::ThreePartitions) else { return String::new() };
-    let mut text = "\n## Forge calls for each batch\n\n| route | rough day, three partitions |\n|---|--:|\n".to_owned();
-    for (route, calls) in &run.routes {
-        let for_each_batch = *calls as f64 / run.pipelines as f64;
-        if for_each_batch >= 0.05 {
-            let _ = writeln!(text, "| `{route}` | {for_each_batch:.1} |");
-        }
-    }
-    text
-}
-
 fn machine(results: &Results) -> String {
-    let took_s: u64 = results.runs.iter().filter_map(|run| run.took_s).sum();
-    let mut text =
-        format!("**Machine.** It has {} cores. The runs that recorded their duration took {}.", results.cores, time(took_s as f64));
+    let mut text = format!("**Machine.** It has {} cores.", results.cores);
     text += " Runs can share the machine, so `day.json` has the load average during each.";
     let overloaded: Vec<&Run> = results.runs.iter().filter(|run| results.is_too_busy(run)).collect();
     if !overloaded.is_empty() {
