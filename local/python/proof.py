@@ -82,6 +82,7 @@ class Run(TypedDict):
     counts: list[str]
     scope: str
     # The run before it had the same scope, and failed.
+    # The run repeats a failed one. So its count does not say how often a new run finds a fault.
     is_rerun: bool
 
 

@@ -6,6 +6,14 @@
 //! 405, and faults and knobs lose answers, drop webhooks and let a merge win over a close.
 //!
 //! The state outside the repository (merge requests, pipelines) lives as long as the process.
+//!
+//! Calls below `/_standin` control it, and need no token:
+//!
+//! - `PATCH knobs` sets late and wrong answers, lost webhooks, rate limits and the project's settings (`knobs.rs`).
+//! - `POST faults` cuts, replaces or delays the answer of certain calls, before or after their effect (`faults.rs`).
+//! - `PUT chaos` causes random faults. The same seed and calls give the same answers (`chaos.rs`).
+//! - `POST scenario` sets all of these at once, and lets people act at certain moments (`scenario.rs`).
+//! - The other calls act as a person, plan pipelines, and list calls and webhooks (`admin.rs`).
 
 mod actions;
 mod admin;

@@ -1,6 +1,6 @@
 //! A random team works with the real program, and a judge compares the results with the manual and with Git.
 //!
-//! `docs/internals/HISTORIES.md` says how to run it, and how to read a fault.
+//! README.md in this folder says how to run it, and how to read a fault.
 
 mod branch;
 mod files;
