@@ -150,9 +150,10 @@ pub mod documents {
         cells.map(|(first, rest)| (first.to_owned(), rest.split(" |").next().unwrap_or_default().to_owned())).collect()
     }
 
-    /// The words in backticks that begin the rows of the table under a heading.
+    /// The words in the first cells of the table under a heading. A cell can have several, each in backticks.
     pub fn first_cells(text: &str, heading: &str) -> BTreeSet<String> {
         let below = text.lines().skip_while(|line| *line != heading).skip(1).take_while(|line| !line.starts_with("## "));
-        below.filter_map(|line| line.strip_prefix("| `")?.split('`').next()).map(str::to_owned).collect()
+        let cells = below.filter_map(|line| line.strip_prefix("| `")?.split("` |").next());
+        cells.flat_map(|cell| cell.split("`, `")).map(str::to_owned).collect()
     }
 }
