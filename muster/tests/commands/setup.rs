@@ -1,6 +1,7 @@
 //! `muster setup` on the stand-in for GitLab, with a given database. The tests on Gitea cover its own MySQL.
 
 mod new_stack;
+mod plans;
 mod team;
 
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
 //! Proposes the folders that requests may change. A request that could change a file of the CI could replace its own checks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use model::paths::{check_prefix, contains, is_ci_file};
@@ -38,7 +38,7 @@ impl<'c> Checkout<'c> {
         let all = tracked(root, &["ls-files", "-z"], ".");
         let manifests = tracked(root, &["grep", "-zIlE", MANIFEST_KEY], YAML_FILES);
         let mut ci_files = tracked(root, &["grep", "-zIlE", JOB_KEYS], YAML_FILES);
-        ci_files.retain(|path| !manifests.contains(path));
+        ci_files.retain(|path| !manifests.contains(path) && !is_helm_values(path));
         let is_of_atlantis = |path: &str| path.starts_with("atlantis.");
         ci_files.extend(all.iter().filter(|path| is_ci_file(path) || is_of_atlantis(path) || Some(path.as_str()) == configured).cloned());
         let mut unread: Vec<String> = ci_files.iter().cloned().collect();
@@ -53,18 +53,45 @@ impl<'c> Checkout<'c> {
 
     /// The files with a deploy key, except those in a folder of the CI.
     pub fn deploy_files(&self) -> BTreeSet<String> {
-        let of_ci: BTreeSet<&str> = self.ci_files.iter().map(|path| folder_of(path)).collect();
-        let mut paths = tracked(self.root, &["grep", "-zIliE", DEPLOY_KEYS], DEPLOY_FILES);
-        paths.retain(|path| check_prefix(path).is_ok() && !of_ci.iter().any(|folder| contains(folder, path)));
+        let mut paths = self.files_with_deploy_keys();
+        paths.retain(|path| self.ci_file_near(path).is_none());
         paths
     }
 
-    /// The prefixes, such as `!apps/ci/`, that take the files of the CI out of these. Muster refuses some files anyway, by their names.
-    pub fn exclusions(&self, allowed: &BTreeSet<String>) -> BTreeSet<String> {
+    /// The folders whose files [`Self::deploy_files`] omits, each with the file of the CI that causes this.
+    pub fn omitted_folders(&self) -> BTreeMap<String, String> {
+        let paths = self.files_with_deploy_keys();
+        paths.iter().filter_map(|path| self.ci_file_near(path)).map(|file| (folder_of(file).to_owned(), file.clone())).collect()
+    }
+
+    fn files_with_deploy_keys(&self) -> BTreeSet<String> {
+        let mut paths = tracked(self.root, &["grep", "-zIliE", DEPLOY_KEYS], DEPLOY_FILES);
+        paths.retain(|path| check_prefix(path).is_ok());
+        paths
+    }
+
+    /// A file of the CI whose folder contains this path.
+    fn ci_file_near(&self, path: &str) -> Option<&String> {
+        self.ci_files.iter().find(|file| contains(folder_of(file), path))
+    }
+
+    /// The files of the CI that only an exclusion protects. Muster refuses the others by their names.
+    pub fn unprotected_ci_files(&self) -> impl Iterator<Item = &String> {
+        self.ci_files.iter().filter(|path| check_prefix(path).is_ok())
+    }
+
+    /// The parts, such as `apps/ci/`, that take the files of the CI out of `allowed`, each with one of these files.
+    /// A folder that contains one of `needed` stays, and only the file is taken out.
+    pub fn exclusions(&self, allowed: &BTreeSet<String>, needed: &BTreeSet<String>) -> BTreeMap<String, String> {
         let prefixes: Vec<String> = allowed.iter().cloned().collect();
-        let open = self.ci_files.iter().filter(|path| check_prefix(path).is_ok() && model::paths::is_allowed(path, &prefixes));
-        let is_needed = |folder: &str| allowed.iter().any(|prefix| contains(folder, prefix));
-        open.map(|path| format!("!{}", if is_needed(folder_of(path)) { path } else { folder_of(path) })).collect()
+        let mut parts = BTreeMap::new();
+        for file in self.unprotected_ci_files().filter(|file| model::paths::is_allowed(file, &prefixes)) {
+            let folder = folder_of(file);
+            let is_needed = needed.iter().any(|prefix| contains(folder, prefix));
+            let part = if is_needed { file.as_str() } else { folder };
+            parts.insert(part.to_owned(), file.clone());
+        }
+        parts
     }
 
     /// A file and the key of an image in it, for an example.
@@ -84,6 +111,13 @@ fn key_of_image(value: &Value) -> Option<String> {
         }
         Some(format!("{key}.{}", key_of_image(inner)?))
     })
+}
+
+/// The values of a chart can have any key, such as the `steps` of a canary. They count for the CI only if a file of the CI includes them.
+fn is_helm_values(path: &str) -> bool {
+    let mut parts = path.rsplit('/');
+    let name = parts.next().unwrap_or(path);
+    name.split(['.', '-', '_']).any(|word| word == "values") || parts.any(|folder| folder == "values")
 }
 
 /// The folder of a file. A file at the root stands for itself.

@@ -47,6 +47,17 @@ pub struct Choice {
 impl Choice {
     /// Prints each place with its examples, and then what is left out. `prefix`: that of the targets, if it is known.
     pub fn make(folder: &Path, prefix: Option<&str>, asking: Asking<'_>, screen: &Screen) -> Result<Self, Failure> {
+        Self::make_with_objections(folder, prefix, &|_| None, asking, screen)
+    }
+
+    /// As [`Self::make`]. `objection` says why a place cannot be taken, and then the command does not ask about it.
+    pub fn make_with_objections(
+        folder: &Path,
+        prefix: Option<&str>,
+        objection: &dyn Fn(&Value) -> Option<String>,
+        asking: Asking<'_>,
+        screen: &Screen,
+    ) -> Result<Self, Failure> {
         let mut choice = Self::survey(folder)?;
         if let Some(prefix) = prefix {
             screen.say(&format!("The targets keep their prefix {prefix}."));
@@ -56,8 +67,10 @@ impl Choice {
         for (at, one) in choice.found.iter().enumerate() {
             let requires = one.place.requires.is_some();
             screen.say(&format!("Place {} of {}\n{}", at + 1, choice.found.len(), described(one)));
+            let objected = objection(&json!(one.place));
             let declined = match asking {
                 _ if requires && !has_required => Some("it requires a place that is not taken".to_owned()),
+                _ if objected.is_some() => objected,
                 Some(ask) if ask("Use this place") => None,
                 Some(_) => Some("you declined it".to_owned()),
                 None => one.doubts.first().cloned(),

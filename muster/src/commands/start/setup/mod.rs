@@ -1,9 +1,11 @@
 //! `muster setup`: prepares Muster for the repository of a checkout. It makes its partition, records the accesses, and checks all.
 
 mod calls;
+mod exclusions;
 mod forge;
 mod generated;
 mod join;
+mod known;
 mod partition;
 mod question;
 mod renamed;
@@ -202,9 +204,9 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
             (Some(_), Some(plan)) if replaces_partition => Some(plan),
             (Some(known), _) => {
                 let all = calls::partitions(&client).await?;
-                partition::say_that_it_stays(calls::partition_of(&all, &forge.project).unwrap_or(&known), screen);
+                known::say_that_it_stays(calls::partition_of(&all, &forge.project).unwrap_or(&known), screen);
                 if !changes.is_empty() {
-                    partition::check_known(all, &forge).await?;
+                    known::check(all, &forge).await?;
                 }
                 None
             }

@@ -5,15 +5,13 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use adapters::forge::{CiSigns, Preflight, ProjectRef};
-use api::ops::partitions::PartitionView;
 use clap::Args;
-use model::layout::Listing;
 use model::paths::{contains, is_allowed};
 use model::settings::apply_checks::ATLANTIS_APPLY;
 use serde_json::{Value, json};
 
 use super::forge::ChosenForge;
-use super::{generated, titles, wrong};
+use super::{exclusions, generated, titles, wrong};
 use crate::client::failure::Failure;
 use crate::commands::base::folders::Checkout;
 use crate::commands::base::places_file::PlacesFile;
@@ -127,7 +125,8 @@ pub async fn examine<'r>(mut project: ProjectRef, remote: &'r Remote, forge: Opt
 
 pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, asking: Asking<'_>, screen: &Screen) -> Result<Plan, Failure> {
     let Examined { project, checkout, mut warnings } = examined;
-    let (PlacesFile { places, no_access }, choice) = places(options, remote, asking, screen)?;
+    let (PlacesFile { places, no_access }, choice) = places(options, remote, &checkout, asking, screen)?;
+    let listing = exclusions::listing_of(&places);
     let generated = generated_paths(options, remote, &checkout, &places, asking);
     let mut deploy_files = checkout.deploy_files();
     deploy_files.retain(|path| !generated.iter().any(|prefix| contains(prefix, path)));
@@ -136,24 +135,30 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
         allowed = deploy_files.iter().filter_map(|path| path.split_inclusive('/').next()).map(str::to_owned).collect();
     }
     let (layout, accesses) = layout(options, remote, places, &mut allowed);
+    let needed = allowed.clone();
     if allowed.len() > FOLDERS_MAX && options.allowed.is_empty() || allowed.contains("") {
         allowed.retain(|prefix| prefix.starts_with('!'));
         allowed.insert(String::new());
     }
-    let exclusions = checkout.exclusions(&allowed);
+    let of_ci = checkout.exclusions(&allowed, &needed);
     if checkout.ci_files.iter().any(|path| path.starts_with("atlantis.")) && !options.checks.iter().any(|name| name == ATLANTIS_APPLY) {
         warnings.push(format!(
             "Atlantis applies before the merge, and refuses a merged change. Unless the forge requires its check, add \
              --check {ATLANTIS_APPLY}. On GitLab, approve a merge request only after its apply"
         ));
     }
+    let mut left_out = exclusions::Causes::new();
     if options.allowed.is_empty() {
-        allowed.extend(exclusions);
+        exclusions::check(listing.as_ref(), &of_ci)?;
+        allowed.extend(of_ci.keys().map(|part| format!("!{part}")));
         let open = Vec::from_iter(allowed.clone());
-        allowed.extend(generated.iter().filter(|prefix| is_allowed(prefix, &open)).map(|prefix| format!("!{prefix}")));
-    } else if !exclusions.is_empty() {
-        let options: Vec<String> = exclusions.iter().map(|prefix| format!("--allow '{prefix}'")).collect();
-        warnings.push(format!("A request can change files of the CI, and so its own checks. To exclude them, add {}", options.join(" ")));
+        let of_bots = generated.iter().filter(|prefix| is_allowed(prefix, &open) && exclusions::can_exclude(listing.as_ref(), prefix));
+        allowed.extend(of_bots.map(|prefix| format!("!{prefix}")));
+
+        left_out.extend(checkout.omitted_folders().into_iter().filter(|(folder, _)| !is_allowed(folder, &open)));
+        left_out.extend(of_ci);
+    } else {
+        warnings.extend(exclusions::warnings(listing.as_ref(), &of_ci));
     }
     let allowed: Vec<String> = allowed.into_iter().collect();
     deploy_files.retain(|path| is_allowed(path, &allowed));
@@ -161,6 +166,9 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
     let when = if project.has_no_checks() { "WITHOUT A CHECK, unless the forge requires one" } else { "when the required checks pass" };
     screen.say(&format!("Plan\n  merges into {} of {} {when}", project.target_branch, project.path));
     screen.say(&format!("  may change: {}\n  accesses: {accesses}", in_words(&allowed)));
+    for (part, file) in &left_out {
+        screen.say(&format!("  left out: {}", exclusions::in_words(part, file)));
+    }
     if !generated.is_empty() {
         screen.say(&format!("  generated: {}; others, such as a bot, may change these files on Muster's branches", generated.join(", ")));
     }
@@ -189,7 +197,7 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
 
 /// A path that `--allow` names is for requests.
 fn generated_paths(options: &Options, remote: &Remote, checkout: &Checkout<'_>, places: &[Value], asking: Asking<'_>) -> Vec<String> {
-    let listing = if places.is_empty() { None } else { Listing::of_places(json!(places)).ok() };
+    let listing = exclusions::listing_of(places);
     let layout = model::layout::Layout { path_template: FILE_FOR_EACH_ACCESS.to_owned(), listing };
     let mut found = generated::paths(&remote.root, &checkout.ci_files, &layout);
     found.retain(|prefix| !typed_prefixes(options, remote).iter().any(|typed| contains(prefix, typed)));
@@ -197,22 +205,6 @@ fn generated_paths(options: &Options, remote: &Remote, checkout: &Checkout<'_>, 
         found.clear();
     }
     found
-}
-
-pub fn say_that_it_stays(known: &PartitionView, screen: &Screen) {
-    screen.say(&format!("The partition {} exists, and stays as it is. `muster partition set` changes it.", known.partition));
-    screen.say(&format!("  It merges into {} of {}.", known.target_branch, known.project));
-}
-
-/// Checks that the token can merge into each branch of these partitions.
-pub async fn check_known(all: Vec<PartitionView>, forge: &ChosenForge) -> Result<(), Failure> {
-    let open = all.into_iter().filter(|one| one.closed_at.is_none());
-    let branches: BTreeSet<_> = open.map(|one| (one.project, one.target_branch, one.required_checks)).collect();
-    for (path, branch, required_checks) in branches {
-        let project = ProjectRef { required_checks, ..ProjectRef::new(path, None, branch) };
-        refuse_if_hopeless(&project, &forge.preflight(&project).await?)?;
-    }
-    Ok(())
 }
 
 /// The partition stores its places, so a checkout that cannot be written does not stop the setup.
@@ -230,7 +222,7 @@ pub fn keep_places(plan: &Plan, remote: &Remote, screen: &Screen) {
     });
 }
 
-fn refuse_if_hopeless(project: &ProjectRef, found: &Preflight) -> Result<(), Failure> {
+pub fn refuse_if_hopeless(project: &ProjectRef, found: &Preflight) -> Result<(), Failure> {
     if found.refusals.is_empty() {
         return Ok(());
     }
@@ -244,7 +236,13 @@ fn typed_prefixes(options: &Options, remote: &Remote) -> BTreeSet<String> {
 }
 
 /// The places of `--places`, of the checkout's file, or those that the person chooses now. In the last case, also that choice.
-fn places(options: &Options, remote: &Remote, asking: Asking<'_>, screen: &Screen) -> Result<(PlacesFile, Option<Choice>), Failure> {
+fn places(
+    options: &Options,
+    remote: &Remote,
+    checkout: &Checkout<'_>,
+    asking: Asking<'_>,
+    screen: &Screen,
+) -> Result<(PlacesFile, Option<Choice>), Failure> {
     if let Some(file) = &options.places {
         return Ok((PlacesFile::of_option(file)?, None));
     }
@@ -253,7 +251,9 @@ fn places(options: &Options, remote: &Remote, asking: Asking<'_>, screen: &Scree
         screen.say(&format!("{PLACES_FILE} exists, so Muster proposes no places."));
         return Ok((PlacesFile::read(&file)?, None));
     }
-    let choice = Choice::make(&remote.root, None, asking, screen)?;
+    // With --allow, Muster adds no exclusion.
+    let objection = |place: &Value| if options.allowed.is_empty() { exclusions::objection(checkout, place) } else { None };
+    let choice = Choice::make_with_objections(&remote.root, None, &objection, asking, screen)?;
     let chosen = PlacesFile { places: choice.taken().iter().map(|place| json!(place)).collect(), no_access: Vec::new() };
     Ok((chosen, if choice.found.is_empty() { None } else { Some(choice) }))
 }

@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::forge::ChosenForge;
 use super::partition::{self, Layout, Plan};
-use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands};
+use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, known};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::send::ask;
@@ -52,7 +52,7 @@ impl Join<'_> {
                 let why = format!("this repository has the partition {name}, which is closed");
                 return Err(Failure::new(Kind::No, why).then(&format!("To open it: muster partition set {name} --closed false -m REASON")));
             }
-            Some(known) => partition::say_that_it_stays(known, screen),
+            Some(known) => known::say_that_it_stays(known, screen),
             None if forge_url.is_none() => return Err(client.missing_member("forge_url").await),
             None => plan = Some(self.plan(&name, &all).await?),
         }

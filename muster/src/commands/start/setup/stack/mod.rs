@@ -16,7 +16,7 @@ mod xml;
 use super::forge::{self, ChosenForge};
 use super::join::{Join, TOKEN_STAYS};
 use super::partition::{self, Plan};
-use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, wrong};
+use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, known, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Client, Connection};
 use crate::commands::base::shell::quoted;
@@ -103,8 +103,8 @@ async fn connect_repository(
     let mut plan = None;
     match known {
         Some(known) => {
-            partition::say_that_it_stays(&known, screen);
-            partition::check_known(all, &forge).await?;
+            known::say_that_it_stays(&known, screen);
+            known::check(all, &forge).await?;
         }
         None => plan = Some(partition::plan(&options.partition, remote, &forge, asking(options), screen).await?),
     }
@@ -183,7 +183,7 @@ async fn finish(
             let why = format!("this Muster is set up for {}, and not for {}", first.project, new.project.path);
             return Err(Failure::new(Kind::No, why).then("To add this repository, run the command again."));
         };
-        partition::say_that_it_stays(known, screen);
+        known::say_that_it_stays(known, screen);
         plan = None;
     }
     let mut adopted = Ok(());
