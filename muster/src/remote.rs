@@ -44,6 +44,11 @@ impl Remote {
         Ok(Self { root: root.to_owned(), name: name.to_owned(), site, alias_site, is_ssh, path })
     }
 
+    /// The reference in which the checkout keeps what it last saw of this branch on the forge.
+    pub fn tracking_ref(&self, branch: &str) -> String {
+        format!("refs/remotes/{}/{branch}", self.name)
+    }
+
     /// The remote's default branch, else its `main` or `master`, else the current branch.
     pub fn branch(&self) -> Option<String> {
         let below = format!("refs/remotes/{}/", self.name);

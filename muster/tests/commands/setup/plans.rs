@@ -65,3 +65,19 @@ async fn a_generated_file_in_the_folder_of_a_place_is_not_excluded() {
 
     assert!(done.out.contains("may change: charts/\n") && done.out.contains("Muster is set up"), "{done:?}");
 }
+
+#[tokio::test]
+async fn a_setup_before_the_push_asks_for_the_push() {
+    let places = Some("places: [{path: 'teams/{target_key}.yaml', at: [members]}]\n");
+    let checkout = charts_with(&[("muster-places.yaml", places)]).await;
+    std::fs::create_dir(checkout.root().join("teams")).expect("a folder");
+    std::fs::write(checkout.root().join("teams/core.yaml"), "members: [ann]\n").expect("a file");
+    checkout.git(&["add", "."]).await;
+    checkout.git(&["-c", "user.name=Ann", "-c", "user.email=ann@example.com", "commit", "--no-gpg-sign", "-m", "Add a team"]).await;
+
+    let done = checkout.setup(TOKEN, &["--yes"]).await;
+
+    let advice = "These files are not on the forge's branch main, or differ there: teams/core.yaml. Commit and push them.";
+    assert!(done.out.contains(&format!("Warning: {advice}")), "{done:?}");
+    assert!(done.code == Some(1) && done.err.contains(advice) && !done.err.contains("correct it"), "{done:?}");
+}

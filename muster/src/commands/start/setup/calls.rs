@@ -1,5 +1,6 @@
 //! The orders that `setup` sends to its server. It prints only their problems.
 
+use api::ops::branch::AdoptAnswer;
 use api::ops::orders::{Adopt, ListPartitions, ListTargets, SetPartition};
 use api::ops::partitions::{PartitionView, SetPartitionAnswer};
 use model::decide::route::is_no_target;
@@ -77,16 +78,29 @@ pub async fn adopt(client: &Client, plan: &Plan, screen: &Screen) -> Result<(), 
     if matches!(plan.layout, Layout::None) {
         return adopt_values(client, &plan.partition, &signed(), screen).await.map(drop);
     }
-    adopt_in(client, &plan.partition, screen).await
+
+    let answer = record(client, &plan.partition, screen).await?;
+    // A place matches nothing if its files are only in the checkout.
+    if let Some(advice) = &plan.unpushed
+        && !answer.more.unmatched.is_empty()
+    {
+        return Err(Failure::new(Kind::No, format!("a place matches nothing yet. {advice}")).shown());
+    }
+    adoption_verdict(&answer)
 }
 
 pub async fn adopt_in(client: &Client, partition: &str, screen: &Screen) -> Result<(), Failure> {
+    adoption_verdict(&record(client, partition, screen).await?)
+}
+
+/// Records the accesses and the values of the branch.
+async fn record(client: &Client, partition: &str, screen: &Screen) -> Result<AdoptAnswer, Failure> {
     let order = Adopt { partition: Some(partition.to_owned()), ..Adopt::default() };
     let answer = adopt_all(client, &order, &signed(), screen).await?.typed;
     screen.say(&format!("Recorded {} of the branch.", counted(answer.adopted() + answer.more.held, "access")));
     show_unadopted(&answer, screen);
     adopt_values(client, partition, &signed(), screen).await?;
-    adoption_verdict(&answer)
+    Ok(answer)
 }
 
 /// A target for an example.

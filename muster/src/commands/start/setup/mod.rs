@@ -12,6 +12,7 @@ mod renamed;
 mod stack;
 mod team;
 mod titles;
+mod unpushed;
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;

@@ -11,7 +11,7 @@ use model::settings::apply_checks::ATLANTIS_APPLY;
 use serde_json::{Value, json};
 
 use super::forge::ChosenForge;
-use super::{exclusions, generated, titles, wrong};
+use super::{exclusions, generated, titles, unpushed, wrong};
 use crate::client::failure::Failure;
 use crate::commands::base::folders::Checkout;
 use crate::commands::base::places_file::PlacesFile;
@@ -84,6 +84,8 @@ pub struct Plan {
     /// A file and a key that a deploy could set.
     pub example: Option<(String, String)>,
     pub warnings: Vec<String>,
+    /// Asks for a push, if the places read files that the forge lacks.
+    pub unpushed: Option<String>,
 }
 
 /// Checks the project on the forge, and prints the proposal for the partition `default`. It changes nothing.
@@ -162,6 +164,8 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
     }
     let allowed: Vec<String> = allowed.into_iter().collect();
     deploy_files.retain(|path| is_allowed(path, &allowed));
+    let unpushed = unpushed::find(remote, &project.target_branch, listing.as_ref(), &deploy_files);
+    warnings.extend(unpushed.of_all);
 
     let when = if project.has_no_checks() { "WITHOUT A CHECK, unless the forge requires one" } else { "when the required checks pass" };
     screen.say(&format!("Plan\n  merges into {} of {} {when}", project.target_branch, project.path));
@@ -192,6 +196,7 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
         choice,
         example,
         warnings,
+        unpushed: unpushed.of_places,
     })
 }
 
