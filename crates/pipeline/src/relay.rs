@@ -15,6 +15,7 @@ mod draft;
 mod mentions;
 mod merge;
 mod message;
+mod misspelled;
 mod old_paths;
 mod open;
 mod order;

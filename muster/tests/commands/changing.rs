@@ -185,6 +185,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["shop.yaml", "tag=v1"][..], 0, "already has these values"),
         (&["shop.yaml", "tag=v2"], 0, "Not checked, because Muster was not asked: the target branch"),
         (&["shop.yaml", "tag=v2", "--priority", "10"], 2, "outside the range"),
+        (&["shop.yml", "tag=v2"], 0, "Did you mean apps/production/shop.yaml?"),
         (&["eu.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["eu/shop.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["chart.yaml", "tag=v2"], 1, "line 2 is part of a template"),

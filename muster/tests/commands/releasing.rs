@@ -276,6 +276,20 @@ async fn ran(server: &Server, token: Option<String>, words: &[&str], code: i32) 
 }
 
 #[tokio::test]
+async fn the_rejection_of_a_misspelled_path_names_the_file() {
+    let journey = journey_with(&[("apps/shop.yaml", "tag: v1\n"), ("apps/staging/cart.yaml", "tag: v1\n")]).await;
+    let server = Server::start(&journey, &[]).await;
+    for (path, said) in [
+        ("apps/shop.yml", "Did you mean apps/shop.yaml?"),
+        ("apps/stagign/cart.yaml", "Did you mean apps/staging/cart.yaml?"),
+        ("apps/stagign/mail.yaml", "the file does not exist; send"),
+    ] {
+        let refused = ran(&server, None, &["set", path, "tag=v2", "--wait"], 1).await;
+        assert!(refused.err.contains(said), "{said}: {refused:?}");
+    }
+}
+
+#[tokio::test]
 async fn many_files_change_together_or_not_at_all_and_the_log_says_how() {
     let paths: Vec<String> = (0..61).map(|number| format!("apps/{number}.yaml")).collect();
     let mut files: Vec<(&str, &str)> = paths.iter().map(|path| (path.as_str(), "tag: v1\ndigest: old\n")).collect();

@@ -10,6 +10,7 @@ pub mod job_output;
 pub mod landed;
 pub mod likeness;
 pub mod message;
+pub mod misspelled;
 pub mod moves;
 pub mod order;
 pub mod outage;

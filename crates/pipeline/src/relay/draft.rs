@@ -13,7 +13,7 @@ use shared::read::access::leavers;
 use shared::read::claim::changes::{add_linked_names, require_files_of_later_entries};
 
 use super::order::Ordered;
-use super::{EffectError, Relay, old_paths, renamed, requirements};
+use super::{EffectError, Relay, misspelled, old_paths, renamed, requirements};
 use crate::contents::{base, first_rendering};
 use crate::forge::{At, ForgeResult, ProjectRef};
 
@@ -72,6 +72,8 @@ impl Relay {
             let more = requirements::refused(&self.store, &rendered.learnt).await?;
             if more.is_empty() {
                 Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;
+                let at = project.at(&*self.forge, head);
+                Box::pin(misspelled::add_meant_files(at, allowed_prefixes, &base, &left, &mut rendered.expelled)).await;
                 rendered.expelled.append(&mut refused);
                 let is_new = |(operation, _): &(_, _)| rendered.learnt.iter().all(|(known, _)| known != operation);
                 let adjusted: Members = adjusted.into_iter().filter(is_new).collect();

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use api::admissions::NewRequest;
+use model::decide::misspelled::MissingName;
 use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
 use model::decide::words::{added, left_out};
 use model::ids::OperationId;
@@ -54,6 +55,11 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
             continue;
         }
         missing.push(path);
+        let is_created = change.edits().iter().any(|file| file.path == path && file.edit.create);
+        if !is_created && let Some(meant) = meant_file(&location.root, path) {
+            screen.progress(&format!("{path} is not in the working tree, so there is no diff. Did you mean {meant}?"));
+            continue;
+        }
         screen.progress(&if location.is_checkout {
             format!(
                 "{path} is not in the working tree, so there is no diff. If the target branch lacks it too, a new value needs --create."
@@ -84,6 +90,14 @@ pub(super) fn rendered(location: &Location, change: &Change, screen: &Screen) ->
         }
     }
     Ok(missing.is_empty().then_some(diffs))
+}
+
+/// A file of the working tree with a similar path.
+fn meant_file(root: &Path, path: &str) -> Option<String> {
+    let missing = MissingName::of(path, |start| root.join(start).exists())?;
+    let entries = std::fs::read_dir(root.join(missing.folder())).ok()?;
+    let names: Vec<String> = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect();
+    missing.corrected(&names).filter(|meant| root.join(meant).is_file())
 }
 
 /// Without its file, a doubtful text gets only a warning.
