@@ -170,7 +170,8 @@ pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
         BatchStep::Closed => &format!("its {} is closed", forge.merge_request),
         BatchStep::PipelineAbsent => "its pipeline has not started",
         BatchStep::PipelineUnderway => "its pipeline is running",
-        BatchStep::PipelinePassed => "its pipeline passed",
+        // A batch also has this step if no check is required, and then no pipeline may have run.
+        BatchStep::PipelinePassed => "it waits for no check",
         BatchStep::PipelineFailed => "its pipeline failed",
         BatchStep::PipelineCanceled => "its pipeline was cancelled",
         BatchStep::PipelineSkipped => "its pipeline was skipped",
@@ -197,6 +198,11 @@ mod tests {
         let message = Some("nothing to change: the target branch already had these values");
         assert_eq!(cause(Some("already_applied"), message).as_deref(), message);
         assert_eq!(cause(Some("already_applied"), None).as_deref(), Some("the target branch already had the change"));
+    }
+
+    #[test]
+    fn a_batch_that_may_have_had_no_pipeline_claims_none() {
+        assert_eq!(step(&BatchStep::PipelinePassed, forge(None)), "it waits for no check");
     }
 
     #[test]
