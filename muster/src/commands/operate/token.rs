@@ -16,6 +16,7 @@ use crate::serve::{tokens_in, wrong};
 
 /// A user who types one of these words probably means a subcommand.
 const VERBS: [&str; 12] = ["list", "ls", "show", "help", "add", "create", "new", "delete", "remove", "rm", "revoke", "rotate"];
+const UNKNOWN_FILE: &str = "the file that `muster serve --config` reads, or that `muster setup --callers` stores in your stack";
 
 #[derive(Debug, Args)]
 pub struct TokenOptions {
@@ -28,9 +29,15 @@ pub struct TokenOptions {
     /// Make the token, also if its name is a word such as `list`
     #[arg(long)]
     create: bool,
-    /// The file that `list` reads [default: in a checkout, the file of `muster setup`]
+    /// The file with the entries of the tokens [default: in a checkout, the file of `muster setup`]
     #[arg(long, value_name = "FILE", env = "MUSTER_CONFIG")]
     config: Option<PathBuf>,
+}
+
+impl TokenOptions {
+    fn file(&self) -> Option<PathBuf> {
+        self.config.clone().or_else(|| Installation::of_checkout().map(|found| found.configuration()))
+    }
 }
 
 pub fn token(options: &TokenOptions, screen: &Screen) -> Result<ExitCode> {
@@ -49,7 +56,7 @@ pub fn token(options: &TokenOptions, screen: &Screen) -> Result<ExitCode> {
 }
 
 fn list(options: &TokenOptions, screen: &Screen) -> Result<()> {
-    let path = options.config.clone().or_else(|| Installation::of_checkout().map(|found| found.configuration()));
+    let path = options.file();
     let path =
         path.ok_or_else(|| wrong("Muster is not set up here; name the server's settings, or a stack's callers, with --config FILE"))?;
     let tokens = input::unicode(&path).and_then(|text| tokens_in(&text)).map_err(|why| wrong(format!("{}: {why}", path.display())))?;
@@ -67,9 +74,10 @@ fn create(options: &TokenOptions, screen: &Screen) {
     let name = options.name.as_str();
     let token = if options.operator { Token::of_operator(name, &secret) } else { Token::of(name, &secret) };
     let entry = token.to_toml();
+    let file = options.file().map_or_else(|| UNKNOWN_FILE.to_owned(), |path| path.display().to_string());
     screen.answer(&json!({ "name": options.name, "token": secret, "operator": options.operator, "configuration": entry }), |screen| {
         eprintln!("This is the token. Muster does not show it again. The caller sets MUSTER_TOKEN to it:");
         screen.say(&secret);
-        eprintln!("\nAdd this entry at the end of the file that `muster serve --config` reads, or that `muster setup --callers` stores in your stack. Muster needs no restart:\n{entry}");
+        eprintln!("\nAdd this entry at the end of {file}. Muster needs no restart:\n{entry}");
     });
 }

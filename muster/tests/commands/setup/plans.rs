@@ -3,6 +3,7 @@
 use muster_tests::forge::TOKEN;
 
 use super::Checkout;
+use crate::running::{muster, run};
 
 const JOB: Option<&str> = Some("test:\n  script: [make]\n");
 const PLACES: Option<&str> = Some("places: [{path: 'charts/{target_key}/OWNERS', format: yaml, at: [approvers]}]\n");
@@ -80,4 +81,16 @@ async fn a_setup_before_the_push_asks_for_the_push() {
     let advice = "These files are not on the forge's branch main, or differ there: teams/core.yaml. Commit and push them.";
     assert!(done.out.contains(&format!("Warning: {advice}")), "{done:?}");
     assert!(done.code == Some(1) && done.err.contains(advice) && !done.err.contains("correct it"), "{done:?}");
+}
+
+#[tokio::test]
+async fn a_new_token_names_the_settings_of_the_checkout() {
+    let checkout = charts_with(&[]).await;
+    checkout.setup(TOKEN, &["--yes"]).await;
+    let mut command = muster(&["token", "deploy-jobs"]);
+    command.current_dir(checkout.root()).env("XDG_DATA_HOME", checkout.data());
+
+    let made = run(command).await;
+
+    assert!(made.err.contains(&format!("at the end of {}.", checkout.configuration().display())), "{made:?}");
 }
