@@ -29,6 +29,8 @@ pub enum TextMistake {
     MoreWords,
     TagCharacters,
     NoTag,
+    /// A boolean, a list or a map in the place of a tag.
+    NoText,
 }
 
 impl TextMistake {
@@ -78,6 +80,7 @@ impl TextMistake {
                 "is not a valid tag: a tag cannot contain '/', ':' or white space, or begin with '-', '.' or '='; give only the tag"
                     .to_owned()
             }
+            Self::NoText => "is not a valid tag: a tag is a text, and no boolean, list or map".to_owned(),
         };
         format!("the value of {key:.100} {wrong}")
     }

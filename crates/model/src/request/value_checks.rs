@@ -2,7 +2,7 @@
 //!
 //! A change without `subject_id` is checked as `muster set` is. With `subject_id`, 0.5.0 took any value, so nearly all are still taken.
 
-use edits::images::KeyKind;
+use edits::images::{KeyKind, is_image_tag};
 use edits::{Action, Advice, Edit, TextMistake};
 use serde_json::Value;
 
@@ -17,10 +17,16 @@ const WARNINGS_MAX: usize = 5;
 pub fn text_mistake(edit: &Edit) -> Option<TextMistake> {
     match &edit.action {
         Action::Set(Value::Null) | Action::Add { value: Value::Null, .. } => Some(TextMistake::Empty),
+        Action::Set(value) if is_image_tag(&edit.at) && !is_text_or_number(value) => Some(TextMistake::NoText),
         Action::Set(value) | Action::Add { value, .. } => TextMistake::of(&edit.at, value.as_str()?),
         Action::Remove { value, .. } => (value == "").then_some(TextMistake::Empty),
         Action::Unset => None,
     }
+}
+
+/// A number can be a tag, so the round compares it with the present value. One that keeps its digits, such as `1.10`, is a map here.
+fn is_text_or_number(value: &Value) -> bool {
+    value.is_string() || value.is_number() || edits::written(value).is_some()
 }
 
 /// Whether a change with `subject_id` needs `insist` for this edit.
