@@ -52,6 +52,7 @@ fn table() -> Vec<Row> {
         text(TAG, "image.tag", "v2\n", lands("image: {tag: v2}")),
         text(TAG, "image.tag", "1.10", lands(r#"image: {tag: "1.10"}"#)),
         text(TAG, "image.tag", "", refused("is empty")),
+        text(TAG, "image.tag", "null", refused("a missing value")),
         text(TAG, "image.tag", "$CI_COMMIT_SHA", refused("the variable CI_COMMIT_SHA")),
         text(TAG, "image.tag", "${{ github.sha }}", refused("the expression")),
         text(TAG, "image.tag", "{{.Tag}}", refused("has a template")),

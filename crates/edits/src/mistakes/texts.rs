@@ -15,6 +15,8 @@ const NAMES: &str = "GITHUB_SHA GITHUB_HEAD_REF GITHUB_BASE_REF GITHUB_REPOSITOR
 /// The expressions of GitHub, GitLab, CircleCI, TeamCity, Harness and Octopus.
 const EXPRESSIONS: [&str; 10] =
     ["${{", "$[[", "<< pipeline.", "<<pipeline.", "<< parameters.", "<<parameters.", "%build.", "%teamcity.", "<+pipeline.", "#{Octopus."];
+/// What `jq -r`, JavaScript and Python print for a missing value.
+const MISSING_VALUES: [&str; 3] = ["null", "undefined", "None"];
 /// With one of these, a text may be a variable or a template of some program.
 const PLACEHOLDER_SIGNS: [char; 7] = ['$', '{', '%', '<', '#', '[', '('];
 
@@ -22,6 +24,8 @@ const PLACEHOLDER_SIGNS: [char; 7] = ['$', '{', '%', '<', '#', '[', '('];
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TextMistake {
     Empty,
+    /// A program has printed a word such as `null` instead of a tag.
+    Missing,
     /// The words name the variable or the expression.
     Variable(String),
     Template,
@@ -38,6 +42,9 @@ impl TextMistake {
     pub fn of(at: &[Step], text: &str) -> Option<Self> {
         if text.trim().is_empty() {
             return Some(Self::Empty);
+        }
+        if is_image_tag(at) && MISSING_VALUES.contains(&text) {
+            return Some(Self::Missing);
         }
         if is_image_tag(at) && !text.contains('{') && (!text.is_ascii() || text.contains([',', '"', '\'', '%', '<'])) {
             return Some(Self::TagCharacters);
@@ -72,6 +79,7 @@ impl TextMistake {
         let key = if at.is_empty() { ".".to_owned() } else { place(at) };
         let wrong = match self {
             Self::Empty => "is empty; check the variable that gives it".to_owned(),
+            Self::Missing => "is a program's word for a missing value; check the command that gives it".to_owned(),
             Self::Variable(variable) => format!("has {variable}, which was not replaced; check its quotes"),
             Self::Template => "has a template, which was not replaced; check its quotes".to_owned(),
             Self::MoreWords => "goes on after a space or a comma; give each key its own value".to_owned(),

@@ -35,7 +35,12 @@ pub fn refusal(mistake: &TextMistake, edit: &Edit) -> String {
     let advice = match mistake {
         TextMistake::MoreWords => ": each KEY=VALUE needs its own argument, or its own line in a job",
         TextMistake::TagCharacters => "; put a space between two keys",
-        TextMistake::Empty | TextMistake::Variable(_) | TextMistake::Template | TextMistake::NoTag | TextMistake::NoText => "",
+        TextMistake::Empty
+        | TextMistake::Missing
+        | TextMistake::Variable(_)
+        | TextMistake::Template
+        | TextMistake::NoTag
+        | TextMistake::NoText => "",
     };
     format!("{}{advice}; to keep this text, write KEY:='\"TEXT\"'", mistake.in_words(&edit.at))
 }
