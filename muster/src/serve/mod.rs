@@ -37,6 +37,7 @@ use tokio::sync::mpsc;
 use webhook::WebhookState;
 
 use self::metrics::Metrics;
+use crate::environment::variable;
 use crate::installation::Installation;
 use crate::interrupt::Interrupts;
 use crate::logs;
@@ -120,6 +121,12 @@ pub(crate) fn wrong(why: impl std::fmt::Display) -> anyhow::Error {
 /// # Errors
 /// If a setting is missing or wrong, or a part does not start. The message says what to do.
 pub async fn run(options: ServeOptions) -> Result<ExitCode> {
+    // MUSTER_CONFIG names the file of a real server, and must not stop a demo.
+    let has_config_option = options.config.is_some() && options.config != variable("MUSTER_CONFIG").map(PathBuf::from);
+    if options.demo && has_config_option {
+        return Err(wrong("a demo takes no settings from a file; leave out --config. To receive its events, unsigned, give --notify URL"));
+    }
+
     let metrics = Metrics::default();
     logs::init(options.demo || std::io::stdout().is_terminal(), metrics.clone());
     adapters::aws::use_default_chain();

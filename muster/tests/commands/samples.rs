@@ -192,6 +192,12 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_c
 }
 
 #[tokio::test]
+async fn the_demo_refuses_a_file_of_settings() {
+    let refused = run(muster(&["serve", "--demo", "--config", "muster.toml"])).await;
+    assert!(refused.code == Some(2) && refused.err.contains("leave out --config"), "{refused:?}");
+}
+
+#[tokio::test]
 async fn the_samples_need_the_demo_and_a_new_database() {
     let without_demo = run(muster(&["serve", "--samples"])).await;
     assert!(without_demo.code == Some(2) && without_demo.err.contains("--demo"), "{without_demo:?}");
