@@ -151,7 +151,10 @@ def listen(port: int) -> None:
                 return
 
             if event["id"] not in seen and event["type"].startswith(("request.", "proposal.")):
-                print(event["type"], event["action"], event["subject_id"], event["target_key"], event.get("code", ""), flush=True)
+                # A person's commit has merged before Muster sees it, so its only event is request.admitted.
+                is_by_hand = event["type"] == "request.admitted" and event["status"] == "MERGED"
+                kind = "request.merged" if is_by_hand else event["type"]
+                print(kind, event["action"], event["subject_id"], event["target_key"], event.get("code", ""), flush=True)
                 seen.add(event["id"])
             self.send_response_only(204)
             self.end_headers()
