@@ -20,6 +20,8 @@ from standardwebhooks import Webhook, WebhookVerificationError
 
 PAUSES_S = (1, 2, 4, 8, 16, 32)
 READER = models.AttributesType0.from_dict({"role": "reader"})
+# Without this, an access that is about to expire keeps its end, and Muster answers already_so.
+NEVER = models.ExpiryType1.NEVER
 
 
 class Retrying(httpx.HTTPTransport):
@@ -72,7 +74,9 @@ def whoami(client: AuthenticatedClient) -> None:
 
 
 def grant(client: AuthenticatedClient, ticket: str, target: str, person: str) -> None:
-    body = models.NewRequest(action=models.Action.GRANT, subject_id=person, target_key=target, attributes=READER, approval_ref=ticket)
+    body = models.NewRequest(
+        action=models.Action.GRANT, subject_id=person, target_key=target, attributes=READER, expires_at=NEVER, approval_ref=ticket
+    )
     answer = post_request.sync(client=client, body=body, idempotency_key=f"{ticket}:{target}:{person}")
 
     if isinstance(answer, models.Admitted):
@@ -115,6 +119,7 @@ def grant_all(client: AuthenticatedClient, ticket: str, target: str, persons: li
             subject_id=person,
             target_key=target,
             attributes=READER,
+            expires_at=NEVER,
             approval_ref=ticket,
         )
         for person in persons
