@@ -17,7 +17,7 @@ info:
     token has `operator = true`, or if the configured claim holds the configured value.
     A caller sees the requests, proposals and accesses that it asked for. A signed-in person also
     sees those whose subject they are. An owner sees those of the targets that they own, a reader those of the partition, and an
-    operator all. For other callers they do not exist.
+    operator all. A caller who may send a revoke can read it by its id. For other callers they do not exist.
 
     **Ids** are strings, even if they look like numbers. **Times** are RFC 3339 in UTC with microseconds, from the database's
     clock. **Lists** begin with the newest entry; accesses are sorted by person and target. To read the next page, pass

@@ -1630,6 +1630,13 @@
   replacement: "true"
   killers: [admit::approvals::asking::a_job_is_named_only_by_its_claims_and_needs_a_rule]
 
+- id: R-follow-revoke-subject
+  what: "only a caller who may revoke this subject reads another caller's revoke"
+  file: crates/model/src/rules/rights.rs
+  text: "self.is_for_subject(rule, &revoke)"
+  replacement: "self.is_for_subject(rule, &revoke) || true"
+  killers: [access::revokes::only_a_caller_who_may_send_the_same_revoke_follows_the_first]
+
 - id: R-approvals-subject
   what: "a rule names the subject"
   file: crates/model/src/rules/judge.rs

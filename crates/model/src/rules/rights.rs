@@ -8,6 +8,7 @@ mod table;
 use super::{Identity, Kind, Persons, Rule};
 use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::rules::stored::RuleSet;
+use crate::state::Action;
 pub use about::{About, ReviewParties};
 pub use table::{Act, Role};
 
@@ -53,6 +54,7 @@ impl<'c> Rights<'c> {
             Role::CallerWithoutRules => about.partition.is_some() && set.is_none() && caller.kind != Kind::Job,
             Role::CallerOfRule => !self.open_rules(about).is_empty(),
             Role::CallerOfHoldRule => self.open_rules(about).iter().any(|rule| rule.hold),
+            Role::CallerOfRevokeRule => self.has_revoke_rule(about),
             Role::Holder => self.holds_alone(about),
             Role::Sender => about.requested_by == Some(caller.principal.as_str()),
             Role::Subject => about.subject.is_some_and(|subject| caller.is(subject.as_str())),
@@ -149,8 +151,16 @@ impl<'c> Rights<'c> {
     }
 
     fn allows_hold(&self, rule: &Rule, about: &About<'_>) -> bool {
-        let has_subject = about.subject.is_some_and(|subject| rule.has_subject(self.identity.person.as_ref(), subject, &self.persons));
-        rule.hold && has_subject && is_for_file(rule, about)
+        rule.hold && self.is_for_subject(rule, about) && is_for_file(rule, about)
+    }
+
+    fn has_revoke_rule(&self, about: &About<'_>) -> bool {
+        let revoke = About { action: Some(Action::Revoke), ..*about };
+        self.open_rules(&revoke).iter().any(|rule| self.is_for_subject(rule, &revoke))
+    }
+
+    fn is_for_subject(&self, rule: &Rule, about: &About<'_>) -> bool {
+        about.subject.is_some_and(|subject| rule.has_subject(self.identity.person.as_ref(), subject, &self.persons))
     }
 }
 

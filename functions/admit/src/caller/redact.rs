@@ -4,7 +4,7 @@ use adapters::problem::Problem;
 use api::batches::BatchAnswer;
 use api::deploys::ChangedValue;
 use api::proposals::ProposalAnswer;
-use api::requests::{Details, RequestAnswer};
+use api::requests::{Details, Origin, RequestAnswer};
 use api::{Behind, FailedJob, Paused, StatusView};
 use model::ids::TargetKey;
 use model::request::Change;
@@ -103,6 +103,12 @@ pub(crate) fn request(sight: &Sight<'_>, request: RequestView, mut details: Deta
         }
     }
     answer
+}
+
+/// The reason for a revoke can be confidential. A caller who only follows it needs its state.
+pub(crate) fn followed_revoke(revoke: &mut RequestAnswer) {
+    revoke.origin = Origin::default();
+    revoke.approval_ref = None;
 }
 
 /// Whether the change sets values in a file that the caller may not read. After the merge, they are the file's values.

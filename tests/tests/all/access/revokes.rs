@@ -6,6 +6,7 @@ use local::gitlab::PipelinePlan;
 use model::ids::{BatchId, ClaimToken, OperationId};
 use model::state::{FailCause, OperationStatus};
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::rules::person;
 use muster_tests::{World, begin_fail, claim, fail, grant, revoke, succeed, withdraw};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
@@ -150,4 +151,29 @@ async fn a_second_revoke_returns_the_state_of_the_first() {
     let second = api.post(BOB, "second", &body).await;
     assert_eq!((second.status, second.text("operation_id")), (200, first.text("operation_id")));
     assert_eq!((second.text("status"), &second.body["duplicate"]), ("FAILED".to_owned(), &json!(true)));
+}
+
+#[tokio::test]
+async fn only_a_caller_who_may_send_the_same_revoke_follows_the_first() {
+    let world = World::new().await;
+    with_accesses(&world, &["leaver"]).await;
+    let api = Api::of(&world);
+    let body = json!({ "subject_id": "leaver", "target_key": "db", "action": "revoke", "reason": "dismissed", "approval_ref": "HR-7" });
+    let path = format!("/requests/{}", api.post(ALICE, "first", &body).await.text("operation_id"));
+
+    let followed = api.get(BOB, &path).await;
+    assert_eq!((followed.status, &followed.body["status"]), (200, &json!("WAITING")));
+    assert_eq!((&followed.body["reason"], &followed.body["approval_ref"]), (&Value::Null, &Value::Null));
+    assert_eq!(api.get(ALICE, &path).await.text("reason"), "dismissed");
+    assert_eq!(api.delete(BOB, &path).await.status, 404);
+
+    let rules = "rules:
+  - {name: leavers, actions: revoke, targets: db, subjects: leaver, callers: 'person:hana'}
+  - {name: guests, actions: revoke, targets: db, subjects: guest, callers: 'person:gus'}
+  - {name: joiners, actions: grant, targets: db, subjects: '*', callers: 'person:jo'}
+";
+    world.set_rules(rules).await;
+    for (name, status) in [("hana", 200), ("gus", 404), ("jo", 404)] {
+        assert_eq!(api.call(&person(name), "GET", &path, None).await.status, status, "{name}");
+    }
 }

@@ -39,6 +39,9 @@ rights! {
         => CallerWithoutRules | Subject | AccountOfSubject | ApproverOfTarget | ApproverOfProposal | Reader | Operator,
     ReadSentValue "read in it the value that a change sets" []
         => Sender | CallerWithoutRules | CallerOfRule | ApproverOfFile | ApproverOfProposal | Reader | Operator,
+    // A second revoke is answered with the first one, so its caller must be able to follow that one.
+    FollowRevoke "read a revoke by its id, without its reason and its approval" []
+        => CallerWithoutRules | CallerOfRevokeRule,
     ReadTarget "list all requests and accesses of a target" []
         => ApproverOfTarget | Reader | Operator,
     WithdrawRequest "withdraw a request" ["DELETE /requests/{id}"]
@@ -104,6 +107,7 @@ roles! {
     CallerWithoutRules "caller without rules" "is any caller but a CI job, in a partition without rules",
     CallerOfRule "caller of a rule" "is among the `callers` of a rule for this action, target and file, also if it needs approval",
     CallerOfHoldRule "caller of a hold rule" "is a caller of such a rule with `hold: true`",
+    CallerOfRevokeRule "caller of a revoke rule" "is among the `callers` of a rule for revokes of this subject and target",
     Holder "holder" "could set this hold without an approval, and gives a reason if the rule needs one",
     Sender "sender" "has sent the request",
     Subject "subject" "is the person whom the request is for, under any linked name",

@@ -97,15 +97,32 @@ async fn matching(state: &AdmitState, sight: &Sight<'_>, part: &IdPart, limit: u
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, id: &str) -> Answered {
     let request = stored(state, id).await?;
     let sight = Sight::of(state, caller).await?;
-    if !sight.sees(&request.about())
-        && !read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(problems::store)?
-    {
+    let is_seen = sight.sees(&request.about());
+    if !is_seen && !may_follow(state, caller, &request).await? {
         return Err(missing(id));
     }
+
+    let only_follows_revoke = !is_seen && request.action == Action::Revoke;
     let details = details(state, &sight, &request).await?;
     let mut shown = redact::request(&sight, request, details);
+    if only_follows_revoke {
+        redact::followed_revoke(&mut shown);
+    }
     add_values(&state.store, &sight, std::slice::from_mut(&mut shown)).await.map_err(problems::store)?;
     answer::ok(&shown)
+}
+
+/// Whether another caller's request may stand for one of this caller: as the successor of its change, or as the answer to its revoke.
+async fn may_follow(state: &AdmitState, caller: &Caller, request: &RequestView) -> Result<bool, Problem> {
+    match request.action {
+        Action::Grant => Ok(false),
+        Action::Revoke => {
+            // A rule may know the subject under a linked name.
+            let sight = Sight::with_subject(state, caller, Some(&request.subject_id)).await?;
+            Ok(sight.may(Act::FollowRevoke, &request.about()))
+        }
+        Action::Change => read::shares_pair(&state.store, &request.operation_id, &caller.principal).await.map_err(problems::store),
+    }
 }
 
 /// Withdraws a request: at once if it waits, otherwise when its batch has given way or its failure is closed.
