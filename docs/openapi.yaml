@@ -84,8 +84,8 @@ paths:
               schema: { $ref: "#/components/schemas/Admitted" }
         "200":
           description: >-
-            Muster admitted the same request before under this key, and `status` is the current one. Or the request is a revoke
-            that found only an open proposal, and ended it.
+            Muster admitted the same request before under this key, and `status` is the current one. Or a revoke has met
+            another revoke, or has only ended an open proposal. Muster then does not store the key, so a repeated call counts as new.
           headers:
             Location: { $ref: "#/components/headers/Location" }
           content:
