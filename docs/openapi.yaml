@@ -85,7 +85,7 @@ paths:
         "200":
           description: >-
             Muster admitted the same request before under this key, and `status` is the current one. Or a revoke has met
-            another revoke, or has only ended an open proposal. Muster then does not store the key, so a repeated call counts as new.
+            another revoke, or has only ended an open proposal. A repeated call gets the same id.
           headers:
             Location: { $ref: "#/components/headers/Location" }
           content:

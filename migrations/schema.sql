@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 60
+-- Newest migration: 62
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -251,6 +251,22 @@ CREATE TABLE idempotency_record (
   CONSTRAINT ck_idempotency_principal CHECK (principal NOT REGEXP '[^!-~]' AND LENGTH(principal) >= 1),
   CONSTRAINT ck_idempotency_key CHECK (
     request_key NOT REGEXP '[^ -~]' AND LENGTH(TRIM(request_key)) = LENGTH(request_key) AND LENGTH(request_key) >= 1)
+) ENGINE = InnoDB;
+
+-- The key of a revoke that has made no request, with its first answer, until the key expires.
+CREATE TABLE revoke_key (
+  principal    VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  request_key  VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  payload_hash BINARY(32) NOT NULL,                        -- SHA-256 of the canonical command
+  subject_id   VARCHAR(128) COLLATE utf8mb4_bin NOT NULL,  -- for forget
+  operation_id VARCHAR(36) COLLATE ascii_bin NULL,         -- the revoke that it has met
+  proposal_id  VARCHAR(36) COLLATE ascii_bin NULL,         -- the proposal that it has ended
+  expires_at   DATETIME(6) NOT NULL,
+
+  -- I4: such a revoke gets its first answer when it is sent again.
+  PRIMARY KEY (principal, request_key),
+  KEY idx_expires (expires_at),
+  CONSTRAINT ck_revoke_key_answer CHECK ((operation_id IS NULL) <> (proposal_id IS NULL))
 ) ENGINE = InnoDB;
 
 -- Who did what, and why.

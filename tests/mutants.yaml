@@ -531,6 +531,55 @@
   replacement: ""
   killers: [admit::reads::a_single_grant_gives_the_same_result_as_one_in_a_group]
 
+- id: S-revoke-key-read
+  what: "a revoke that has made no request finds its key"
+  statement: admit.read_known_keys
+  text: " OR revoke_key.proposal_id IS NOT NULL"
+  replacement: ""
+  killers: [admit::approvals::revoke_keys::a_repeated_revoke_that_has_ended_a_proposal_spares_a_newer_one]
+
+- id: S-revoke-key-principal
+  what: "the key of such a revoke is its principal's own"
+  statement: admit.read_known_keys
+  text: "revoke_key.principal = asked.principal AND "
+  replacement: ""
+  killers: [admit::approvals::revoke_keys::a_repeated_revoke_that_has_met_another_spares_a_newer_access]
+
+- id: S-revoke-key-short-read
+  what: "the key of such a revoke needs the full read"
+  statement: admit.find_access_or_key
+  text: "WHERE revoke_key.principal"
+  replacement: "WHERE FALSE AND revoke_key.principal"
+  killers: [admit::approvals::revoke_keys::a_repeated_revoke_that_has_met_another_spares_a_newer_access]
+
+- id: S-revoke-key-access
+  what: "the met revoke still holds the access"
+  statement: admit.pin_read_access
+  text: "version = ?"
+  replacement: "version >= ?"
+  killers: [admit::approvals::revoke_keys::a_revoke_reads_again_if_the_met_revoke_no_longer_holds_the_access]
+
+- id: S-revoke-key-purge
+  what: "a key stays until the met revoke has ended"
+  statement: purge.find_expired_revoke_keys
+  text: "met.operation_id IS NULL"
+  replacement: "TRUE"
+  killers: [admit::approvals::revoke_keys::a_key_is_purged_when_it_has_expired_and_its_revoke_has_ended]
+
+- id: R-revoke-key-stored
+  what: "a revoke that meets another stores its key"
+  file: shared/src/transactions/admit/steps.rs
+  text: "!state.revoke_keys.has_writes()"
+  replacement: "true"
+  killers: [admit::approvals::revoke_keys::a_repeated_revoke_that_has_met_another_spares_a_newer_access]
+
+- id: R-revoke-key-unread
+  what: "a removal by hand answers a revoke only after the branch was read"
+  file: shared/src/transactions/admit/revoke_keys.rs
+  text: "!terms.doubts_stored_names"
+  replacement: "true"
+  killers: [places::by_hand::a_revoke_of_a_removed_entry_stores_its_key_only_after_the_branch_was_read]
+
 - id: S-admit-reset-state
   what: "the access is in the state read"
   statement: admit.reset_read_bindings

@@ -21,6 +21,7 @@ GRANT ALL ON muster.* TO 'muster_migrate'@'%';
 -- admit: admits, shows and withdraws requests.
 GRANT SELECT ON muster.* TO 'muster_admit'@'%';
 GRANT INSERT ON muster.idempotency_record TO 'muster_admit'@'%';
+GRANT INSERT ON muster.revoke_key TO 'muster_admit'@'%';
 GRANT INSERT ON muster.spelling TO 'muster_admit'@'%';
 GRANT INSERT ON muster.operation_content TO 'muster_admit'@'%';
 GRANT INSERT ON muster.request_path TO 'muster_admit'@'%';
@@ -154,6 +155,7 @@ GRANT INSERT ON muster.merge_partition TO 'muster_ops'@'%';
 
 -- sweep and ops purge rows that are no longer needed. They need UPDATE on tables whose rows they lock before they delete them.
 GRANT UPDATE, DELETE ON muster.idempotency_record TO 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT UPDATE, DELETE ON muster.revoke_key TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.operation_content TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE, DELETE ON muster.request_path TO 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT UPDATE (recorded_at) ON muster.value_change TO 'muster_sweep'@'%', 'muster_ops'@'%';

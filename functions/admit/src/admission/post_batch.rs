@@ -201,7 +201,7 @@ fn member(caller: &Caller, item: &RawValue) -> Result<Member, Problem> {
 
 async fn of_outcome(state: &AdmitState, caller: &Caller, outcome: MemberAnswer, request: &request::Request) -> ItemAnswer {
     let outcome = outcome.map_err(problems::store)?;
-    let outcome = redact::holder(state, caller, request.action, outcome).await?;
+    let outcome = redact::holder(state, caller, outcome).await?;
     Ok(answer_for(outcome, request.action, None)?.with_warnings(request.warnings.clone()))
 }
 

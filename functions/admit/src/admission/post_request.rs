@@ -47,7 +47,7 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let notice = notice(&request);
     let subject = request.subject.clone();
     let warnings = request.warnings.clone();
-    let outcome = redact::holder(state, caller, action, decide(state, caller.member(key, request)).await?).await?;
+    let outcome = redact::holder(state, caller, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
     let Accepted { status, location, mut body } = answer_for(outcome, action, notice)?.with_warnings(warnings);

@@ -8,11 +8,10 @@ use api::requests::{Details, Origin, RequestAnswer};
 use api::{Behind, FailedJob, Paused, StatusView};
 use model::ids::TargetKey;
 use model::request::Change;
-use model::state::{AccessStatus, Action, OperationStatus};
+use model::state::{Action, OperationStatus};
 use shared::read::access::access_list::{AccessView, EarlierGrants};
-use shared::read::access::recorded::is_removal_by_hand;
 use shared::read::admit::requests::{self, RequestView};
-use shared::transactions::admit::{Admission, AdmitOutcome};
+use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::settle::fail::FORGE_CODES;
 
 use crate::AdmitState;
@@ -20,26 +19,10 @@ use crate::caller::Caller;
 use crate::caller::sight::{About, Act, Rights, Sight};
 use crate::web::problems;
 
-/// The answer to a request if another request holds the access. A second revoke gets the state of the first revoke, even if the first one
-/// has failed, because Muster tries it again. In other cases the caller gets the id of the other request only if it is its requester, its subject
-/// or an operator. If a person has removed the entry, a revoke gets the MERGED request that stands for that commit.
-pub(crate) async fn holder(state: &AdmitState, caller: &Caller, action: Action, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
+/// If another request holds the access, the caller gets its id only if it is its requester, its subject or an operator.
+pub(crate) async fn holder(state: &AdmitState, caller: &Caller, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
     let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &outcome else { return Ok(outcome) };
     let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)? else { return Ok(outcome) };
-    let is_under_way = matches!(status, Some(AccessStatus::Revoking | AccessStatus::Failed));
-    if action == Action::Revoke
-        && first.action == Action::Revoke
-        && (is_under_way || is_removal_by_hand(&state.store, holder).await.map_err(problems::store)?)
-    {
-        return Ok(AdmitOutcome::Replayed(Admission {
-            operation: first.operation_id,
-            status: first.status,
-            created_at: first.created_at,
-            target_is_new: false,
-            subject_is_offboarded: false,
-            asks_round: None,
-        }));
-    }
     let operation = Rights::without_rules(&caller.identity).sees(&first.about()).then(|| holder.clone());
     Ok(AdmitOutcome::BindingHeld { status: *status, operation })
 }

@@ -170,12 +170,6 @@ const READ_GRANT_BEFORE: &str = sql!(
         AND merged.action = {Action::Grant} AND merged.status = {OperationStatus::Merged} ORDER BY merged.operation_id DESC LIMIT 1"
 );
 
-const FIND_REMOVAL: &str = "/* recorded.find_removal */ SELECT 1 FROM hand_edit edit FORCE INDEX (PRIMARY) \
-    STRAIGHT_JOIN operation noted FORCE INDEX (PRIMARY) ON noted.operation_id = edit.operation_id \
-    STRAIGHT_JOIN binding FORCE INDEX (PRIMARY) ON binding.subject_id = noted.subject_id AND binding.target_key = noted.target_key \
-    LEFT JOIN hand_edit heir FORCE INDEX (idx_carried_from) ON heir.carried_from = binding.granted_by_operation_id \
-    WHERE edit.operation_id = ? AND edit.kind = ? AND heir.operation_id IS NULL";
-
 /// A person and a target.
 pub type Key = (SubjectId, TargetKey);
 
@@ -416,9 +410,4 @@ pub async fn attributes_before(store: &Store, row: &AccessRow) -> Result<Option<
     let before = store.first(READ_GRANT_BEFORE, (&row.subject_id, &row.target_key, &row.granted_by)).await?;
     let Some((content, role)) = before else { return Ok(None) };
     attributes_of(&row.subject_id, &row.target_key, content, role)
-}
-
-/// Whether this request stands for a commit that has removed an entry. It is not so if the entry has moved, or may have moved with its list.
-pub async fn is_removal_by_hand(store: &Store, request: &OperationId) -> Result<bool, StoreError> {
-    Ok(store.first::<i64>(FIND_REMOVAL, (request, HandChange::Removed)).await?.is_some())
 }

@@ -56,9 +56,14 @@ pub(super) fn rows(admitted: &[Admitted<'_>]) -> Vec<Statement> {
     rows
 }
 
-/// The writes that prevent the returns of the accesses whose revokes were refused.
-pub(super) async fn prevent(tx: &mut Tx<'_>, members: &[Member], answers: &[AdmitOutcome]) -> Result<Vec<Statement>, StoreError> {
-    let mut revokes = BTreeSet::new();
+/// The writes that prevent the returns of the accesses whose revokes were refused, or have met one of the revokes in `met`.
+pub(super) async fn prevent(
+    tx: &mut Tx<'_>,
+    members: &[Member],
+    answers: &[AdmitOutcome],
+    met: &BTreeSet<OperationId>,
+) -> Result<Vec<Statement>, StoreError> {
+    let mut revokes: BTreeSet<&OperationId> = met.iter().collect();
     for (member, answer) in members.iter().zip(answers) {
         if let AdmitOutcome::BindingHeld { operation: Some(revoke), .. } = answer
             && member.request.action == Action::Revoke

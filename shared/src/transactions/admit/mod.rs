@@ -19,6 +19,7 @@ mod proposing;
 mod read;
 mod replace;
 mod reviewed;
+mod revoke_keys;
 pub(crate) mod spelled;
 mod steps;
 mod stored_state;
@@ -80,8 +81,9 @@ pub struct Terms {
     pub strict_targets: bool,
     /// A request for a partition with a free slot asks for a round. Set it only if the caller of the transaction then starts the round.
     pub asks_rounds: bool,
-    /// A caller's grant is refused as `UnknownTarget` if an unread commit may have renamed its target or its entry.
-    /// Set it only if the caller of the transaction then has the branch read, and admits the grant again without it.
+    /// A caller's grant is refused as `UnknownTarget` if an unread commit may have renamed its target or its entry. A revoke of an entry
+    /// that a person has removed is refused as `BindingHeld`, because the entry may be back.
+    /// Set it only if the caller of the transaction then has the branch read, and admits the request again without it.
     pub doubts_stored_names: bool,
 }
 
@@ -137,7 +139,7 @@ outcomes! {
     #[serde(rename_all = "snake_case")]
     pub enum AdmitOutcome {
         Admitted(Admission) = "admitted",
-        /// The key was used before, with the same command.
+        /// The key was used before, with the same command. Or a caller's revoke has met this revoke.
         Replayed(Admission) = "replayed",
         /// The key was used before, with another command.
         KeyReused { operation: OperationId } = "key_reused",
@@ -145,7 +147,7 @@ outcomes! {
         Proposed(Proposed) = "proposed",
         /// The key was used before, with the same command. Its proposal has ended without an approval.
         ProposalEnded { proposal: ProposalId, status: ProposalStatus } = "proposal_ended",
-        /// The key was used before, with another command that needed approval.
+        /// The key was used before, with another command that needed approval or has only ended this proposal.
         KeyOfProposal { proposal: ProposalId } = "key_of_proposal",
         /// The access has an open proposal, or a later change has one. For an access, only its requester and its subject get the id.
         ProposalOpen { proposal: Option<ProposalId> } = "proposal_open",

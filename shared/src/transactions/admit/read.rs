@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 use model::decide::belongs::named_ids;
 use model::decide::order::complete_marks;
 use model::decide::route::{NO_TARGET, partition_in};
-use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
 use mysql_async::Row;
@@ -24,7 +24,7 @@ use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED
 use super::marks::{self, Marks};
 use super::numbers::{self, Numbers};
 use super::spelled::Spellings;
-use super::stored_state::{Backlog, KnownKey, StoredState};
+use super::stored_state::{Backlog, FirstAnswer, KnownKey, StoredState};
 use super::{Admission, Member};
 use crate::error::StoreError;
 use crate::packet::Statement;
@@ -41,10 +41,11 @@ const READS_MAX: u32 = 4;
 struct KeyRow {
     position: usize,
     payload_hash: Vec<u8>,
-    operation_id: OperationId,
-    status: OperationStatus,
-    #[mysql(deserialize_with = "model::columns::rfc3339")]
-    created_at: String,
+    operation_id: Option<OperationId>,
+    status: Option<OperationStatus>,
+    #[mysql(deserialize_with = "model::columns::optional_rfc3339")]
+    created_at: Option<String>,
+    proposal_id: Option<ProposalId>,
 }
 
 /// Tries the short read first. The full read begins with the names as the members spell them. It is repeated if a name is stored in another
@@ -113,9 +114,14 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         state.siblings = siblings::by_target(typed(READ_OF_TARGETS, next())?)?;
     }
     accesses.add(&mut next, &mut state)?;
-    for KeyRow { position, payload_hash, operation_id, status, created_at } in typed(READ_KNOWN_KEYS, next())? {
+    for KeyRow { position, payload_hash, operation_id, status, created_at, proposal_id } in typed(READ_KNOWN_KEYS, next())? {
         let payload_hash = payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
-        state.known.insert(position, KnownKey { payload_hash, admission: Admission::new(operation_id, status, created_at) });
+        let answer = match (operation_id, status, created_at, proposal_id) {
+            (Some(operation), Some(status), Some(created_at), _) => FirstAnswer::Request(Admission::new(operation, status, created_at)),
+            (.., Some(proposal)) => FirstAnswer::EndedProposal(proposal),
+            _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
+        };
+        state.known.insert(position, KnownKey { payload_hash, answer });
     }
     for (path, subject, target) in typed::<(Vec<u8>, SubjectId, TargetKey)>(READ_CREATORS, next())? {
         let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;

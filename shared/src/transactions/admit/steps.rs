@@ -10,7 +10,7 @@
 //! sent again is admitted once (I4), and an access has one row (I5).
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; if none is admitted, nothing is written. Locks, in house order: proposals, marks, new rows, the
+//! read. Refusals: each member has an outcome of its own; a refused member stores no key. Locks, in house order: proposals, marks, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
 //! the gate of its partition.
 
@@ -24,9 +24,11 @@ use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::clearing::{Clearing, clear};
 use super::decide::{Admitted, checked, enter, ordered, propose};
 use super::spelled::{self, first_spellings};
-use super::stored_state::StoredState;
+use super::stored_state::{FirstAnswer, StoredState};
 use super::write::{self, Beside};
-use super::{Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, proposing, read, replace};
+use super::{
+    Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, proposing, read, replace, revoke_keys,
+};
 use crate::error::StoreError;
 use crate::hot_row::note_group;
 use crate::outbox;
@@ -71,14 +73,15 @@ impl Guarded for Admit<'_> {
         state.unclear_names = renamed.unclear;
         linked::read_approvers(tx, &renamed.members, &mut state).await?;
         let members = completed(&renamed.members, &state)?;
+        state.revoke_keys = revoke_keys::read(tx, &members, &state).await?;
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
         lockouts::warn(&members, &mut answers, &state);
-        let prevented_returns = due_return::prevent(tx, &members, &answers).await?;
+        let prevented_returns = due_return::prevent(tx, &members, &answers, &state.revoke_keys.met).await?;
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
         }
-        if admitted.is_empty() && !state.proposals.has_writes() && prevented_returns.is_empty() {
+        if admitted.is_empty() && !state.proposals.has_writes() && !state.revoke_keys.has_writes() && prevented_returns.is_empty() {
             return refuse(answers);
         }
         let mut writes = rows(&admitted, &state, Beside { records: prevented_returns, ..Beside::default() })?;
@@ -111,13 +114,13 @@ pub(super) struct Decided<'m> {
 /// Decides about each member as if the members before it had been admitted one after another.
 pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: Terms) -> Result<Decided<'m>, StoreError> {
     let mut decided = Decided { answers: Vec::with_capacity(members.len()), admitted: Vec::new() };
-    let mut keys: BTreeMap<(&str, &str), (&Member, Admission)> = BTreeMap::new();
+    let mut keys: BTreeMap<(&str, &str), (&Member, FirstAnswer)> = BTreeMap::new();
     let mut made: BTreeSet<&TargetKey> = BTreeSet::new();
     for (at, member) in members.iter().enumerate() {
         let key = (member.principal.as_str(), member.key.as_str());
         let earlier = match (state.known.get(&at), keys.get(&key)) {
-            (Some(known), _) => Some(repeated(member, &known.payload_hash, known.admission.clone())),
-            (None, Some((twin, admission))) => Some(repeated(member, &twin.request.payload_hash(), admission.clone())),
+            (Some(known), _) => Some(repeated(member, &known.payload_hash, known.answer.clone())),
+            (None, Some((twin, first))) => Some(repeated(member, &twin.request.payload_hash(), first.clone())),
             (None, None) => proposing::repeated(member, state),
         };
         if let Some(answer) = earlier {
@@ -125,12 +128,22 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
             continue;
         }
         let answer = match judge(member, state, terms) {
-            Err(refusal) => refusal,
+            Err(refusal) => {
+                let outcome = state.revoke_keys.answer(member, refusal, terms);
+                if let AdmitOutcome::Replayed(met) = &outcome {
+                    keys.insert(key, (member, FirstAnswer::Request(met.clone())));
+                }
+                if let AdmitOutcome::RevokedProposal { proposal } = &outcome {
+                    keys.insert(key, (member, FirstAnswer::EndedProposal(proposal.clone())));
+                }
+                outcome
+            }
             Ok((one, Clearing::NeedsApproval(rule), marks)) => propose(one, marks, &rule, state, terms)?,
             Ok((mut one, Clearing::Enters(cleared), marks)) => {
                 let admission = enter(&mut one, marks, state, terms);
                 decided.admitted.push(Admitted { cleared, ..one });
-                keys.insert(key, (member, Admission { asks_round: None, ..admission.clone() }));
+                keys.insert(key, (member, FirstAnswer::Request(Admission { asks_round: None, ..admission.clone() })));
+                state.revoke_keys.add_admitted(member, &admission);
                 let target = &member.request.target;
                 let target_is_new = state.targets.get(target).is_some_and(|target| target.is_new) && made.insert(target);
                 AdmitOutcome::Admitted(Admission { target_is_new, ..admission })
@@ -142,14 +155,15 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
 }
 
 /// The outcome for an idempotency key that was used before.
-fn repeated(member: &Member, payload_hash: &[u8; 32], admission: Admission) -> AdmitOutcome {
-    if *payload_hash != member.request.payload_hash() {
-        AdmitOutcome::KeyReused { operation: admission.operation }
-    } else if admission.operation == member.operation {
+fn repeated(member: &Member, payload_hash: &[u8; 32], first: FirstAnswer) -> AdmitOutcome {
+    let is_reused = *payload_hash != member.request.payload_hash();
+    match first {
+        FirstAnswer::Request(admission) if is_reused => AdmitOutcome::KeyReused { operation: admission.operation },
         // The id is ours: the COMMIT without an answer took effect.
-        AdmitOutcome::Admitted(admission)
-    } else {
-        AdmitOutcome::Replayed(admission)
+        FirstAnswer::Request(admission) if admission.operation == member.operation => AdmitOutcome::Admitted(admission),
+        FirstAnswer::Request(admission) => AdmitOutcome::Replayed(admission),
+        FirstAnswer::EndedProposal(proposal) if is_reused => AdmitOutcome::KeyOfProposal { proposal },
+        FirstAnswer::EndedProposal(proposal) => AdmitOutcome::RevokedProposal { proposal },
     }
 }
 
@@ -176,6 +190,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, mut beside: B
     rows.extend(write::requests(admitted, state.now)?);
     rows.extend(beside.operations);
     rows.extend(first_spellings(admitted, state));
+    rows.extend(state.revoke_keys.guards());
     let (absent, updates) = bindings::rows(admitted);
     rows.extend(insert(INSERT_ABSENT_BINDINGS, absent));
     rows.extend(updates);
@@ -183,6 +198,7 @@ pub(super) fn rows(admitted: &[Admitted<'_>], state: &StoredState, mut beside: B
     rows.extend(write::records(admitted, state));
     rows.extend(beside.records);
     rows.extend(due_return::rows(admitted));
+    rows.extend(state.revoke_keys.rows());
     rows.extend(state.proposals.records());
     rows.extend(outbox::insert(&[write::effects(admitted, state), beside.effects].concat()));
     rows.extend(admitted.iter().filter(|one| one.asks_round).map(|one| outbox::asked_round(&one.partition, &one.member.operation)));

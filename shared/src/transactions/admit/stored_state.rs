@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::decide::belongs::Neighbours;
 use model::decide::route::{Sibling, route};
-use model::ids::{OperationId, PartitionKey, Principal, SubjectId, TargetKey};
+use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::layout::Layout;
 use model::moment::Moment;
 use model::request::{Change, GrantChange, Request};
@@ -16,6 +16,7 @@ use model::state::{AccessStatus, Action};
 
 use super::marks::Marks;
 use super::proposing::Proposals;
+use super::revoke_keys::RevokeKeys;
 use super::spelled::Spellings;
 use super::{Admission, Member};
 use crate::read::standing::Party;
@@ -25,7 +26,7 @@ use crate::read::standing::Party;
 pub(super) struct StoredState {
     /// Time of the database: `created_at` of the admitted requests.
     pub now: Moment,
-    /// By the member's position: the earlier request with the same idempotency key.
+    /// By the member's position: the earlier call with the same idempotency key.
     pub known: BTreeMap<usize, KnownKey>,
     /// The targets that the members name.
     pub targets: BTreeMap<TargetKey, Target>,
@@ -53,6 +54,7 @@ pub(super) struct StoredState {
     /// The rules of these partitions, if they have any.
     pub rules: BTreeMap<PartitionKey, RuleSet>,
     pub proposals: Proposals,
+    pub revoke_keys: RevokeKeys,
 }
 
 impl StoredState {
@@ -103,7 +105,15 @@ pub(super) struct Backlog {
 #[derive(Debug)]
 pub(super) struct KnownKey {
     pub payload_hash: [u8; 32],
-    pub admission: Admission,
+    pub answer: FirstAnswer,
+}
+
+/// What the first call with an idempotency key has got.
+#[derive(Debug, Clone)]
+pub(super) enum FirstAnswer {
+    /// Its own request, or the revoke that it has met.
+    Request(Admission),
+    EndedProposal(ProposalId),
 }
 
 #[derive(Debug)]

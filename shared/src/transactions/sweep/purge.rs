@@ -2,10 +2,11 @@
 //!
 //! Rows are found by plain reads and deleted through their primary keys. A removable row stays removable, so the delete needs no
 //! further check. Two purges at the same time remove each row once.
-//! Locks, in house order: waiting rows, contents, paths, roles, outbox, idempotency records, proposals, decisions, their marks, old values.
-//! Histories, audit, members, operations and batches are never removed.
+//! Locks, in house order: waiting rows, contents, paths, roles, keys of revokes, outbox, idempotency records, proposals, decisions, their
+//! marks, old values. Histories, audit, members, operations and batches are never removed.
 
 pub(in crate::transactions) mod proposals;
+mod revoke_keys;
 pub(in crate::transactions) mod roles;
 mod values;
 
@@ -204,13 +205,14 @@ fn decide(purged: Purged, dry_run: bool) -> TxResult<Purged> {
 }
 
 async fn dated(tx: &mut Tx<'_>) -> Result<Purged, StoreError> {
+    let of_revokes = revoke_keys::remove_expired(tx, DATED_MAX).await?;
     let mut deliveries = tx.rows::<String>(FIND_OLD_DELIVERIES, (DATED_MAX,)).await?;
     deliveries.sort_unstable();
     let outbox = tx.write_list(DELETE_OLD_DELIVERIES, &deliveries).await?;
-    let mut keys = tx.rows::<(String, String)>(FIND_EXPIRED_KEYS, (DATED_MAX,)).await?;
+    let mut keys = tx.rows::<(String, String)>(FIND_EXPIRED_KEYS, (u64::from(DATED_MAX) - of_revokes,)).await?;
     keys.sort_unstable();
     let keys: Vec<_> = keys.into_iter().map(|(principal, key)| json!({ "principal": principal, "key": key })).collect();
-    let idempotency = tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
+    let idempotency = of_revokes + tx.write_list(DELETE_EXPIRED_KEYS, &keys).await?;
     let proposals = proposals::remove_old(tx).await?;
     Ok(Purged { outbox, idempotency, proposals, ..values::remove_old(tx).await? })
 }

@@ -4,6 +4,7 @@ mod asking;
 mod deciding;
 mod ending;
 mod guards;
+mod revoke_keys;
 
 use model::ids::{OperationId, ProposalId};
 use model::request::Request;

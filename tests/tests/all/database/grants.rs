@@ -370,6 +370,24 @@ async fn the_database_user_of_admit_can_serve_every_route() {
 }
 
 #[tokio::test]
+async fn admit_stores_the_key_of_a_second_revoke_and_ops_purges_it() {
+    let all = Divided::new().await;
+    all.admitted(grant("leaver", "db")).await;
+    all.settled(all.claimed().await, Progress::Succeeded).await;
+    let api = Api::on(all.store("admit").await);
+    let body = json!({ "subject_id": "leaver", "target_key": "db", "action": "revoke" });
+    for (key, status) in [("first", 201), ("second", 200)] {
+        assert_eq!(api.post(ALICE, key, &body).await.status, status, "{key}");
+    }
+    all.settled(all.claimed().await, Progress::Succeeded).await;
+    assert_eq!(api.post(ALICE, "second", &body).await.text("status"), "MERGED");
+
+    all.journey.world.sql("UPDATE revoke_key SET expires_at = '2000-01-01'", ()).await;
+    all.ordered(json!({"action": "purge"})).await;
+    assert_eq!(all.journey.world.count("revoke_key").await, 0);
+}
+
+#[tokio::test]
 async fn the_database_user_of_settle_can_settle_a_hint() {
     let all = Divided::new().await;
     let granted = all.admitted(grant("alice", "db")).await;

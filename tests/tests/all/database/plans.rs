@@ -19,7 +19,7 @@ const HISTORY: u32 = 2_000;
 /// The full size, for `make plans`.
 const LONG_HISTORY: u32 = 200_000;
 /// Tables that stay small behind any history, so the optimizer is right to scan them.
-const SMALL: [&str; 11] = [
+const SMALL: [&str; 12] = [
     "merge_partition",
     "rule_set",
     "owner",
@@ -28,6 +28,7 @@ const SMALL: [&str; 11] = [
     "hot_row",
     "due_comparison",
     "due_return",
+    "revoke_key",
     "unread_work",
     "lockout",
     "branch_position",

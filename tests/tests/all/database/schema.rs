@@ -89,6 +89,8 @@ const WRONG_ROWS: &[Wrong] = &[
     ("ck_idempotency_key", "idempotency_record", &[("request_key", "' k'")]),
     ("ck_idempotency_key", "idempotency_record", &[("request_key", "'k '")]),
     ("ck_idempotency_key", "idempotency_record", &[("request_key", "'k\\n'")]),
+    ("ck_revoke_key_answer", "revoke_key", &[("operation_id", "NULL")]),
+    ("ck_revoke_key_answer", "revoke_key", &[("proposal_id", "'p'")]),
     ("ck_outbox_kind", "outbox", &[("kind", "'mail'")]),
     ("ck_outbox_lease", "outbox", &[("lease_token", "REPEAT('l', 16)")]),
     ("ck_outbox_lease", "outbox", &[("leased_until", "CURRENT_TIMESTAMP(6)")]),

@@ -116,6 +116,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "owner",
         "request_path",
         "review",
+        "revoke_key",
         "spelling",
         "tally_position",
         "value_change",

@@ -12,6 +12,7 @@ use pipeline::branch::follow_all;
 use pipeline::relay::Relay;
 use shared::read::access::access_list::{AccessFilter, accesses};
 use shared::read::view::Page;
+use shared::transactions::admit::{Terms, admit_one};
 use shared::transactions::sweep::purge::Purge;
 
 use super::*;
@@ -372,6 +373,19 @@ async fn a_revoke_waits_only_for_the_repositories_that_may_have_its_target() {
     let answer = api.post(OLGA, "misspelt", &misspelt).await;
     assert!(answer.status == 503 && answer.text("detail").contains("the repository acme/gone (partition old) in time"), "{answer:?}");
     assert_eq!(journey.world.count("due_comparison").await, 0);
+}
+
+#[tokio::test]
+async fn a_revoke_of_a_removed_entry_stores_its_key_only_after_the_branch_was_read() {
+    let journey = adopted("ann: reader, ben: reader").await;
+    edit(&journey, "ben: reader").await;
+    let member = muster_tests::rules::asking(&muster_tests::rules::person("hana"), revoke("ann", "core"));
+
+    for (doubts_stored_names, name, keys) in [(true, "binding_held", 0), (false, "replayed", 1)] {
+        let terms = Terms { doubts_stored_names, ..Terms::default() };
+        let outcome = admit_one(&journey.world.store(), member.clone(), terms).await.expect("an outcome");
+        assert_eq!((outcome.name(), journey.world.count("revoke_key").await), (name, keys));
+    }
 }
 
 #[tokio::test]

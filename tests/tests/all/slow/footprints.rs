@@ -41,7 +41,7 @@ const HOUSE_ORDER: &[&[&str]] = &[
     &["spelling"],
     &["person_name", "lockout", "sign_in_account"],
     &["binding"],
-    &["merge_batch_member", "binding_history", "audit_record", "hand_edit", "due_return"],
+    &["merge_batch_member", "binding_history", "audit_record", "hand_edit", "due_return", "revoke_key"],
     &["due_comparison"],
     &["apply_state"],
     &["apply_look"],

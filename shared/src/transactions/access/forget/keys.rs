@@ -13,7 +13,7 @@ use crate::packet::{Statement, guarded};
 use crate::tx::Tx;
 
 /// Earlier than every stored time.
-const FIRST: &str = "1000-01-01";
+pub(super) const FIRST: &str = "1000-01-01";
 /// No request has this hash. So every call with this key is refused as a reuse of the key for another request.
 const NO_HASH: [u8; 32] = [0; 32];
 

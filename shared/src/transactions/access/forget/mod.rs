@@ -13,6 +13,7 @@ mod accounts;
 mod contents;
 mod keys;
 mod proposals;
+mod revoke_keys;
 pub mod rows;
 mod tables;
 

@@ -13,13 +13,13 @@ use model::decide::tally::Tally;
 use model::ids::{OperationId, ProposalId};
 
 use super::tables::TABLES;
-use super::{accesses, contents, keys, proposals, tables};
+use super::{accesses, contents, keys, proposals, revoke_keys, tables};
 use crate::packet::Statement;
 use crate::sql::{require, sql};
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
 
 /// Parts before those of [`TABLES`], in their order. Proposals come first, so that no approval adds a request after its table is done.
-const PARTS: [&str; 4] = ["proposal", "binding", "idempotency_record", "operation_content"];
+const PARTS: [&str; 5] = ["proposal", "binding", "idempotency_record", "operation_content", "revoke_key"];
 
 /// A position in a table: the rows up to `after`, in the order of the table's key, are done.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -128,6 +128,7 @@ impl Guarded for ForgetRows {
             1 => accesses::find(tx, &self.person, after).await?,
             2 => keys::find(tx, &self.person, after).await?,
             3 => contents::find(tx, &self.person, after).await?,
+            4 => revoke_keys::find(tx, &self.person, after).await?,
             part => tables::find(tx, &self.person, &TABLES[part - PARTS.len()], after).await?,
         };
         let next = self.place.next(found.after);

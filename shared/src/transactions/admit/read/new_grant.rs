@@ -29,7 +29,7 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &A
         (READ_TURNS, (target, principal).into()),
         (READ_SPELLINGS, (subject.folded(), target.folded()).into()),
         // The key is read last, as in the full read.
-        (FIND_ACCESS_OR_KEY, (subject, target, principal, &member.key).into()),
+        (FIND_ACCESS_OR_KEY, (subject, target, principal, &member.key, principal, &member.key).into()),
     ];
     let mut state = StoredState::before_read(has_seen_rules);
     let mut answers = super::look_around(tx, members, &serde_json::json!([{ "target": target }]), reads, &mut state).await?.into_iter();

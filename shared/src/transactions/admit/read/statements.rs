@@ -70,7 +70,8 @@ pub(super) const READ_SPELLINGS: &str = sql!(
 /// No row means that the access and the idempotency key are both new.
 pub(super) const FIND_ACCESS_OR_KEY: &str = "/* admit.find_access_or_key */ \
     SELECT 1 FROM binding WHERE subject_id = ? AND target_key = ? \
-    UNION ALL SELECT 1 FROM idempotency_record WHERE principal = ? AND request_key = ?";
+    UNION ALL SELECT 1 FROM idempotency_record WHERE principal = ? AND request_key = ? \
+    UNION ALL SELECT 1 FROM revoke_key WHERE revoke_key.principal = ? AND revoke_key.request_key = ?";
 
 /// Accesses, each with its last request. That request has a row in the waiting set if it waits, is in a batch or has failed.
 pub(super) const READ_BINDINGS: &str = sql!(
@@ -101,14 +102,19 @@ pub(super) const READ_GRANTS: &str = sql!(
         = CONVERT(CONCAT('vanished:', REPLACE(binding.granted_by_operation_id, '-', '')) USING ascii) COLLATE ascii_bin"
 );
 
+/// Release 0.5.0 does not read `revoke_key`, so it can admit a request under a key of that table. The request then counts.
 pub(super) const READ_KNOWN_KEYS: &str = sql!(
     "/* admit.read_known_keys */ \
-    SELECT asked.position, known.payload_hash, known.operation_id, request.status, request.created_at \
+    SELECT asked.position, COALESCE(known.payload_hash, revoke_key.payload_hash) AS payload_hash, \
+        request.operation_id, request.status, request.created_at, revoke_key.proposal_id \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (position INT UNSIGNED PATH '$.position', principal {ASCII_TEXT} PATH '$.principal', \
         request_key {ASCII_TEXT} PATH '$.key')) AS asked \
-    STRAIGHT_JOIN idempotency_record known FORCE INDEX (PRIMARY) \
+    LEFT JOIN idempotency_record known FORCE INDEX (PRIMARY) \
         ON known.principal = asked.principal AND known.request_key = asked.request_key \
-    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = known.operation_id"
+    LEFT JOIN revoke_key FORCE INDEX (PRIMARY) \
+        ON revoke_key.principal = asked.principal AND revoke_key.request_key = asked.request_key \
+    LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = COALESCE(known.operation_id, revoke_key.operation_id) \
+    WHERE request.operation_id IS NOT NULL OR revoke_key.proposal_id IS NOT NULL"
 );
 
 /// The first and the last turn of one caller's waiting requests in the partition of a target.

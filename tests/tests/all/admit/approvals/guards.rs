@@ -14,7 +14,7 @@ use super::{ANN, BOB, CY, RULES, approved, asked, role, state, with_rules};
 const TAKE: &str = "decide.take_read_proposal";
 
 /// Stops the transaction before this statement, and runs `meanwhile`.
-async fn around<G: Guarded>(world: &World, transaction: &G, statement: &'static str, meanwhile: impl Future) -> G::Outcome {
+pub(super) async fn around<G: Guarded>(world: &World, transaction: &G, statement: &'static str, meanwhile: impl Future) -> G::Outcome {
     let pause = Pause::new(G::NAME, At::Named(statement));
     let store = world.store_probed(pause.clone());
     let between = async {

@@ -422,6 +422,24 @@ async fn a_delayed_part_of_forget_does_not_change_new_rows() {
 }
 
 #[tokio::test]
+async fn forget_deletes_the_keys_of_revokes_that_have_the_name() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    admitted(world, ZARA, "for-bob", grant("bob", "db")).await;
+    land(world, "1").await;
+    deliver_all(world).await;
+    let sql = "INSERT INTO revoke_key (principal, request_key, payload_hash, subject_id, proposal_id, expires_at) \
+               VALUES (?, ?, REPEAT('h', 32), ?, 'p', CURRENT_TIMESTAMP(6) + INTERVAL ? DAY)";
+    for row in [(ZARA, "k", "bob", 1), ("hr", ZARA, "bob", 2), ("hr", "k", ZARA, 3), ("hr", "other", "bob", 3)] {
+        world.sql(sql, row).await;
+    }
+
+    assert_eq!(order(&journey, "forget", json!({ "subject_id": ZARA })).await["outcome"], "done");
+
+    assert_eq!(world.rows::<String>("SELECT request_key FROM revoke_key", ()).await, ["other"]);
+}
+
+#[tokio::test]
 async fn a_request_sent_during_forget_keeps_its_requester() {
     let journey = Journey::new().await;
     let world = &journey.world;

@@ -1,0 +1,138 @@
+//! The key of a revoke that makes no request keeps its first answer.
+
+use model::ids::OperationId;
+use muster_tests::rules::{asking, person};
+use muster_tests::{AdmitGroup, World, grant, revoke};
+use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_or_rehearse};
+use shared::transactions::sweep::purge::PurgeDated;
+
+use super::guards::around;
+use super::{ANN, BOB, asked, merge, role, state, with_rules};
+
+/// Ann has an access, and its revoke waits.
+async fn with_waiting_revoke() -> (World, OperationId) {
+    let world = World::new().await;
+    world.admitted(grant(ANN, "db")).await;
+    merge(&world).await;
+    let first = world.admitted(revoke(ANN, "db")).await;
+    (world, first)
+}
+
+async fn revoke_and_grant_again(world: &World) {
+    merge(world).await;
+    world.admitted(grant(ANN, "db")).await;
+    merge(world).await;
+}
+
+fn bobs_revoke() -> Member {
+    asking(&person(BOB), revoke(ANN, "db"))
+}
+
+/// A later call with the same key and the same body.
+fn again(member: &Member) -> Member {
+    Member { operation: OperationId::new(), ..member.clone() }
+}
+
+fn replayed(outcome: &AdmitOutcome) -> &OperationId {
+    let AdmitOutcome::Replayed(admission) = outcome else { panic!("not replayed: {outcome:?}") };
+    &admission.operation
+}
+
+#[tokio::test]
+async fn a_repeated_revoke_that_has_met_another_spares_a_newer_access() {
+    let (world, first) = with_waiting_revoke().await;
+    let second = bobs_revoke();
+    assert_eq!(replayed(&world.ask_as(second.clone()).await), &first);
+    revoke_and_grant_again(&world).await;
+
+    assert_eq!(replayed(&world.ask_as(again(&second)).await), &first);
+    assert_eq!(world.count("operation WHERE action = 2").await, 1);
+
+    // A single grant of a new access takes the short read.
+    let other = Member { request: grant(BOB, "db"), ..again(&second) };
+    assert_eq!(world.ask_as(other).await, AdmitOutcome::KeyReused { operation: first });
+
+    let of_ann = Member { key: second.key.clone(), ..asking(&person(ANN), revoke(ANN, "db")) };
+    assert_eq!(world.ask_as(of_ann).await.name(), "admitted");
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_repeated_revoke_that_has_ended_a_proposal_spares_a_newer_one() {
+    let world = with_rules().await;
+    let proposal = asked(&world).await;
+    let ended = AdmitOutcome::RevokedProposal { proposal: proposal.clone() };
+    let member = bobs_revoke();
+    assert_eq!(world.ask_as(member.clone()).await, ended);
+    assert_eq!(world.ask_as(again(&member)).await, ended);
+
+    let newer = asked(&world).await;
+    assert_eq!(world.ask_as(again(&member)).await, ended);
+    assert_eq!(state(&world, &newer).await, "OPEN");
+
+    let other = Member { request: role(BOB, "guest", 1), ..again(&member) };
+    assert_eq!(world.ask_as(other).await, AdmitOutcome::KeyOfProposal { proposal });
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_revoke_meets_an_earlier_one_of_its_own_transaction() {
+    let world = World::new().await;
+    world.admitted(grant(ANN, "db")).await;
+    merge(&world).await;
+    let first = bobs_revoke();
+    let second = bobs_revoke();
+    let other = Member { request: grant(BOB, "db"), ..again(&second) };
+
+    let answers = admit_all(&world.store(), &[first, second.clone(), again(&second), other], Terms::default()).await;
+
+    let names: Vec<&str> = answers.iter().map(|answer| answer.as_ref().expect("an outcome").name()).collect();
+    assert_eq!(names, ["admitted", "replayed", "replayed", "key_reused"]);
+    assert_eq!(world.count("revoke_key").await, 1);
+}
+
+#[tokio::test]
+async fn a_revoke_reads_again_if_the_met_revoke_no_longer_holds_the_access() {
+    let (world, _) = with_waiting_revoke().await;
+    let revoking = AdmitGroup { members: vec![bobs_revoke()], strict_targets: false };
+
+    let outcomes = around(&world, &revoking, "admit.pin_read_access", revoke_and_grant_again(&world)).await;
+
+    assert_eq!((outcomes[0].name(), world.count("revoke_key").await), ("admitted", 0));
+}
+
+#[tokio::test]
+async fn two_copies_of_a_revoke_at_once_store_one_key() {
+    let (world, first) = with_waiting_revoke().await;
+    let member = bobs_revoke();
+    let revoking = AdmitGroup { members: vec![again(&member)], strict_targets: false };
+
+    let outcomes = around(&world, &revoking, "admit.pin_read_access", world.ask_as(member)).await;
+
+    assert_eq!((replayed(&outcomes[0]), world.count("revoke_key").await), (&first, 1));
+}
+
+#[tokio::test]
+async fn a_dry_run_stores_no_key() {
+    let (world, first) = with_waiting_revoke().await;
+
+    let answers = admit_or_rehearse(&world.store(), &[bobs_revoke()], Terms::default(), true).await;
+
+    assert_eq!(replayed(answers[0].as_ref().expect("an outcome")), &first);
+    assert_eq!(world.count("revoke_key").await, 0);
+}
+
+#[tokio::test]
+async fn a_key_is_purged_when_it_has_expired_and_its_revoke_has_ended() {
+    let (world, _) = with_waiting_revoke().await;
+    let purge = PurgeDated { dry_run: false };
+    let _ = world.ask_as(bobs_revoke()).await;
+    world.sql("UPDATE revoke_key SET expires_at = '2000-01-01'", ()).await;
+    let _ = world.ask_as(bobs_revoke()).await;
+    assert_eq!(world.run(&purge).await.idempotency, 0);
+
+    merge(&world).await;
+
+    assert_eq!(world.run(&purge).await.idempotency, 1);
+    assert_eq!(world.count("revoke_key WHERE expires_at > CURRENT_TIMESTAMP(6)").await, 1);
+}
