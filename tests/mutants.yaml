@@ -850,6 +850,7 @@
   what: "a closed target does not turn a return into a revoke"
   file: shared/src/transactions/admit/checks/grant.rs
   text: "!is_restore(member)"
+  within: "if !is_restore(member) {"
   replacement: "true"
   killers: [places::expiring::the_earlier_role_returns_in_a_closed_target]
 

@@ -208,9 +208,13 @@ impl Access {
         self.is_changeable() && (self.unmerged_grant.is_some() || keeps_past_end)
     }
 
-    /// An access can only be changed if the change of its grant is known.
+    /// It is in force, but the change of its grant is not stored. So a new grant cannot be compared with it, or replace it.
+    pub fn has_unknown_content(&self) -> bool {
+        self.is_changeable() && self.granted.is_empty()
+    }
+
     pub fn takes_grant(&self) -> bool {
-        self.is_free() || (self.is_changeable() && !self.granted.is_empty())
+        self.is_free() || self.is_changeable()
     }
 
     /// Whether the grant that would give this access waits, is in a batch or has failed.

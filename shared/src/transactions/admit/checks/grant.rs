@@ -11,6 +11,9 @@ use crate::transactions::admit::decide::{Admitted, holds_seat};
 use crate::transactions::admit::stored_state::{Access, Partition, Seats};
 use crate::transactions::admit::{AdmitOutcome, Member};
 
+const CONTENT_UNKNOWN: &str = "the access exists, but the changes of its grant are not stored, so Muster cannot compare or change it; \
+    revoke it with the changes that remove it in \"change\", and then grant it again";
+
 pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Result<Admitted<'m>, AdmitOutcome> {
     let Routed { member, state, target, access, .. } = routed;
     let request = &member.request;
@@ -28,6 +31,10 @@ pub(super) fn judge<'m>(routed: Routed<'m, '_>, own: Option<&GrantChange>) -> Re
     }
     if request.expires_at.is_some_and(|at| at <= state.now) {
         return Err(AdmitOutcome::ExpiresInThePast);
+    }
+    if !is_restore(member) && access.is_some_and(Access::has_unknown_content) {
+        // The answer ACTIVE would tell the caller that the access is as the request wants it.
+        return Err(refused(vec![CONTENT_UNKNOWN.into()]));
     }
     // An access that is gone gets no earlier state back.
     let is_allowed = if is_restore(member) { access.is_some_and(Access::is_changeable) } else { access.is_none_or(Access::takes_grant) };

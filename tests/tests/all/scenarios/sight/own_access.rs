@@ -41,3 +41,22 @@ async fn a_sender_learns_whether_its_access_exists_and_no_more() {
     assert_eq!(seen(&granted).await, (json!(false), Value::Null));
     assert_eq!(scene.post(&portal(), &revoke("sue", "db")).await.body["conflict"], "already_so");
 }
+
+#[tokio::test]
+async fn a_grant_is_not_called_already_so_if_the_content_of_the_access_is_unknown() {
+    let scene = Scene::new().await;
+    scene.asked(&portal(), &grant("sue", "db")).await;
+    scene.merged().await;
+    scene.world.sql("DELETE FROM operation_content", ()).await;
+    let mut as_admin = grant("sue", "db");
+    as_admin["attributes"] = json!({ "role": "admin" });
+    let before = scene.world.snapshot().await;
+
+    for request in [as_admin, grant("sue", "db")] {
+        let answer = scene.post(&portal(), &request).await;
+
+        assert_eq!((answer.problem(), &answer.body["conflict"]), ((400, "invalid-request".to_owned()), &Value::Null), "{}", answer.body);
+        assert!(answer.body.to_string().contains("the changes of its grant are not stored"), "{}", answer.body);
+    }
+    assert_eq!(scene.world.snapshot().await, before);
+}
