@@ -3454,6 +3454,104 @@
   replacement: " AND ? IS NOT NULL"
   killers: [deliveries::the_holder_of_an_expired_lease_cannot_record_a_result]
 
+- id: S-taken-stored
+  what: "a postponed event notes who has accepted it"
+  statement: deliveries.postpone_leased_rows
+  text: "o.taken_by = j.taken_by, "
+  replacement: ""
+  killers: [deliveries::receivers::each_receiver_gets_an_event_once_although_one_was_down]
+
+- id: S-taken-read
+  what: "a lease says who has accepted the event"
+  statement: deliveries.lock_free_due_rows
+  text: ", taken_by"
+  replacement: ", 0 AS taken_by"
+  killers: [deliveries::receivers::each_receiver_gets_an_event_once_although_one_was_down]
+
+- id: S-taken-resumed
+  what: "a resumed lease says who has accepted the event"
+  statement: deliveries.read_leased_rows
+  text: ", taken_by"
+  replacement: ", 0 AS taken_by"
+  killers: [database::lost_commit::leased_effects_are_recorded_once_after_a_lost_commit]
+
+- id: S-new-events-untried
+  what: "a refused event is not new"
+  statement: deliveries.find_new_events
+  text: " AND attempts = 0"
+  replacement: ""
+  killers: [deliveries::receivers::a_new_event_does_not_wait_behind_those_that_a_receiver_has_refused]
+
+- id: S-new-events-undelivered
+  what: "a delivered event is not new"
+  statement: deliveries.find_new_events
+  text: "delivered_at IS NULL AND "
+  replacement: ""
+  killers: [deliveries::receivers::a_lease_of_one_new_event_takes_the_oldest_that_waits]
+
+- id: S-new-events-given-up
+  what: "an event that was given up is not new"
+  statement: deliveries.find_new_events
+  text: " AND given_up_at IS NULL"
+  replacement: ""
+  killers: [deliveries::receivers::a_lease_of_one_new_event_takes_the_oldest_that_waits]
+
+- id: S-new-events-kind
+  what: "an effect is not a new event"
+  statement: deliveries.find_new_events
+  text: " AND effect_of IS NULL"
+  replacement: ""
+  killers: [deliveries::receivers::a_lease_of_one_new_event_takes_the_oldest_that_waits]
+
+- id: S-new-events-order
+  what: "the oldest new event is first"
+  statement: deliveries.find_new_events
+  text: "ORDER BY due_at, "
+  replacement: "ORDER BY "
+  killers: [deliveries::receivers::a_lease_of_one_new_event_takes_the_oldest_that_waits]
+
+- id: S-new-events-due
+  what: "a new event that is not due is not leased"
+  statement: deliveries.find_new_events
+  text: " AND due_at <= CURRENT_TIMESTAMP(6)"
+  replacement: ""
+  equivalent: "what is due comes first, and the lock that follows asks again, row by row"
+
+- id: S-refused-undelivered
+  what: "a delivered event gives no warning"
+  statement: events.find_refused
+  text: "delivered_at IS NULL AND "
+  replacement: ""
+  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+
+- id: S-refused-given-up
+  what: "an event that was given up does not wait for a receiver"
+  statement: events.find_refused
+  text: " AND given_up_at IS NULL"
+  replacement: ""
+  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+
+- id: S-refused-kind
+  what: "an effect has no receiver"
+  statement: events.find_refused
+  text: " AND effect_of IS NULL"
+  replacement: ""
+  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+
+- id: S-refused-error
+  what: "an event without an answer is not a refused one"
+  statement: events.find_refused
+  text: " AND last_error IS NOT NULL"
+  replacement: ""
+  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+
+- id: S-refused-twice
+  what: "a single refusal gives no warning"
+  statement: events.find_refused
+  text: " AND attempts > 1"
+  replacement: ""
+  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+
 - id: S-give-up-lease
   what: "only the lease's holder gives up"
   statement: deliveries.give_up_leased_rows

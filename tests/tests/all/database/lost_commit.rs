@@ -244,6 +244,7 @@ async fn leased_effects_are_recorded_once_after_a_lost_commit() {
     for cut in CUTS {
         let world = World::with_waiting(1).await;
         batch(&world).await;
+        world.sql("UPDATE outbox SET taken_by = 4 WHERE kind = 'publish'", ()).await;
         let token = LeaseToken::random();
         let lease = LeaseDeliveries { scope: Scope::Events, most: 100, token };
         let mut leased = cut_once(&world, cut, &lease).await;
@@ -252,6 +253,7 @@ async fn leased_effects_are_recorded_once_after_a_lost_commit() {
             leased = until("free rows", async || Some(world.run(&lease).await).filter(|rows| !rows.is_empty())).await;
         }
         assert_eq!(leased.len(), 2, "{cut:?}: leased for 90 seconds to one who does not know it");
+        assert!(leased.iter().all(|event| event.taken_by == 4), "{cut:?}: a receiver would get an event twice");
         assert_eq!(world.count("outbox WHERE kind = 'publish' AND attempts <> 1").await, 0, "{cut:?}");
         // Two kinds of results, because a single kind is recorded without a COMMIT.
         let outcomes = leased

@@ -5,10 +5,12 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use model::ids::PartitionKey;
-use muster_tests::grant;
 use muster_tests::journey::{Journey, stop_at};
+use muster_tests::{World, grant};
 use pipeline::outbound::{Outbound, QueueState, Receiver};
 use serde_json::{Value, json};
+use shared::read::settle::events::refusal;
+use shared::transactions::deliveries::{LeaseDeliveries, LeaseToken, Scope};
 
 /// A program, and a chat that is down until the test repairs it.
 #[derive(Default)]
@@ -100,4 +102,38 @@ async fn a_new_event_does_not_wait_behind_those_that_a_receiver_has_refused() {
 
     assert_eq!((ids(&two.program), report.postponed), (vec![format!("request.admitted:{request}:1")], 1));
     assert_eq!(journey.world.count("outbox WHERE attempts = 9").await, 1);
+}
+
+#[tokio::test]
+async fn a_lease_of_one_new_event_takes_the_oldest_that_waits() {
+    let world = World::new().await;
+    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, due_at, delivered_at, given_up_at) VALUES \
+        ('delivered', 'publish', 'default', '{}', '2001-01-01', '2001-01-01', NULL), \
+        ('given-up', 'publish', 'default', '{}', '2001-01-01', NULL, '2001-01-01'), \
+        ('no-event', 'start_round', 'default', '{}', '2001-01-01', NULL, NULL), \
+        ('older', 'publish', 'default', '{}', '2002-01-01', NULL, NULL), \
+        ('newer', 'publish', 'default', '{}', '2003-01-01', NULL, NULL)";
+    world.sql(rows, ()).await;
+
+    let leased = world.run(&LeaseDeliveries { scope: Scope::NewEvents, most: 1, token: LeaseToken::random() }).await;
+
+    assert_eq!(leased.iter().map(|event| event.key.as_str()).collect::<Vec<_>>(), ["older"]);
+}
+
+#[tokio::test]
+async fn only_a_waiting_event_with_a_second_attempt_counts_as_refused() {
+    let world = World::new().await;
+    let store = world.store_with(|_| {});
+    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, attempts, last_error, delivered_at, given_up_at) VALUES \
+        ('delivered', 'publish', 'default', '{}', 2, 'delivered', '2001-01-01', NULL), \
+        ('given-up', 'publish', 'default', '{}', 2, 'given up', NULL, '2001-01-01'), \
+        ('no-event', 'start_round', 'default', '{}', 2, 'no event', NULL, NULL), \
+        ('no-answer', 'publish', 'default', '{}', 2, NULL, NULL, NULL), \
+        ('refused', 'publish', 'default', '{}', 1, 'the chat is down', NULL, NULL)";
+    world.sql(rows, ()).await;
+    assert_eq!(refusal(&store).await.expect("the database answers"), None);
+
+    world.sql("UPDATE outbox SET attempts = 2 WHERE dedup_key = 'refused'", ()).await;
+
+    assert_eq!(refusal(&store).await.expect("the database answers").as_deref(), Some("the chat is down"));
 }
