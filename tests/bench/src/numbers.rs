@@ -1,5 +1,7 @@
 //! Percentiles, medians, and numbers in a readable form.
 
+use serde_json::{Value, json};
+
 /// Nearest rank; 0 for an empty list. `sorted` ascends.
 #[must_use]
 pub fn percentile(sorted: &[u32], percent: f64) -> u32 {
@@ -26,6 +28,11 @@ impl Spread {
         let middle = values.len() / 2;
         let median = if values.len() % 2 == 1 { values[middle] } else { f64::midpoint(values[middle - 1], values[middle]) };
         Some(Self { median, min, max })
+    }
+
+    #[must_use]
+    pub fn json(&self) -> Value {
+        json!({ "median": rounded(self.median), "min": rounded(self.min), "max": rounded(self.max) })
     }
 
     /// `median (min–max)`.

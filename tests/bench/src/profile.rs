@@ -3,8 +3,9 @@
 use anyhow::Result;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable;
+use serde_json::{Value, json};
 
-use crate::numbers::short;
+use crate::numbers::{rounded, short};
 use crate::report::Table;
 
 const READ_CONSUMER: &str = "SELECT ENABLED FROM performance_schema.setup_consumers WHERE NAME = 'events_statements_cpu'";
@@ -45,6 +46,13 @@ impl Profiling {
         let commits = times.iter().find(|(name, ..)| name == "COMMIT").map_or(0, |(_, runs, _)| *runs);
         Ok(Profile(times.into_iter().filter(|(_, runs, _)| 2 * runs > commits).map(|(name, _, each_us)| (name, each_us)).collect()))
     }
+}
+
+/// For each profile, the µs of each statement.
+#[must_use]
+pub fn json(profiles: &[(String, Profile)]) -> Value {
+    let times = |Profile(times): &Profile| times.iter().map(|(name, time)| (name.as_str(), json!(rounded(*time)))).collect::<Value>();
+    profiles.iter().map(|(head, profile)| (head.as_str(), times(profile))).collect()
 }
 
 /// One column for each profile, and one row for each statement.

@@ -33,8 +33,8 @@ enum Better {
 }
 
 pub const RATE: Measure = Measure { value: |cell| Some(cell.rate), ratio: |value, base| value / base, better: Better::Higher };
-pub const P95: Measure = Measure { value: |cell| Some(cell.p95_ms), ratio: |value, base| base / value, better: Better::Higher };
-pub const SERVER: Measure = Measure { value: |cell| cell.server_ms, ratio: |value, base| value / base, better: Better::Lower };
+const P95: Measure = Measure { value: |cell| Some(cell.p95_ms), ratio: |value, base| base / value, better: Better::Higher };
+const SERVER: Measure = Measure { value: |cell| cell.server_ms, ratio: |value, base| value / base, better: Better::Lower };
 
 /// The cell with the worst ratio counts.
 struct Figure {
@@ -125,4 +125,20 @@ pub fn of(results: &Results, landings: &[Landing]) -> (Table, Value) {
         entry(name, (*median_s, *pipeline_s, median_s / pipeline_s));
     }
     (table, Value::from(list))
+}
+
+/// One JSON entry for each cell.
+pub fn cells(results: &Results) -> Value {
+    let entries = results.0.iter().map(|(delay, callers, mode, cells)| {
+        let spread = |measure: Measure| measure.spread(cells).map(|spread| spread.json());
+        json!({
+            "added_delay_ms": delay,
+            "callers": callers,
+            "mode": mode.name(),
+            "grants_per_s": spread(RATE),
+            "p95_ms": spread(P95),
+            "server_ms": spread(SERVER),
+        })
+    });
+    entries.collect()
 }

@@ -18,12 +18,13 @@ use crowd::Cell;
 use mode::Mode;
 use muster_bench::machine;
 use muster_bench::numbers::Spread;
-use muster_bench::profile::Profiling;
+use muster_bench::profile::{self, Profiling};
 use muster_bench::report;
 use muster_bench::server::{Servers, by_network};
 use muster_bench::settings::{Addresses, Flags};
 use mysql_async::prelude::Queryable;
 use mysql_async::{Conn, Opts};
+use serde_json::json;
 
 /// Added to each trip, in ms.
 const DELAYS: [u64; 2] = [0, 1];
@@ -112,10 +113,11 @@ async fn measure() -> Result<()> {
         servers.description().await?,
         format!("{rounds} rounds of {seconds} s a cell; measured round trip, by added delay: {trips}"),
     ];
-    let (figures, json) = figures::of(&results, &landings);
-    let text = page::page(&results, &figures, &profiles, &around, delays, callers);
-    println!("{text}");
+    let (table, figures) = figures::of(&results, &landings);
+    let text = page::page(&results, &table, &around, delays[0], callers);
+    println!("{text}\nProcessor time of the source in µs:\n\n{}", profile::table(&profiles).text());
     if !is_quick {
+        let json = json!({ "figures": figures, "cells": figures::cells(&results), "statement_us": profile::json(&profiles) });
         report::write("admission.md", &text)?;
         report::write("admission.json", &format!("{json:#}\n"))?;
     }

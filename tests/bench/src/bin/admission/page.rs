@@ -1,10 +1,9 @@
 //! The result page.
 
-use muster_bench::profile::{self, Profile};
 use muster_bench::report::Table;
 
 use crate::Results;
-use crate::figures::{P95, RATE, SERVER};
+use crate::figures::RATE;
 use crate::mode::Mode;
 
 const INTRODUCTION: &str = "\
@@ -23,7 +22,7 @@ A proxy adds a delay to each round trip to the database. The *source* is the pri
 
 Each value is the median of the rounds, with their range in brackets. A factor compares two cells of the same
 round. If a figure covers several cells, the worst one counts. For P95, the factor says how many times shorter it is.
-*POST to MERGED* is the median of five requests to `muster serve` with the GitLab stand-in; its
+*POST to MERGED* comes from a separate run, `make bench-landing`. It is the median of five requests to `muster serve` with the GitLab stand-in; its
 baseline is the pipeline's own time.
 ";
 
@@ -34,30 +33,22 @@ the replica and the callers share them. [SCALING.md](../reference/SCALING.md#wha
 The factors also vary between runs. To compare two versions, run them in turn on one machine.
 ";
 
-pub fn page(
-    results: &Results,
-    figures: &Table,
-    profiles: &[(String, Profile)],
-    around: &[String],
-    delays: &[u64],
-    callers: &[usize],
-) -> String {
+const OTHER_CELLS: &str = "\
+[admission.json](admission.json) has all cells with their latencies, and the source's processor time for each statement.
+";
+
+/// Has the grants a second at one delay. The other cells are in the JSON file.
+pub fn page(results: &Results, figures: &Table, around: &[String], delay: u64, callers: &[usize]) -> String {
     let mut text = format!("{INTRODUCTION}\n");
     for line in around {
         text += &format!("- {line}\n");
     }
     text += &format!("\n## Results\n\n{}\n{LIMITS}", figures.text());
-    for delay in delays {
-        let server = (Some(delay) == delays.first()).then_some(("Processor time of the source for a grant, in ms", SERVER));
-        for (what, measure) in [("Grants a second", RATE), ("95th percentile of a call, in ms", P95)].into_iter().chain(server) {
-            let mut table = Table::new(std::iter::once("callers".to_owned()).chain(Mode::ALL.map(|mode| mode.name().to_owned())));
-            for callers in callers {
-                let cells =
-                    Mode::ALL.map(|mode| measure.spread(results.cells(*delay, *callers, mode)).map_or("—".to_owned(), |all| all.text()));
-                table.row(std::iter::once(callers.to_string()).chain(cells));
-            }
-            text += &format!("\n## {what}, {delay} ms added to each trip\n\n{}", table.text());
-        }
+
+    let mut rates = Table::new(std::iter::once("callers").chain(Mode::ALL.map(Mode::name)));
+    for callers in callers {
+        let cells = Mode::ALL.map(|mode| RATE.spread(results.cells(delay, *callers, mode)).map_or("—".to_owned(), |all| all.text()));
+        rates.row(std::iter::once(callers.to_string()).chain(cells));
     }
-    text + &format!("\n## Processor time of the source for each statement, in µs\n\n{}", profile::table(profiles).text())
+    text + &format!("\n## Grants a second, {delay} ms added to each trip\n\n{}\n{OTHER_CELLS}", rates.text())
 }

@@ -1,4 +1,4 @@
-//! Both tables as one picture. Its colours have medium brightness, so that it is readable on white and on black.
+//! Throughput and latency as one picture. Its colours have medium brightness, so that it is readable on white and on black.
 
 use std::fmt::Write;
 

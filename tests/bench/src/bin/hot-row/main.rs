@@ -19,7 +19,7 @@ mod worker;
 use anyhow::Result;
 use markdown::Surroundings;
 use mode::Mode;
-use muster_bench::profile::Profiling;
+use muster_bench::profile::{self, Profiling};
 use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
 use muster_bench::{machine, report};
@@ -71,17 +71,15 @@ async fn benchmark() -> Result<()> {
         }
         results.add(cells);
     }
-    let mut open_loop = None;
+    let mut at_random_times = Vec::new();
     if let Some(peak) = results.spread(Mode::OneProcess, PEAK_CLIENTS, |cell| cell.tps).map(|peak| peak.median) {
-        let mut steps = Vec::new();
         for load in LOADS {
             number += 1;
             let rate = peak * f64::from(load) / 100.0;
             let cell = cell::measure(&mut servers, &addresses.source, number, (Mode::OneProcess, 1), seconds, Some(rate)).await?;
             eprintln!("{load} % of the peak: {}", cell.progress());
-            steps.push((load, cell));
+            at_random_times.push(results::at_random_times(load, &cell));
         }
-        open_loop = Some((peak, steps));
     }
     let mut profiles = Vec::new();
     for (head, clients) in [("one operation", 1), ("a group of 128", PEAK_CLIENTS)] {
@@ -111,15 +109,14 @@ async fn benchmark() -> Result<()> {
             "commits acknowledged by the replica: {} before, {} after; not acknowledged: {} before, {} after",
             before.acknowledged, after.acknowledged, before.unacknowledged, after.unacknowledged
         ),
-        profiles,
-        open_loop,
     };
     let page = markdown::page(&results, &around);
-    println!("{page}");
+    println!("{page}\nProcessor time of the source in µs:\n\n{}", profile::table(&profiles).text());
     if is_whole {
+        let json = json!({ "cells": results.json(), "at_random_times": at_random_times, "statement_us": profile::json(&profiles) });
         report::write("hot-row.md", &page)?;
         report::write("hot-row.svg", &chart::svg(&results))?;
-        report::write("hot-row.json", &format!("{:#}\n", json!({ "cells": results.json() })))?;
+        report::write("hot-row.json", &format!("{json:#}\n"))?;
     }
     Ok(())
 }

@@ -1,27 +1,23 @@
-//! The run as a page: first the document's two tables, then everything that explains them.
+//! The run as a page: its result, its plot, its method and its limits.
 
-use muster_bench::numbers::{Spread, count, short};
-use muster_bench::profile::{self, Profile};
+use muster_bench::numbers::{count, short};
 use muster_bench::report::Table;
 
-use crate::cell::Cell;
 use crate::figures;
 use crate::mode::Mode;
-use crate::results::{Results, less_waiting, more_tps};
+use crate::results::{Results, more_tps};
 
-/// The machine of the run, and the measurements besides the cells.
+/// The machine of the run.
 pub struct Surroundings {
     pub date: String,
     pub machine: String,
     pub database: String,
     pub commits: String,
     pub acknowledgements: String,
-    pub profiles: Vec<(String, Profile)>,
-    pub open_loop: Option<(f64, Vec<(u32, Cell)>)>,
 }
 
-/// TPS ratio and P95 reduction that TXSQL's documentation reports for its own engine.
-const DOCUMENT: [(usize, f64, f64); 5] = [(8, 1.0, 1.0), (32, 10.5, 9.5), (128, 24.1, 21.4), (512, 23.1, 23.4), (1_024, 23.5, 24.7)];
+/// The TPS ratio that TXSQL's documentation reports for its own engine, by the number of clients.
+const DOCUMENT: [(usize, f64); 5] = [(8, 1.0), (32, 10.5), (128, 24.1), (512, 23.1), (1_024, 23.5)];
 
 const INTRODUCTION: &str = "\
 # Operations on one popular row, merged and plain
@@ -46,6 +42,12 @@ const LIMITS: &str = "\
 The factors grow with the time of a commit, because a group needs only one. [HOT_ROW.md](../HOT_ROW.md) explains the limits.
 ";
 
+const OTHER_CELLS: &str = "\
+![Operations per second, and the 95th percentile of the latency](hot-row.svg)
+
+[hot-row.json](hot-row.json) has all cells with their latencies, the source's processor time for each statement, and operations that arrive at random times.
+";
+
 pub fn page(results: &Results, around: &Surroundings) -> String {
     let mut page = INTRODUCTION.to_owned();
     let mut section = |title: &str, text: &str| page += &format!("\n## {title}\n\n{text}");
@@ -54,112 +56,23 @@ pub fn page(results: &Results, around: &Surroundings) -> String {
     facts += &format!("- {} rounds, {} cells void\n", results.rounds.len(), results.void);
     section("This run", &facts);
     section("Results", &format!("{}\n{LIMITS}", figures::table(results).text()));
-    section("Operations per second", &side_by_side(results, |cell| cell.tps, more_tps, |(_, tps, _)| tps).text());
-    let p95 = side_by_side(results, |cell| cell.p95_ms, less_waiting, |(_, _, p95)| p95).text();
-    section(
-        "95th percentile of the latency, ms",
-        &format!("{p95}\nThe factor says how many times shorter it is.\n\n![Both as a chart](hot-row.svg)\n"),
-    );
-    section("Each cell", &details(results).text());
-    section("Processor time of the source for each statement, in µs", &profile::table(&around.profiles).text());
-    section(
-        "Delay of the replica",
-        &format!("{}\nMilliseconds after the end of a cell until the replica has applied all of it.\n", delays(results).text()),
-    );
-    if let Some((peak, steps)) = &around.open_loop {
-        section("Operations that arrive at random times", &open_loop(*peak, steps));
-    }
+    section("Operations per second", &format!("{}\n{OTHER_CELLS}", rates(results).text()));
     page
 }
 
-fn side_by_side(
-    results: &Results,
-    value: impl Fn(&Cell) -> f64 + Copy,
-    ratio: impl Fn(&Cell, &Cell) -> f64 + Copy,
-    of_document: impl Fn((usize, f64, f64)) -> f64,
-) -> Table {
+fn rates(results: &Results) -> Table {
     let mut table = Table::new(["clients"].into_iter().chain(Mode::ALL.map(Mode::name)).chain(["TXSQL's own, by its document"]));
     for clients in results.clients() {
         let modes = Mode::ALL.map(|mode| {
-            let Some(spread) = results.spread(mode, clients, value) else { return "—".to_owned() };
-            match results.ratio(mode, Mode::Trips, clients, ratio) {
+            let Some(spread) = results.spread(mode, clients, |cell| cell.tps) else { return "—".to_owned() };
+            match results.ratio(mode, Mode::Trips, clients, more_tps) {
                 Some(factor) if mode != Mode::Trips => format!("{} ({}×)", short(spread.median), short(factor.median)),
                 _ => short(spread.median),
             }
         });
-        let document = DOCUMENT.into_iter().find(|(its_clients, ..)| *its_clients == clients).map(&of_document);
-        let document = document.map_or("—".to_owned(), |factor| format!("{}×", short(factor)));
+        let document = DOCUMENT.into_iter().find(|(its_clients, _)| *its_clients == clients);
+        let document = document.map_or("—".to_owned(), |(_, factor)| format!("{}×", short(factor)));
         table.row([count(clients)].into_iter().chain(modes).chain([document]));
     }
     table
-}
-
-fn details(results: &Results) -> Table {
-    let mut table = Table::new([
-        "clients, mode",
-        "processes",
-        "TPS (min–max)",
-        "p50 ms",
-        "p95 ms (min–max)",
-        "p99 ms",
-        "max ms",
-        "group",
-        "statements/op",
-        "server µs/op",
-        "client µs/op",
-        "errors",
-        "retries",
-    ]);
-    for (clients, mode) in results.clients().into_iter().flat_map(|clients| Mode::ALL.map(|mode| (clients, mode))) {
-        let median = |value: &dyn Fn(&Cell) -> Option<f64>| {
-            let spread = Spread::of(results.cells(mode, clients).filter_map(value));
-            spread.map_or("—".to_owned(), |spread| short(spread.median))
-        };
-        let range = |value: fn(&Cell) -> f64| results.spread(mode, clients, value).map_or("—".to_owned(), |spread| spread.text());
-        let sum = |value: fn(&Cell) -> u64| results.cells(mode, clients).map(value).sum::<u64>().to_string();
-        table.row([
-            format!("{}, {}", count(clients), mode.name()),
-            mode.processes(clients).to_string(),
-            range(|cell| cell.tps),
-            median(&|cell| Some(cell.p50_ms)),
-            range(|cell| cell.p95_ms),
-            median(&|cell| Some(cell.p99_ms)),
-            median(&|cell| Some(cell.max_ms)),
-            median(&|cell| Some(cell.group)),
-            median(&|cell| Some(cell.statements)),
-            median(&|cell| cell.server_us),
-            median(&|cell| Some(cell.client_us)),
-            sum(|cell| cell.errors),
-            sum(|cell| cell.retries),
-        ]);
-    }
-    table
-}
-
-fn delays(results: &Results) -> Table {
-    let mut table = Table::new(["clients"].into_iter().chain(Mode::ALL.map(Mode::name)));
-    for clients in results.clients() {
-        let delays =
-            Mode::ALL.map(|mode| results.spread(mode, clients, |cell| cell.lag_ms).map_or("—".to_owned(), |spread| spread.text()));
-        table.row([count(clients)].into_iter().chain(delays));
-    }
-    table
-}
-
-fn open_loop(peak: f64, steps: &[(u32, Cell)]) -> String {
-    let mut table =
-        Table::new(["of the peak", "TPS", "p50 ms", "p95 ms", "p99 ms", "longest wait ms", "longest silence ms", "wait / silence"]);
-    for (percent, cell) in steps {
-        let times =
-            [cell.tps, cell.p50_ms, cell.p95_ms, cell.p99_ms, cell.max_ms, cell.longest_silence_ms, cell.max_ms / cell.longest_silence_ms];
-        table.row([format!("{percent} %")].into_iter().chain(times.map(short)));
-    }
-    format!(
-        "One process, merged; operations arrive at a share of the peak of {} TPS, whether or not earlier ones were answered.\n\
-         A latency counts from the moment at which the operation was due. *Silence* is a time in which operations waited and none was answered:\n\
-         one group's transaction. An operation waits for the group under way and then for its own, so the longest wait is at most twice the longest\n\
-         silence; an operation that the groups had skipped would wait much longer.\n\n{}",
-        short(peak),
-        table.text()
-    )
 }

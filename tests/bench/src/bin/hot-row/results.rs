@@ -46,18 +46,46 @@ impl Results {
     pub fn json(&self) -> Value {
         let all = self.clients().into_iter().flat_map(|clients| Mode::ALL.map(|mode| (mode, clients)));
         let rows = all.filter_map(|(mode, clients)| {
+            let median = |value: fn(&Cell) -> Option<f64>| Some(rounded(Spread::of(self.cells(mode, clients).filter_map(value))?.median));
+            let sum = |value: fn(&Cell) -> u64| self.cells(mode, clients).map(value).sum::<u64>();
             Some(json!({
                 "mode": mode.name(),
                 "clients": clients,
                 "processes": mode.processes(clients),
-                "tps": rounded(self.spread(mode, clients, |cell| cell.tps)?.median),
-                "p95_ms": rounded(self.spread(mode, clients, |cell| cell.p95_ms)?.median),
+                "tps": self.spread(mode, clients, |cell| cell.tps)?.json(),
+                "p95_ms": self.spread(mode, clients, |cell| cell.p95_ms)?.json(),
+                "replica_delay_ms": self.spread(mode, clients, |cell| cell.lag_ms)?.json(),
+                "p50_ms": median(|cell| Some(cell.p50_ms)),
+                "p99_ms": median(|cell| Some(cell.p99_ms)),
+                "max_ms": median(|cell| Some(cell.max_ms)),
+                "group": median(|cell| Some(cell.group)),
+                "statements": median(|cell| Some(cell.statements)),
+                "server_us": median(|cell| cell.server_us),
+                "client_us": median(|cell| Some(cell.client_us)),
+                "errors": sum(|cell| cell.errors),
+                "retries": sum(|cell| cell.retries),
                 "tps_ratio": self.ratio(mode, Mode::Trips, clients, more_tps).map(|ratio| rounded(ratio.median)),
                 "p95_ratio": self.ratio(mode, Mode::Trips, clients, less_waiting).map(|ratio| rounded(ratio.median)),
             }))
         });
         rows.collect()
     }
+}
+
+/// One merging process, whose operations arrive at a share of its peak, whether or not earlier ones were answered.
+///
+/// A latency counts from the moment at which the operation was due. A silence is a time in which operations waited and none was answered.
+/// An operation waits for the group under way and then for its own, so the longest wait is at most twice the longest silence.
+pub fn at_random_times(percent_of_peak: u32, cell: &Cell) -> Value {
+    json!({
+        "percent_of_peak": percent_of_peak,
+        "tps": rounded(cell.tps),
+        "p50_ms": rounded(cell.p50_ms),
+        "p95_ms": rounded(cell.p95_ms),
+        "p99_ms": rounded(cell.p99_ms),
+        "max_ms": rounded(cell.max_ms),
+        "longest_silence_ms": rounded(cell.longest_silence_ms),
+    })
 }
 
 fn find(round: &[Cell], mode: Mode, clients: usize) -> Option<&Cell> {
