@@ -1120,7 +1120,7 @@ Resources:
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
       Schema: 62
-      Grants: "178d15eabe3c"
+      Grants: "dcdb5893a381"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt
       # DependsOn cannot have a condition.

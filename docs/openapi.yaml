@@ -589,16 +589,18 @@ paths:
   /values/rollback:
     get:
       operationId: planRollback
-      summary: The change that undoes the newest change of a file, or one request
-      description: It changes nothing. Send the change by `POST /requests` with `hold`. The query has either `path` or `request`.
+      summary: The change that undoes the newest change of a file or a service, or one request
+      description: It changes nothing. Send the change by `POST /requests` with `hold`. The query has either `path`, `request`, or `service` with `environment`.
       parameters:
         - { name: path, in: query, schema: { type: string, minLength: 1 } }
         - { name: key, in: query, description: "Such as `image.tag`. Without it: all keys.", schema: { type: string } }
         - { name: document, in: query, description: Of a YAML file with several., schema: { type: string } }
         - { name: target, in: query, description: Selects the repository and the branch., schema: { $ref: "#/components/schemas/RelationshipId" } }
-        - { name: to, in: query, description: "With `path`: a value of the history, or `commit:` and the id of one of its commits.", schema: { type: string } }
+        - { name: to, in: query, description: "Not with `request`: a value of the history, or `commit:` and the id of one of its commits.", schema: { type: string } }
         - { name: idempotency_key, in: query, description: "If the caller has sent this rollback with this key, the answer has that change again.", schema: { type: string } }
         - { name: request, in: query, schema: { $ref: "#/components/schemas/OperationId" } }
+        - { name: service, in: query, description: "As `GET /values` names it.", schema: { type: string } }
+        - { name: environment, in: query, description: "Of `service`. Without a region, it means all its regions.", schema: { type: string } }
       responses:
         "200":
           description: The change.
@@ -1525,6 +1527,8 @@ components:
         plan_again: { type: boolean, description: "Of `try_rollback`: the trial has added the name of an image to the history, so get a new plan." }
         rejection: { type: [string, "null"], description: "Of `try_rollback`: why a round would reject the change." }
         services: { type: array, items: { $ref: "#/components/schemas/PromotedService" }, description: "Of `plan_promotion`, by name." }
+        warnings: { type: array, items: { type: string }, description: "Of `try_rollback`: sentences that a person should read first." }
+        layout_problem: { type: string, description: "Of `plan_promotion`: why the present `muster-services.yaml` is not used." }
         candidates: { type: array, items: { type: string }, description: "Of `plan_promotion`: what an unknown or ambiguous name may mean." }
       additionalProperties: true
     PromotedService:
@@ -1533,10 +1537,11 @@ components:
       properties:
         service: { type: string }
         state:
-          enum: [ready, same, missing, unapplied, rolled_back, refused]
-          description: To promote a service in the state `unapplied` or `rolled_back`, ask again with the member of that name.
+          enum: [ready, same, missing, unapplied, rolled_back, other_image, refused]
+          description: To promote a service in the state `unapplied`, `rolled_back` or `other_image`, ask again with the member of that name.
         reason: { type: [string, "null"], description: Why it has no request. Null for `ready` and `same`. }
         notes: { type: array, items: { type: string }, description: Sentences that a person should read first. }
+        left_behind: { type: integer, description: So many of the notes name something that still differs after the promotion. }
         values: { $ref: "#/components/schemas/ChangedValues" }
         request:
           description: Only in the state `ready`. Send it to `POST /requests` with the action `change`.
@@ -2022,6 +2027,14 @@ components:
           old: { $ref: "#/components/schemas/TextOrNull" }
           new: { $ref: "#/components/schemas/TextOrNull" }
           old_since: { type: string, format: date-time, description: Before the change is in a merge request. When Muster merged the old value. }
+          declared:
+            description: Only if `muster-services.yaml` has the file.
+            type: object
+            title: DeclaredLocation
+            required: [service, environment]
+            properties:
+              service: { type: string }
+              environment: { $ref: "#/components/schemas/TextOrNull" }
     Apply:
       type: object
       required: [status, check, url, commit, since]
@@ -2071,10 +2084,21 @@ components:
               may_release: { type: boolean }
         may_hold: { type: boolean }
         apply: { $ref: "#/components/schemas/Apply" }
+        is_inherited: { type: boolean, description: "The environment shares `path` with others, and its own file does not override the value." }
+        removed_override:
+          description: The key of a later file that has overridden the value before.
+          type: object
+          title: FileKey
+          required: [path, key]
+          properties:
+            path: { type: string }
+            key: { type: string }
+        rolled_back_from: { type: string, description: The value that a rollback or another hold has replaced by this one. }
     ValuePage:
       type: object
       required: [rows, next_cursor]
       properties:
+        layout_problems: { type: array, items: { type: string }, description: Why the present `muster-services.yaml` of a branch is not used. }
         environments:
           description: Those of the rows, in the order of promotion.
           type: array
@@ -2096,6 +2120,8 @@ components:
             properties:
               service: { type: string, description: A short name for people. }
               is_version: { type: boolean, description: A promotion copies this key. }
+              is_declared: { type: boolean, description: "`muster-services.yaml` has its service and its environments." }
+              is_compared: { type: boolean, description: Production and the stage before it both have a value. Otherwise an empty `differs` says nothing. }
               differs:
                 description: The environments of production that lack the value of staging, or else of the last stage before them.
                 type: array
@@ -2158,6 +2184,8 @@ components:
       required: [values, subject_id, target_key, change]
       properties:
         passed_over: { $ref: "#/components/schemas/ChangedValues", description: "The changes to whose values it does not return, because they failed to apply." }
+        staying: { $ref: "#/components/schemas/ChangedValues", description: "With `path` alone, or with `service`: what came with the same merge, and stays." }
+        requests_of_merge: { type: array, items: { type: string }, description: "With `path` and `staying`: the requests whose rollbacks undo all of it." }
         undoes_rollback: { type: boolean, description: It brings back a value that a rollback has just taken away. }
         approval:
           description: What the rules need if the caller sends it now. Omitted if they refuse it, and with `was_sent`.

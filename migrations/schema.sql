@@ -808,9 +808,22 @@ CREATE TABLE branch_position (
   covered_skip_at DATETIME(6) NULL,
   failing_since   DATETIME(6) NULL,                           -- each read since this time has failed; NULL: the last read has worked
   last_error      VARCHAR(500) COLLATE utf8mb4_bin NULL,
+  layout_blob_id  VARCHAR(64) COLLATE ascii_bin NULL,         -- of muster-services.yaml; NULL: there is none
+  layout          MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: its last valid content
+  layout_problem  VARCHAR(1024) COLLATE utf8mb4_bin NULL,     -- why the present file is not used
 
   -- A branch has one position, which all its partitions share.
   PRIMARY KEY (project, target_branch)
+) ENGINE = InnoDB;
+
+-- Each file that the layout of the services names. The history of values does not say which value overrides which.
+CREATE TABLE file_outline (
+  project       VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  target_branch VARCHAR(255) COLLATE ascii_bin NOT NULL,
+  path          VARBINARY(1024) NOT NULL,
+  outline       MEDIUMTEXT COLLATE utf8mb4_bin NOT NULL,    -- JSON: the object and the image of each version
+
+  PRIMARY KEY (project, target_branch, path)
 ) ENGINE = InnoDB;
 
 -- The newest commits up to the position, without a gap.

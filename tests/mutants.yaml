@@ -4915,3 +4915,17 @@
   text: "request.action = 2"
   replacement: "FALSE"
   killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+
+- id: S-layout-position
+  what: "a slow reader stores no layout of an older head"
+  statement: record_layout.lock_read_layout
+  text: "AND head_sha <=> ?"
+  replacement: "AND (head_sha <=> ? OR TRUE)"
+  killers: [values::recording::layouts::a_slow_reader_does_not_replace_a_later_layout]
+
+- id: S-layout-file
+  what: "a slow reader stores nothing that it has read with an older layout"
+  statement: record_layout.lock_read_layout
+  text: "AND layout_blob_id <=> ?"
+  replacement: "AND (layout_blob_id <=> ? OR TRUE)"
+  killers: [values::recording::layouts::a_slow_reader_does_not_replace_a_later_layout]

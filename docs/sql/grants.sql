@@ -74,6 +74,7 @@ GRANT UPDATE (path, first_path, old_sha, partition_key, target_key), DELETE ON m
 GRANT INSERT, UPDATE, DELETE ON muster.file_move TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, UPDATE, DELETE ON muster.unread_work TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 GRANT INSERT, DELETE ON muster.branch_commit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
+GRANT INSERT, DELETE ON muster.file_outline TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';
 
 -- They record the entries that persons have edited, and only ops confirms them. admit asks for a comparison before it refuses a revoke.
 GRANT INSERT ON muster.hand_edit TO 'muster_claim_round'@'%', 'muster_settle'@'%', 'muster_sweep'@'%', 'muster_ops'@'%';

@@ -90,6 +90,17 @@ pub fn actionlint() -> Result<PathBuf> {
     environment::program(package.program).map_or_else(|| conda::install(&package), Ok)
 }
 
+/// The machine's `kustomize` and `helm`, or those of conda-forge. Tests ask them what an environment runs.
+///
+/// # Errors
+/// If one cannot be fetched.
+pub fn renderers() -> Result<[PathBuf; 2]> {
+    let kustomize = conda::Package { name: "Kustomize", spec: "kustomize=5", program: "kustomize" };
+    let helm = conda::Package { name: "Helm", spec: "kubernetes-helm=4", program: "helm" };
+    let find = |package: &conda::Package| environment::program(package.program).map_or_else(|| conda::install(package), Ok);
+    Ok([find(&kustomize)?, find(&helm)?])
+}
+
 fn is_on_path(program: &str) -> bool {
     let path = environment::variable("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join(program).is_file())

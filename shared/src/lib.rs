@@ -38,7 +38,7 @@ pub use tx::{Decision, Guarded, Tx, commit, refuse, rerun};
 /// awaits it. A plain function that returns this type is compiled once.
 pub type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-// The paths of release 0.2.0.
+// Programs that use this library import these paths.
 #[doc(hidden)]
 pub use {
     api as answers,

@@ -38,6 +38,21 @@ pub struct PresentValue {
     /// Only if a check applies the request's files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply: Option<Apply>,
+    /// The environment shares the file of this value with others, and its own file does not override it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_inherited: bool,
+    /// Only for an inherited value: the override that a later file has lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub removed_override: Option<FileKey>,
+    /// The value that a rollback or another hold has replaced by this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back_from: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileKey {
+    pub path: String,
+    pub key: String,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +83,9 @@ pub struct ValuePage {
     /// Those of the rows, in the order of promotion.
     #[serde(default)]
     pub environments: Vec<Environment>,
+    /// Why the layout file of a branch is not used.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub layout_problems: Vec<String>,
     pub next_cursor: Option<String>,
 }
 
@@ -104,6 +122,12 @@ pub struct ValueRow {
     pub is_version: bool,
     #[serde(default)]
     pub differs: Vec<Difference>,
+    /// Production and the stage before it both have a value. Otherwise an empty `differs` says nothing.
+    #[serde(default)]
+    pub is_compared: bool,
+    /// The layout file has its service and its environments. Then the whole row is on one page.
+    #[serde(default)]
+    pub is_declared: bool,
 }
 
 impl ValueRow {
@@ -112,19 +136,16 @@ impl ValueRow {
         self.values.iter().enumerate().filter_map(|(at, value)| Some((self.folders.get(at).map(String::as_str), value.as_ref()?)))
     }
 
-    /// Sets the members that follow from the values.
+    /// Sets the members that follow from the values. `order` has the environments, if the team has declared them.
     #[must_use]
-    pub fn compared(self) -> Self {
+    pub fn compared(self, order: Option<&[String]>) -> Self {
         let mut known: Vec<(&str, &str)> = Vec::new();
         for (environment, cell) in self.cells() {
             let value = cell.value.as_deref().filter(|value| *value != NO_VALUE);
-            known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value))));
+            known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value).trim_start_matches(':'))));
         }
-        let differs = stages::differences(&known);
-        let is_version = self
-            .cells()
-            .any(|(_, cell)| versions::is_version(&cell.path, &cell.key) || versions::is_version_of_service(&self.service, &cell.key));
-        Self { is_version, differs, ..self }
+        let differs = order.map_or_else(|| stages::differences(&known), |order| stages::declared_differences(order, &known));
+        Self { is_compared: differs.is_some(), differs: differs.unwrap_or_default(), is_declared: order.is_some(), ..self }
     }
 }
 
@@ -187,6 +208,12 @@ pub struct Rollback {
     /// The changes to whose values it does not return, because they failed to apply.
     #[serde(default)]
     pub passed_over: Vec<ChangedValue>,
+    /// What the same merge has changed in these files, or the same request in others, and what stays.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staying: Vec<ChangedValue>,
+    /// The requests of that merge whose rollbacks together undo all of it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub requests_of_merge: Vec<String>,
     /// This is the rollback that the caller has sent with the given idempotency key.
     #[serde(default)]
     pub was_sent: bool,
@@ -240,6 +267,9 @@ pub struct TriedRollback {
     /// The other keys of the file that commits have changed after the keys of the rollback.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub later_keys: Vec<String>,
+    /// Sentences that a person should read before the rollback.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// The trial has added to the history, so a new plan differs from the rejected one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plan_again: bool,

@@ -16,8 +16,14 @@ pub struct PlanPromotion {
     pub all: bool,
     /// Also promote the versions that are not applied in the source.
     pub unapplied: bool,
-    /// Also promote the versions that the destination has rolled back.
+    /// Also promote the versions that the destination has rolled back, or has replaced by a hotfix.
     pub rolled_back: bool,
+    /// Also promote a version if the environments name different images. A server of 0.5.0 refuses this member, and the next.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub other_image: bool,
+    /// Also change a value that YAML aliases repeat.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub anchors: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -28,6 +34,9 @@ pub struct Promotion {
     pub commit: String,
     /// By name.
     pub services: Vec<PromotedService>,
+    /// Why the layout file of the branch is not used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub layout_problem: Option<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -38,6 +47,9 @@ pub struct PromotedService {
     pub reason: Option<String>,
     /// Sentences that a person should read before the promotion.
     pub notes: Vec<String>,
+    /// So many of the notes name something that still differs after the promotion.
+    #[serde(default)]
+    pub left_behind: usize,
     /// The keys of the destination.
     pub values: Vec<ChangedValue>,
     /// Only in the state `ready`.

@@ -19,11 +19,15 @@ pub const NAME_BYTES_MAX: usize = 255;
 /// The file into which `muster init` writes the places.
 pub const PLACES_FILE: &str = "muster-places.yaml";
 
-/// Files and folders that decide which code runs, or who may approve. No request may change them, at any depth. The names are in lower
-/// case. A name that ends with a dot stands for every extension. Names that begin with `.git` are refused separately, including the files
-/// of GitLab and GitHub.
-const CONTROL_FILES: [&str; 28] = [
+/// The file in which a team declares its services and environments.
+pub const SERVICES_FILE: &str = "muster-services.yaml";
+
+/// Files and folders that decide which code runs, who may approve, or what a promotion writes. No request may change them, at any depth.
+/// The names are in lower case. A name that ends with a dot stands for every extension. Names that begin with `.git` are refused
+/// separately, including the files of GitLab and GitHub.
+const CONTROL_FILES: [&str; 29] = [
     crate::rules::FILE,
+    SERVICES_FILE,
     "codeowners",
     "jenkinsfile",
     "jenkinsfile.",
@@ -60,7 +64,7 @@ fn is_control_file(name: &str) -> bool {
 /// Whether a CI reads this file, by its name.
 pub fn is_ci_file(path: &str) -> bool {
     let path = path.to_ascii_lowercase();
-    let is_of_ci = |name: &str| is_control_file(name) && ![crate::rules::FILE, "codeowners", ".forgejo"].contains(&name);
+    let is_of_ci = |name: &str| is_control_file(name) && ![crate::rules::FILE, SERVICES_FILE, "codeowners", ".forgejo"].contains(&name);
     let of_forges = [".gitlab-ci.", ".github/workflows/", ".gitea/workflows/", ".forgejo/workflows/"];
     path.split('/').any(is_of_ci) || of_forges.iter().any(|start| path.starts_with(start))
 }

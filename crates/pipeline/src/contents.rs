@@ -101,8 +101,11 @@ pub(crate) async fn exist(at: At<'_>, queries: &[PathQuery]) -> ForgeResult<Base
     Ok(existing.into_iter().map(|(path, found)| (path, file(found))).collect())
 }
 
-/// As [`exist`], without hashes.
-pub(crate) async fn at_paths(at: At<'_>, paths: &[impl AsRef<str> + Sync]) -> ForgeResult<BaseFiles> {
+/// What the commit has at these paths, without texts and hashes.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn at_paths(at: At<'_>, paths: &[impl AsRef<str> + Sync]) -> ForgeResult<BaseFiles> {
     let queries: Vec<PathQuery> = paths.iter().map(|path| PathQuery { path: path.as_ref().to_owned(), hash: false }).collect();
     exist(at, &queries).await
 }

@@ -42,6 +42,8 @@ export async function readValues(queries, readsMax) {
   const found = new Map();
   /** @type {Map<string, Environment>} */
   const named = new Map();
+  /** @type {Set<string>} */
+  const problems = new Set();
   let more = null;
   for (const query of queries) {
     let { cursor } = query;
@@ -55,12 +57,13 @@ export async function readValues(queries, readsMax) {
         if (cells.size > 0) found.set(id, { ...row, cells, differs });
       }
       for (const one of page.environments ?? []) named.set(one.name, one);
+      for (const sentence of page.layout_problems ?? []) problems.add(sentence);
       cursor = page.next_cursor;
     }
     more ??= cursor;
   }
   const environments = [...named.values()].sort((a, b) => (a.rank ?? -1) - (b.rank ?? -1) || a.name.localeCompare(b.name));
-  return { found: [...found.values()], environments, more };
+  return { found: [...found.values()], environments, more, problems: [...problems] };
 }
 
 /** @param {Row} row */
@@ -91,6 +94,21 @@ function promotionTo({ service, is_version, differs, cells }, to) {
   return { target_key: value.target_key, from, to, services: [service] };
 }
 
+/** Whether a promotion would leave the service out, because it is held or was rolled back. @param {Row} row @param {Wanted} wanted */
+function isStopped({ cells }, { from, to }) {
+  const value = cells.get(to);
+  return Boolean(value?.holds.length) || value?.rolled_back_from === cells.get(from)?.value;
+}
+
+/** @param {Row[]} rows @returns {Wanted[]} */
+function promotionsOf(rows) {
+  const all = rows.flatMap((row) =>
+    [...row.cells.keys()].flatMap((name) => promotionTo(row, name) ?? []).map((wanted) => ({ row, wanted })));
+  const name = (/** @type {Wanted} */ { services, to }) => `${services[0]} ${to}`;
+  const stopped = new Set(all.filter(({ row, wanted }) => isStopped(row, wanted)).map(({ wanted }) => name(wanted)));
+  return all.map(({ wanted }) => wanted).filter((wanted) => !stopped.has(name(wanted)));
+}
+
 /** @param {Row} row @param {string} environment */
 function cell(row, environment) {
   const value = row.cells.get(environment);
@@ -100,6 +118,7 @@ function cell(row, environment) {
   const promotion = promotionTo(row, environment);
   return element("div", { class: `cell ${["", "is-wait", "is-bad"][troubleOf(value)]}` },
     element("a", { href: historyAddress(value), class: "present", "aria-label": name }, shownValue(value)),
+    value.is_inherited && element("span", { class: "quiet", title: `from ${value.path}` }, "inherited"),
     value.by && element("span", { class: "quiet" }, ago(value.since)), valueStates(value),
     from && element("div", { class: "buttons" }, state(`differs from ${from}`, "run"), promotion && promoteButton(promotion)),
     value.holds.length > 0 && element("div", { class: "buttons" }, state("held", "wait"), releaseButton(value)));
@@ -172,7 +191,7 @@ function attention({ troubles, others }, rejected) {
 /** @param {URLSearchParams} query */
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
-  const [{ found, environments, more }, { failed, rejected }, { behind }] = await Promise.all([
+  const [{ found, environments, more, problems }, { failed, rejected }, { behind }] = await Promise.all([
     readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(), readSeldom("status", {}),
   ]);
   const trouble = troublesOf(found, failed);
@@ -191,9 +210,9 @@ async function servicesView(query) {
     ? empty("No service fits.")
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
-  const promotions = chosen.rows.flatMap((row) => [...row.cells.keys()].flatMap((name) => promotionTo(row, name) ?? []));
-  const view = screenOf("Deploys", promoteAllButtons(promotions),
+  const view = screenOf("Deploys", promoteAllButtons(promotionsOf(chosen.rows)),
     element("p", { class: "lead" }, "The version of each service, as Git has it."), behindNotices(behind),
+    problems.map((sentence) => element("p", { class: "notice" }, sentence)),
     (!only || only === "trouble") && attention(trouble, rejected),
     (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),
       searchForm("#/deploys", "Filter", field("Service, file or key", text))),

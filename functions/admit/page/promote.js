@@ -12,11 +12,16 @@ import { sentence } from "muster/words.js";
 
 /**
  * The members of the action `plan_promotion`.
- * @typedef {{target_key: string, from: string, to: string, services: string[], unapplied?: boolean, rolled_back?: boolean}} Wanted
+ * @typedef {{target_key: string, from: string, to: string, services: string[]} & Overruled} Wanted
+ * @typedef {{unapplied?: boolean, rolled_back?: boolean, other_image?: boolean}} Overruled
  */
 
 /** The states that a person can overrule. Each is also the name of the member that does so. @type {Record<string, string>} */
-const OVERRULE = { unapplied: "Include what is not applied…", rolled_back: "Include what was rolled back…" };
+const OVERRULE = {
+  unapplied: "Include what is not applied…",
+  rolled_back: "Include what was rolled back…",
+  other_image: "Include what has another image…",
+};
 
 /** @param {Wanted} wanted @returns {Promise<PromotedService[]>} */
 async function readPlan(wanted) {
@@ -26,13 +31,14 @@ async function readPlan(wanted) {
 }
 
 /** @param {PromotedService} planned @param {string} from @param {HTMLElement | undefined} box only if it can be sent */
-function serviceLine({ service, reason, values, notes }, from, box) {
+function serviceLine({ service, reason, values, notes, left_behind }, from, box) {
+  const same = left_behind ? "Muster has nothing to copy" : `it has the versions of ${from} already`;
   const name = element("strong", {}, service);
   const changes = values.map((value) => element("div", { title: `${value.path} ${value.key}` },
     values.length > 1 && element("span", { class: "quiet" }, value.key, " "), arrow(value)));
   return element("li", { "aria-label": service },
     element("div", { class: "heading" }, box ? element("label", { class: "check" }, box, name) : name, element("div", {}, changes)),
-    !box && element("div", { class: "quiet" }, `Not promoted: ${reason ?? `it has the versions of ${from} already`}.`),
+    !box && element("div", { class: "quiet" }, `Not promoted: ${reason ?? same}.`),
     notes.map((note) => element("div", { class: "wait" }, note)));
 }
 

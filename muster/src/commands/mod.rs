@@ -66,7 +66,7 @@ pub enum Command {
     Setup(start::setup::Setup),
     /// Run the server, or a demo
     Serve(ServeOptions),
-    /// Find the lists of people in this checkout
+    /// Find the lists of people and the services in this checkout
     Init(start::init::Init),
     /// Copy the data of `muster setup`, also while the server runs
     Backup(operate::backup::Backup),

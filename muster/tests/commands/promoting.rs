@@ -1,5 +1,9 @@
 //! `muster deploys` and `muster promote`.
 
+mod layouts;
+mod rendered;
+mod underway;
+
 use std::sync::Arc;
 
 use local::gitlab::PipelineStatus;
@@ -11,7 +15,7 @@ use crate::issuer::Issuer;
 use crate::running::{Done, Server, muster, run};
 
 const RULES: &str = "rules:
-  - {name: on-call, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:olga@x.org', hold: true}
+  - {name: on-call, actions: change, targets: default, subjects: '*', paths: [envs/, apps/], callers: 'person:olga@x.org', hold: true}
   - {name: reviewed, actions: change, targets: default, subjects: '*', paths: envs/, callers: 'person:ann@x.org', approvers: bob@x.org}
   - {name: asked, paths: envs/, callers: 'person:di@x.org', approvers: bob@x.org, hold: true}
   - {name: cart, actions: change, targets: default, subjects: '*', paths: [envs/prod/cart/, envs/staging/cart/], callers: 'person:cy@x.org'}
@@ -32,7 +36,7 @@ fn path(service: &str) -> String {
 impl Shop {
     async fn new(files: &[(&str, &str)]) -> Self {
         let (journey, issuer) = tokio::join!(Journey::new(), Issuer::start());
-        journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "envs/"]'"#, ()).await;
+        journey.world.sql(r#"UPDATE merge_partition SET allowed_prefixes = '["access/", "apps/", "envs/"]'"#, ()).await;
         journey.forge.push_as("dora", "main", &[(FILE, Some(RULES))], "Add the rules").await.expect("a push");
         journey.world.set_rules(RULES).await;
         let sign_in = [("JWT_ISSUER", issuer.url.as_str()), ("JWT_AUDIENCE", "muster"), ("PERSON_CLAIM", "email")];
@@ -49,6 +53,18 @@ impl Shop {
 
     async fn push(&self, service: &str, text: &str) {
         self.journey.forge.push_as("dora", "main", &[(path(service).as_str(), Some(text))], "By hand").await.expect("a push");
+    }
+
+    /// One commit with these paths.
+    async fn commit(&self, files: &[(&str, &str)]) {
+        let files: Vec<_> = files.iter().map(|(path, text)| (*path, Some(*text))).collect();
+        self.journey.forge.push_as("dora", "main", &files, "By hand").await.expect("a push");
+    }
+
+    /// Runs the command that a promotion has printed to undo itself.
+    async fn undo(&self, promoted: &Done) {
+        let command = promoted.out.split_once("muster rollback ").expect("a command").1.lines().next().expect("a line");
+        self.expect("olga", &format!("rollback {command} --yes --wait"), 0, "").await;
     }
 
     fn text(&self, service: &str) -> String {
@@ -140,7 +156,7 @@ async fn the_version_of_a_database_is_a_setting_and_stays() {
     let shop = Shop::new(&[("staging/cart", production), ("prod/cart", production)]).await;
     shop.expect("olga", &format!("set {} imageTag=v2 postgres.version=pg16 --wait", path("staging/cart")), 0, "").await;
 
-    shop.promote("olga", "cart --yes --wait", 0, "Note: postgres.version is a setting").await;
+    shop.promote("olga", "cart --yes --wait", 0, "Stays behind: postgres.version is a setting").await;
     assert_eq!(shop.text("prod/cart"), "imageTag: v2\npostgres:\n  version: pg14");
 }
 

@@ -78,7 +78,7 @@ async fn each_command_for_files_acts_on_the_repository_of_its_checkout() {
     two.outside(&format!("show {id}"), 0, "repository\tacme/access").await;
     two.outside(&format!("rollback {id} --yes --repo {FIRST}"), 2, "belongs to acme/access").await;
     two.inside("release apps/shop.yaml", 4, "no hold of apps/shop.yaml in acme/access").await;
-    two.inside("rollback apps/shop.yaml --yes --wait", 0, "muster release FILE --repo acme/access").await;
+    two.inside("rollback apps/shop.yaml --yes --wait", 0, "muster release apps/shop.yaml --repo acme/access").await;
     assert_eq!(two.journey.file_on_main(SHOP).as_deref(), Some("tag: v1"));
     two.inside("release apps/shop.yaml", 0, "Released apps/shop.yaml in acme/access").await;
     two.inside("release apps/shop.yaml --reset-sequence -m again", 0, "of apps/shop.yaml in acme/access").await;

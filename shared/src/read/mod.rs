@@ -29,7 +29,7 @@ pub mod standing;
 pub mod targets;
 pub mod view;
 
-// The paths of release 0.2.0.
+// Programs that use this library import these paths.
 #[doc(hidden)]
 pub use self::{
     access::{access_list, accesses, reviews},

@@ -5,6 +5,7 @@
 pub mod apply;
 mod asked;
 pub mod current;
+pub mod layouts;
 pub mod rollbacks;
 
 use std::cmp::Reverse;

@@ -19,7 +19,7 @@ mod gates;
 mod outdated_values;
 pub mod seats;
 
-// The paths of release 0.2.0.
+// Programs that use this library import these paths.
 #[doc(hidden)]
 pub use self::{
     access::{adopt, bind, end_absent, forget, names, review, set_lockout},

@@ -137,6 +137,7 @@ macro_rules! commands {
             NoteForge: "note_forge",
             RecordCommits: "record_commits",
             RecordFound: "record_found",
+            RecordLayout: "record_layout",
             RecordMoves: "record_moves",
             MoveFiles: "move_files",
             RedirectChange: "redirect_change",

@@ -171,7 +171,7 @@ impl Command {
                 assert!(matches!(proposed, AdmitOutcome::Proposed(_)), "{proposed:?}");
                 cast.hash = world.hash_of(&cast.proposal()).await;
             }
-            Self::RecordCommits | Self::RecordFound | Self::RecordMoves | Self::MoveFiles => {
+            Self::RecordCommits | Self::RecordFound | Self::RecordLayout | Self::RecordMoves | Self::MoveFiles => {
                 let moves = "INSERT INTO file_move (id, project, target_branch, comparison, before_sha, commit_sha, old_path, new_path, blob_id, \
                              evidence, state) VALUES (1, 'acme/access', 'main', 'first', 'c', 'd', 'a.yaml', 'b.yaml', 'e', 1, 3), \
                              (2, 'acme/access', 'main', 'first', 'c', 'd', 'c.yaml', '', 'f', 12, 1)";

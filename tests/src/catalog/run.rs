@@ -69,6 +69,7 @@ use shared::transactions::values::move_files::{Carrying, MoveFiles};
 use shared::transactions::values::note_head::NoteHead;
 use shared::transactions::values::record_commits::{ChangedKey, FileCommit, RecordCommits};
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
+use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 use shared::transactions::values::record_moves::{NewMove, RecordMoves};
 use shared::transactions::values::redirect_change::RedirectChange;
 use shared::transactions::values::release_hold::ReleaseHold;
@@ -249,6 +250,13 @@ impl Command {
                     commits: vec![FoundCommit { path: "found.yaml".into(), sha: "d".repeat(40), keys, ..FoundCommit::default() }],
                 };
                 spawned(store, transaction)
+            }
+            Self::RecordLayout => {
+                let found = FoundLayout::File { blob_id: Some("f".repeat(40)), layout: None, problem: Some("it is empty".into()) };
+                spawned(
+                    store,
+                    RecordLayout { project: "acme/access".into(), branch: "main".into(), read_head: None, read_blob_id: None, found },
+                )
             }
             Self::RecordMoves => {
                 let pair = Pair { from: "c.yaml".into(), to: "d.yaml".into(), evidence: MoveEvidence::TwoCommits };

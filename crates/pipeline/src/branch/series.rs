@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edits::Format;
-use model::paths::is_allowed;
+use model::paths::{SERVICES_FILE, is_allowed};
 use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
 use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
@@ -47,16 +47,25 @@ impl Reader<'_> {
         };
         let partitions = partitions_of(&self.relay.store, self.project).await?;
 
-        match classify(&files, &partitions) {
-            Change::Elsewhere => Ok(Vec::new()),
-            Change::Edits => Ok(file_rows(work, files.iter().map(with_ids), &partitions)),
+        let mut next = match classify(&files, &partitions) {
+            Change::Elsewhere => Vec::new(),
+            Change::Edits => file_rows(work, files.iter().map(with_ids), &partitions),
             Change::Paths => {
                 let relevant = files.iter().filter(|file| is_owned(&file.path, &partitions) || may_be_end_of_move(file));
                 let listed = Work { files: Some(relevant.map(with_ids).collect()), ..work.clone() };
                 let smaller = self.divide(row, &listed).await?;
-                Ok(if smaller.is_empty() { vec![Work { kind: WorkKind::Comparison, ..listed }] } else { smaller })
+                if !smaller.is_empty() {
+                    return Ok(smaller);
+                }
+                vec![Work { kind: WorkKind::Comparison, ..listed }]
             }
+        };
+
+        // A new layout can name other files and other versions.
+        if files.iter().any(|file| file.path == SERVICES_FILE) {
+            next.push(Work { kind: WorkKind::AllFiles, files: None, ..work.clone() });
         }
+        Ok(next)
     }
 
     /// The forge may have lost a commit, or may refuse a very large comparison for good. Then all files are read.
@@ -168,6 +177,7 @@ impl Reader<'_> {
 
     pub(super) async fn list_all_files(&mut self, row: &Unread) -> Result<Vec<Work>, EffectError> {
         let partitions = partitions_of(&self.relay.store, self.project).await?;
+        values::layout::refresh(&self.relay.store, self.project.at(&*self.relay.forge, &self.head)).await?;
         let mut paths = BTreeSet::new();
         for partition in &partitions {
             let files = values::first::deploy_files(self.relay, self.project.at(&*self.relay.forge, &self.head), partition).await?;

@@ -4,6 +4,7 @@ pub mod earlier;
 mod file;
 pub mod first;
 pub mod image_names;
+pub(super) mod layout;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -67,6 +68,7 @@ pub(super) async fn record(
         recorder.record(Pass::Commits, partition, &paths).await?;
         recorder.record(Pass::Head, partition, &paths).await?;
         recorder.record_first_values(partition, files).await?;
+        Box::pin(recorder.record_outlines(partition, &paths)).await?;
     }
     if recorder.has_position_moved { Err(outrun(moved.project)) } else { Ok(()) }
 }

@@ -5,17 +5,17 @@
 mod values;
 
 use model::decide::message::ISSUE_VERBS;
-use model::decide::render::{BaseFiles, Members};
+use model::decide::render::Members;
 use model::decide::route::is_no_target;
 use model::decide::values::changed::ChangedValue;
-use model::decide::values::secrets::SecretFiles;
 use model::decide::values::summary::{SummaryLine, services_in_words, summary};
 use model::invisible::is_direction_mark;
 use model::request::Change;
 use model::state::Action;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::requesters::Requested;
-use values::{Described, Values};
+use values::Described;
+pub(super) use values::Values;
 
 use super::message::with_short_hashes;
 use super::open::trailer;
@@ -40,17 +40,15 @@ pub(super) struct Description {
     pub text: String,
 }
 
-/// The text has less than `bytes_max` bytes, and always ends with the trailer. `base` has the files at the start commit.
+/// The text has less than `bytes_max` bytes, and always ends with the trailer.
 pub(super) fn description(
     batch: &Batch,
     requested: &[Requested],
     members: &Members,
-    base: &BaseFiles,
-    secrets: &SecretFiles,
+    mut values: Values<'_>,
     changes: &[String],
     bytes_max: usize,
 ) -> Description {
-    let mut values = Values::new(&batch.layout, base, secrets);
     let mut described = Vec::new();
     let mut change_rows = Vec::new();
     let mut access_rows = Vec::new();

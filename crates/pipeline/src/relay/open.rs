@@ -13,6 +13,7 @@ use model::state::{FILE_UNREAD, FailCause, TARGET_MOVED};
 use shared::read::partitions::partition;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::requesters::{Requested, requested};
+use shared::read::values::layouts::Layouts;
 use shared::transactions::deliveries::{Delivery, LeaseToken};
 use shared::transactions::settle::begin_fail::BeginFail;
 use shared::transactions::settle::fail::COMMIT_TOO_SLOW;
@@ -20,7 +21,7 @@ use shared::transactions::settle::record_merge_request::{RecordMergeRequest, Rec
 use shared::transactions::settle::record_render::{RecordRender, RecordRenderOutcome};
 use shared::transactions::settle::succeed::{ALREADY_APPLIED, Missing, Succeed};
 
-use super::description::description;
+use super::description::{Values, description};
 use super::{Draft, DraftScope, EffectError, Effected, Performed, Relay, begin_fail, message, old_paths, project_of, signature};
 use crate::branch::{self, Followed};
 use crate::contents::base;
@@ -116,7 +117,9 @@ impl Relay {
             Some(now) if !now.status.is_active() => return Box::pin(self.delete_branch(now)).await,
             _ => return Ok(Performed::Done),
         }
-        let description = description(&batch, &requested, &members, &base, &secrets, &changes, self.forge.features().description_bytes_max);
+        let layouts = Layouts::read(&self.store).await?;
+        let values = Values::new(&batch.layout, &base, &secrets, layouts.of(batch.partition.as_str()));
+        let description = description(&batch, &requested, &members, values, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.
         let title = if batch.message_template.is_some() { commit_title } else { description.title.unwrap_or(commit_title) };
         let request = MergeRequestPlan {

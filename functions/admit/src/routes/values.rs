@@ -1,53 +1,29 @@
-//! `GET /values`: the present value of each key with a history.
+//! The routes below `/values`, and what they show of a present value.
 
 mod file;
 pub(crate) mod history;
 pub(crate) mod holds;
+mod list;
 pub(crate) mod rollback;
+mod service;
+mod tables;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
-use adapters::Request;
 use api::apply::Apply;
-use api::deploys::{Environment, HoldOfValue, PresentValue, ValuePage, ValueRow, WaitingValue};
+use api::deploys::{HoldOfValue, PresentValue, WaitingValue};
 use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::environments::{self, Row};
-use model::decide::values::stages;
 use model::ids::OperationId;
 use shared::StoreError;
 use shared::read::marks;
-use shared::read::values::{self as read, Branches, KnownKey, Present, apply};
+use shared::read::values::{self as read, Branches, apply};
 use shared::store::Store;
 
-use crate::AdmitState;
-use crate::caller::Caller;
 use crate::caller::sight::{About, Act, Sight};
-use crate::web::answer::{self, Answered};
-use crate::web::problems;
 use crate::web::query::Query;
-
-/// The key of each environment of a row.
-type Cells<'k> = BTreeMap<Option<&'k str>, &'k KnownKey>;
-
-/// Texts in lower case that a row must contain.
-struct Search {
-    /// In a file or a key.
-    name: Option<String>,
-    value: Option<String>,
-}
-
-pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["search", "value", "cursor", "limit"]);
-    let [name, value] = ["search", "value"].map(|parameter| query.optional(parameter, |text| Ok(text.trim().to_lowercase())));
-    let skipped = cursor(&mut query);
-    let limit = query.limit() as usize;
-    query.end()?;
-    let sight = Sight::of(state, caller).await?;
-    answer::ok(&page(&state.store, &sight, &Search { name, value }, skipped, limit).await.map_err(problems::store)?)
-}
+pub(crate) use list::list;
 
 /// The number of entries on the pages before.
 fn cursor(query: &mut Query) -> usize {
@@ -56,84 +32,6 @@ fn cursor(query: &mut Query) -> usize {
 
 fn next_cursor(end: usize, entries: usize) -> Option<String> {
     (end < entries).then(|| end.to_string())
-}
-
-/// Several targets and partitions can change one key. A caller who reads it by one of them gets all, or it would see an outdated value.
-fn readable<'k>(known: &'k [KnownKey], sight: &Sight<'_>, branches: &'k Branches) -> Vec<&'k KnownKey> {
-    let name = |key: &'k KnownKey| (branches.of(&key.partition_key), key.path.as_str(), key.key_name.as_str());
-    let names: BTreeSet<_> =
-        known.iter().filter(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)).map(name).collect();
-    known.iter().filter(|&key| names.contains(&name(key))).collect()
-}
-
-/// Files that stand side by side can be far apart in the index. So this reads the names of keys in large sections, until the page is full.
-async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
-    let end = skipped + limit;
-    let mut rows = Vec::<ValueRow>::new();
-    let mut counted = 0_usize;
-    let mut after = String::new();
-    loop {
-        let (known, last) = read::keys_after(store, &after).await?;
-        let (found, count) = section(store, sight, &known, search, skipped.saturating_sub(counted)..end - counted).await?;
-        rows.extend(found);
-        counted += count;
-        match last {
-            Some(last) if counted <= end => after = last,
-            _ => break,
-        }
-    }
-    let environments: BTreeSet<_> = rows.iter().flat_map(|row| &row.folders).map(|name| Environment::named(name)).collect();
-    Ok(ValuePage { rows, environments: Vec::from_iter(environments), next_cursor: next_cursor(end, counted) })
-}
-
-/// The wanted rows of these keys, and the number of all their rows.
-async fn section(
-    store: &Store,
-    sight: &Sight<'_>,
-    known: &[KnownKey],
-    search: &Search,
-    wanted: Range<usize>,
-) -> Result<(Vec<ValueRow>, usize), StoreError> {
-    let branches = Branches::read(store).await?;
-    let keys = readable(known, sight, &branches);
-    let names: Vec<_> = keys.iter().map(|key| (key.path.as_str(), key.key_name.as_str())).collect();
-    let mut rows = BTreeMap::<(Row, &str), Cells<'_>>::new();
-    for (&key, (row, environment)) in keys.iter().zip(environments::rows(&names)) {
-        rows.entry((row, branches.of(&key.partition_key))).or_default().insert(environment, key);
-    }
-    if let Some(part) = &search.name {
-        rows.retain(|_, cells| cells.values().any(|key| format!("{} {}", key.path, key.key_name).to_lowercase().contains(part)));
-    }
-    if let Some(part) = &search.value {
-        let all = Present::read(store, &branches, &keys).await?;
-        rows.retain(|(_, branch), cells| {
-            let mut values = cells.values().filter_map(|key| all.get(branch, &key.path, &key.key_name)?.new.in_words());
-            values.any(|value| value.to_lowercase().contains(part))
-        });
-    }
-    let count = rows.len();
-    let mut rows = Vec::from_iter(rows);
-    rows.sort_by_key(|(_, cells)| cells.contains_key(&None));
-    let rows: Vec<_> = rows.into_iter().take(wanted.end).skip(wanted.start).collect();
-    let shown: Vec<&KnownKey> = rows.iter().flat_map(|(_, cells)| cells.values()).copied().collect();
-    let present = Present::read(store, &branches, &shown).await?;
-    let newest = shown.iter().filter_map(|key| present.get(branches.of(&key.partition_key), &key.path, &key.key_name));
-    let open = Open::read(store, &newest.collect::<Vec<_>>()).await?;
-    let row = |((row, branch), cells): &((Row, &str), Cells<'_>)| {
-        let mut cells = Vec::from_iter(cells);
-        cells.sort_by_key(|(environment, _)| environment.and_then(stages::stage));
-        let value = |key: &KnownKey| Some(open.shown(sight, &branches, present.get(branch, &key.path, &key.key_name)?));
-        ValueRow {
-            service: row.service(),
-            path: row.path.clone(),
-            key: row.key.clone(),
-            folders: cells.iter().filter_map(|(environment, _)| environment.map(str::to_owned)).collect(),
-            values: cells.iter().map(|(_, key)| value(key)).collect(),
-            ..ValueRow::default()
-        }
-        .compared()
-    };
-    Ok((rows.iter().map(row).filter(|row| row.values.iter().any(Option::is_some)).collect(), count))
 }
 
 /// What has not ended for some merged changes: the waiting and failed changes of their files, all holds, and the checks that apply them.
@@ -186,6 +84,8 @@ impl Open {
             holds: self.holds.iter().filter(is_in_file).filter(touches).map(|hold| self.hold(sight, hold, landed)).collect(),
             may_hold: sight.may(Act::AskForHold, &About::file(&landed.partition_key, &landed.target_key, &landed.path)),
             apply: self.apply(landed),
+            rolled_back_from: if landed.is_hold && !landed.changes_nothing() { landed.old.in_words() } else { None },
+            ..PresentValue::default()
         }
     }
 

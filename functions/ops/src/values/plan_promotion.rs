@@ -1,33 +1,37 @@
 //! The action `plan_promotion`: makes the changes that copy versions from one environment to another. It sends nothing.
 
+mod doubts;
 mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::promotions::{PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
-use model::decide::order::{ChangedPlace, Mark, Stage};
-use model::decide::values::changed::Landed;
-use model::decide::values::promotion::{self, Copied, Direction, File, Files, Pair, Plan, Selection, State};
+use model::decide::order::{Mark, Stage};
+use model::decide::render::Kind;
+use model::decide::values::promotion::{self, Copied, Direction, File, Files, Plan, Planner, Selection, Service, State};
 use model::decide::values::services::UnclearName;
+use model::decide::values::table::{Known, Table};
 use model::ids::TargetKey;
 use model::input_error::InputError;
-use model::request::{FileEdit, subject};
+use model::paths::SERVICES_FILE;
+use model::request::subject;
 use model::rules::Identity;
-use model::settings::apply_checks::checks_of;
-use pipeline::contents::{Text, file_ids, texts};
+use pipeline::contents::{Text, at_paths, texts};
 use pipeline::forge::{At, ForgeResult, ProjectRef};
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
-use shared::StoreError;
 use shared::read::marks;
 use shared::store::Store;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
 use crate::values::get::refused;
-use reach::Reach;
+use doubts::{Allowed, Doubts};
+use reach::{Reach, Recorded};
 
+/// Reads of the head for one plan.
+const ATTEMPTS: usize = 3;
 const NO_SERVICE: &str = "Muster knows no service that you may read; `muster adopt` records those of the branch";
 
 /// What the caller asks for.
@@ -37,8 +41,8 @@ struct Order {
     to: String,
     /// Empty: all.
     services: Vec<String>,
-    allows_unapplied: bool,
-    allows_rolled_back: bool,
+    allowed: Allowed,
+    anchors: bool,
 }
 
 impl Order {
@@ -55,10 +59,11 @@ impl Order {
             fields.all_wrong([InputError::general("send either services or all")]);
         }
 
-        let allows_unapplied = fields.flag("unapplied").unwrap_or(false);
-        let allows_rolled_back = fields.flag("rolled_back").unwrap_or(false);
+        let mut flag = |name| fields.flag(name).unwrap_or(false);
+        let allowed = Allowed { unapplied: flag("unapplied"), rolled_back: flag("rolled_back"), other_image: flag("other_image") };
+        let anchors = flag("anchors");
         let (target, (from, to)) = fields.checked(target.zip(from.zip(to)))?;
-        Ok(Self { target, from, to, services, allows_unapplied, allows_rolled_back })
+        Ok(Self { target, from, to, services, allowed, anchors })
     }
 
     fn direction(&self) -> Direction<'_> {
@@ -81,45 +86,89 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
     }
 
     let order = Order::of(fields)?;
-    let store = &relay.store;
-    let mut reach = read_reach(store, caller, &order.target).await?;
-    let project = ProjectRef::of(&reach.home.settings);
-    let mut present = reach.present(store).await?;
-    if order.services.is_empty() || promotion::select(&present, order.selection(), order.direction()).is_err() {
-        // Any unread file may have a new service.
-        pipeline::branch::follow(relay, &project).await.map_err(unread)?;
-        reach.read_keys(store).await?;
-        present = reach.present(store).await?;
+    let mut reach = read_reach(&relay.store, caller, &order.target).await?;
+    let mut paths = find_paths(relay, &order, &mut reach).await?;
+    // The newest commits can change the layout, and with it the files of a service.
+    for _ in 0..ATTEMPTS {
+        match Box::pin(plan_at_head(relay, &order, &mut reach, &paths)).await? {
+            Attempt::Planned(promotion) => return Ok(OpsAnswer::done(&promotion)),
+            Attempt::NeedsFiles(more) => paths.extend(more),
+            Attempt::HasOtherLayout => {}
+        }
     }
-    if reach.is_empty() {
-        return Ok(refused(NoValue::NotFound, NO_SERVICE));
-    }
-    let services = promotion::select(&present, order.selection(), order.direction()).map_err(unclear)?;
+    let why = format!("Muster has not read the present {SERVICES_FILE}. Try again. If this stays, run `muster adopt`");
+    Ok(refused(NoValue::Unavailable, why))
+}
 
-    let paths: BTreeSet<&str> = services.values().flatten().flat_map(|Pair { from, to }| [from.path.as_str(), to.path.as_str()]).collect();
-    let readable: Vec<&str> = paths.iter().copied().filter(|path| reach.partition_of(path).is_some()).collect();
+enum Attempt {
+    Planned(Promotion),
+    NeedsFiles(BTreeSet<String>),
+    /// The head does not have the stored layout file.
+    HasOtherLayout,
+}
+
+/// The files of the selected services, as far as the database knows them.
+async fn find_paths(relay: &Relay, order: &Order, reach: &mut Reach<'_>) -> Answered<BTreeSet<String>> {
+    let store = &relay.store;
+    let select = |recorded: Recorded| promotion::select(&Table::new(recorded.known), order.selection(), order.direction());
+    if !order.services.is_empty()
+        && let Ok(services) = select(reach.recorded(store).await?)
+    {
+        return Ok(paths_of(&services));
+    }
+
+    // Any unread file may have a new service.
+    pipeline::branch::follow(relay, &ProjectRef::of(&reach.home.settings)).await.map_err(unread)?;
+    reach.read_keys(store).await?;
+    let recorded = reach.recorded(store).await?;
+    let problem = recorded.layout_problem.clone();
+    if reach.is_empty() {
+        return Err(Halt::Refused(refused(NoValue::NotFound, problem.as_deref().unwrap_or(NO_SERVICE))));
+    }
+    Ok(paths_of(&select(recorded).map_err(|name| unclear(&name, problem.as_deref()))?))
+}
+
+fn paths_of(services: &BTreeMap<String, Service>) -> BTreeSet<String> {
+    services.values().flat_map(Service::paths).collect()
+}
+
+async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths: &BTreeSet<String>) -> Answered<Attempt> {
+    let store = &relay.store;
+    let project = ProjectRef::of(&reach.home.settings);
+    let readable: BTreeSet<String> = paths.iter().filter(|path| reach.partition_of(path).is_some()).cloned().collect();
     // Before the head, because a rollback can merge between both reads.
-    let marks = marks::of_paths(store, &readable.iter().copied().collect()).await?;
+    let mut marks = marks::of_paths(store, &readable.iter().map(String::as_str).collect()).await?;
     // An unread commit may have rolled a version back.
-    let own: BTreeSet<String> = readable.iter().map(|path| (*path).to_owned()).collect();
-    let head = pipeline::branch::follow_history(relay, &project, &own).await.map_err(unread)?;
-    reach.read_files_again(store, &paths).await?;
-    let read = match read_files(project.at(&*relay.forge, &head), &readable).await {
-        Ok(read) => read,
-        Err(error) => return Ok(refused(NoValue::Unavailable, error)),
+    let head = pipeline::branch::follow_history(relay, &project, &readable).await.map_err(unread)?;
+    reach.read_files_again(store, &paths.iter().map(String::as_str).collect()).await?;
+    let Recorded { known, present, layout_blob_id, layout_problem } = reach.recorded(store).await?;
+
+    let read = read_files(project.at(&*relay.forge, &head), &readable).await.map_err(|error| unread(error.into()))?;
+    if read.layout_blob_id != layout_blob_id {
+        return Ok(Attempt::HasOtherLayout);
+    }
+
+    marks.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
+    marks.retain(|mark| reach.partition_of(&mark.path).is_some_and(|owner| owner.key == mark.partition_key));
+    marks.sort_by_key(|mark| mark.created_at);
+    let open: Vec<&Mark> = marks.iter().collect();
+    let planned = plans(order, reach, known, paths, &read.texts, &open).map_err(|name| unclear(&name, layout_problem.as_deref()))?;
+    let plans = match planned {
+        Planned::Plans(plans) => plans,
+        Planned::NeedsFiles(more) => return Ok(Attempt::NeedsFiles(more)),
     };
 
-    let mut answers = Vec::new();
-    for (service, mut plan) in plans(&order, &reach, &services, &paths, &read) {
-        let is_only_elsewhere = plan.state == State::Missing && !plan.has_source;
+    let doubts = Doubts { store, reach: &*reach, present: &present, open: &open, direction: order.direction(), allowed: order.allowed };
+    let mut services = Vec::new();
+    for (service, mut plan) in plans {
+        let is_only_elsewhere = plan.state == State::Missing && plan.presence == [false; 2];
         if is_only_elsewhere && order.services.is_empty() {
             continue;
         }
-        refuse_during_rollback(&reach, &marks, &mut plan);
-        raise_doubts(store, &order, &reach, &present, &mut plan).await?;
-        answers.push(answer(service, plan, &order.target));
+        doubts.raise(&mut plan).await?;
+        services.push(answer(service, plan, &order.target));
     }
-    Ok(OpsAnswer::done(&Promotion { from: order.from, to: order.to, commit: head, services: answers }))
+    Ok(Attempt::Planned(Promotion { from: order.from.clone(), to: order.to.clone(), commit: head, services, layout_problem }))
 }
 
 /// A caller who may read nothing causes no call of the forge.
@@ -139,30 +188,60 @@ fn unread(error: EffectError) -> Halt {
     }
 }
 
-fn unclear(name: UnclearName) -> Halt {
+/// A broken layout file may be the reason for which the name is unknown.
+fn unclear(name: &UnclearName, layout_problem: Option<&str>) -> Halt {
     let code = if name.is_ambiguous { json!("ambiguous") } else { json!(NoValue::NotFound) };
-    Halt::Refused(OpsAnswer::refused(name.in_words(), Value::Null).with("code", code).with("candidates", json!(name.candidates)))
+    let why = [Some(name.in_words().as_str()), layout_problem].into_iter().flatten().collect::<Vec<_>>().join(". ");
+    Halt::Refused(OpsAnswer::refused(why, Value::Null).with("code", code).with("candidates", json!(name.candidates)))
 }
 
-/// The texts of those paths that are files.
-async fn read_files(at: At<'_>, paths: &[&str]) -> ForgeResult<BTreeMap<String, Text>> {
-    let ids = Vec::from_iter(file_ids(at, paths).await?);
+struct Read {
+    /// Of the paths that exist.
+    texts: BTreeMap<String, Text>,
+    layout_blob_id: Option<String>,
+}
+
+async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Read> {
+    let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain([SERVICES_FILE]))).await?;
+    let layout_blob_id = found.remove(SERVICES_FILE).map(|file| file.blob_id);
+
+    let mut read = BTreeMap::new();
+    let mut ids = Vec::new();
+    for (path, file) in found {
+        match file.kind {
+            Kind::File => ids.push((path, file.blob_id)),
+            Kind::Link => {
+                let why = format!(
+                    "it is a symbolic link, so other services may read it too; declare its target as one service in {SERVICES_FILE}"
+                );
+                read.insert(path, Err(why));
+            }
+            Kind::Folder | Kind::Submodule => {}
+        }
+    }
     let texts = texts(at, &ids).await?;
-    Ok(ids.into_iter().map(|(path, _)| path).zip(texts).collect())
+    read.extend(ids.into_iter().map(|(path, _)| path).zip(texts));
+    Ok(Read { texts: read, layout_blob_id })
+}
+
+enum Planned {
+    Plans(Vec<(String, Plan)>),
+    NeedsFiles(BTreeSet<String>),
 }
 
 fn plans(
     order: &Order,
     reach: &Reach<'_>,
-    services: &BTreeMap<String, Vec<Pair>>,
-    paths: &BTreeSet<&str>,
+    mut known: Known,
+    paths: &BTreeSet<String>,
     read: &BTreeMap<String, Text>,
-) -> Vec<(String, Plan)> {
+    open: &[&Mark],
+) -> Result<Planned, UnclearName> {
     let layouts: BTreeMap<_, _> = reach.partitions.iter().map(|partition| (&partition.key, partition.settings.layout())).collect();
     let places: BTreeMap<_, _> = layouts.iter().map(|(key, layout)| (*key, layout.places())).collect();
 
     let mut files = Files::new();
-    for &path in paths {
+    for path in paths {
         let file = match (reach.partition_of(path), read.get(path)) {
             (None, _) => Err(format!("you may not read {path}, or it lies outside the folders of Muster")),
             (Some(_), None) => continue,
@@ -171,65 +250,32 @@ fn plans(
         };
         files.insert(path, file);
     }
-    services.iter().map(|(service, pairs)| (service.clone(), promotion::plan(pairs, &files, order.direction()))).collect()
-}
+    // A file that the caller may not read may not exist, so it gives no service a part.
+    known.read(&paths.iter().filter(|path| reach.partition_of(path).is_some()).cloned().collect(), &files);
 
-/// Until a rollback of the source has merged, its file still has the bad version.
-fn refuse_during_rollback(reach: &Reach<'_>, marks: &[Mark], plan: &mut Plan) {
-    if plan.state != State::Ready {
-        return;
+    let table = Table::new(known);
+    let services = promotion::select(&table, order.selection(), order.direction())?;
+    let needed = paths_of(&services);
+    if !needed.is_subset(paths) {
+        return Ok(Planned::NeedsFiles(needed));
     }
-
-    let replaces = |mark: &Mark, source: &FileEdit| {
-        let is_in_file = mark.path == source.path && reach.partition_of(&source.path).is_some_and(|owner| owner.key == mark.partition_key);
-        is_in_file && mark.each_place().any(|place| place.touches(ChangedPlace(Some(&source.edit))))
-    };
-    let mut open = marks.iter().filter(|mark| mark.holds && matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
-    let Some(hold) = open.find(|mark| plan.values.iter().any(|copied| replaces(mark, &copied.pair.from))) else { return };
-
-    let state = if hold.stage() == Stage::Proposed { "waits for an approval" } else { "has not merged yet" };
-    plan.reason = Some(format!("a rollback or a hold of {} {state}; wait for its result, and promote again", hold.path));
-    plan.state = State::Refused;
-}
-
-/// A doubt stops the service. If the caller has allowed it, it becomes a note.
-async fn raise_doubts(store: &Store, order: &Order, reach: &Reach<'_>, present: &[Landed], plan: &mut Plan) -> Result<(), StoreError> {
-    let mut rolled_back = None;
-    let mut unapplied = None;
-    for copied in &plan.values {
-        if copied.stays() {
-            continue;
-        }
-        let Pair { from, to } = &copied.pair;
-        if rolled_back.is_none() {
-            rolled_back = promotion::rolled_back(copied, &reach.history(store, &to.path, present).await?, order.direction());
-        }
-        let has_check = reach.partition_of(&from.path).is_some_and(|own| !checks_of(&own.settings.apply_checks, &from.path).is_empty());
-        if has_check && unapplied.is_none() {
-            unapplied = promotion::unapplied(copied, &reach.history(store, &from.path, present).await?, order.direction());
-        }
-    }
-
-    let doubts = [(rolled_back, State::RolledBack, order.allows_rolled_back), (unapplied, State::Unapplied, order.allows_unapplied)];
-    for (doubt, state, is_allowed) in doubts {
-        let Some(doubt) = doubt else { continue };
-        if is_allowed || plan.state != State::Ready {
-            plan.notes.insert(format!("{doubt}."));
-        } else {
-            plan.state = state;
-            plan.reason = Some(doubt);
-        }
-    }
-    Ok(())
+    let mut planner = Planner::new(&table, &files, order.direction(), open, order.anchors);
+    Ok(Planned::Plans(services.into_iter().map(|(name, service)| (name, planner.plan(&service))).collect()))
 }
 
 fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
-    let edits: Vec<FileEdit> = plan.values.iter().map(Copied::edit).collect();
     let request = (plan.state == State::Ready).then(|| PlannedRequest {
-        subject_id: subject::shortened(&subject::of_edits(&edits)),
+        subject_id: subject::shortened(&subject::of_edits(&plan.edits)),
         target_key: target.to_string(),
-        change: serde_json::to_string(&edits::AsWritten(&json!({ "edits": edits }))).unwrap_or_default(),
+        change: serde_json::to_string(&edits::AsWritten(&json!({ "edits": plan.edits }))).unwrap_or_default(),
     });
-    let values = plan.values.iter().map(Copied::shown).collect();
-    PromotedService { service, state: plan.state.into(), reason: plan.reason, notes: Vec::from_iter(plan.notes), values, request }
+    PromotedService {
+        service,
+        state: plan.state.into(),
+        reason: plan.reason,
+        notes: plan.notes.into_iter().chain(plan.left.iter().map(|sentence| format!("Stays behind: {sentence}."))).collect(),
+        left_behind: plan.left.len(),
+        values: plan.values.iter().map(Copied::shown).collect(),
+        request,
+    }
 }

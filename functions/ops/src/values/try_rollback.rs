@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
 use api::values::NoValue;
+use model::decide::values::markers::flux_warning;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths::check_path;
@@ -92,13 +93,18 @@ async fn trial(
     let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
+    let mut warnings = Vec::new();
     if refused.is_empty() {
         let layout = partition.settings.layout();
         let at = project.at(&*relay.forge, &head);
-        refused = first_rendering(at, &layout.places(), &members, &partition.settings.allowed_prefixes, &partition.settings.secrets)
-            .await?
-            .1
-            .expelled;
+        let settings = &partition.settings;
+        let (files, rendered) = first_rendering(at, &layout.places(), &members, &settings.allowed_prefixes, &settings.secrets).await?;
+        refused = rendered.expelled;
+
+        for file in members.iter().flat_map(|(_, change)| change.edits()) {
+            let text = files.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());
+            warnings.extend(text.and_then(|text| flux_warning(&file.path, text, &file.edit)));
+        }
     }
-    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, plan_again: false })
+    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, warnings, plan_again: false })
 }

@@ -1,21 +1,22 @@
 //! `muster deploys`: the version of each service in each environment.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
+use api::deploys::{Difference, Environment, PresentValue, ValueRow};
 use clap::Args;
-use model::decide::values::NO_VALUE;
-use model::decide::values::services::{self, UnclearName};
-use model::state::ApplyStatus;
+use model::decide::values::versions;
+use model::paths::SERVICES_FILE;
 use serde_json::{Value, json};
 
-use super::past::{for_shell, state_in_words, tell_if_behind};
-use super::present;
-use crate::client::failure::{Failure, Kind};
-use crate::client::{Call, Client};
-use crate::commands::base::lists::PAGE;
-use crate::commands::base::repository::{Label, Served};
+use super::past::{for_shell, tell_if_behind};
+use super::rows::{Line, Lines, read_lines, read_service, states};
+use crate::client::Client;
+use crate::client::failure::Failure;
+use crate::commands::base::repository::Served;
 use crate::screen::Screen;
+
+/// Services that one sentence names.
+const NAMED_MAX: usize = 10;
 
 #[derive(Debug, Args)]
 pub struct Deploys {
@@ -26,20 +27,16 @@ pub struct Deploys {
     differing: bool,
 }
 
-/// One key of one service.
-struct Line {
-    row: ValueRow,
-    label: Label,
-}
-
 pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Result<(), Failure> {
     let served = Served::for_labels(client).await;
-    let mut lines = match &deploys.service {
+    let Lines { mut lines, environments, layout_problems } = match &deploys.service {
         Some(typed) => read_service(client, &served, typed).await?,
         None => read_lines(client, &served).await?,
     };
     tell_if_behind(client, screen).await;
+    layout_problems.iter().for_each(|problem| screen.progress(&format!("Warning: {problem}")));
 
+    let not_compared = not_compared(&lines);
     if deploys.differing {
         lines.retain(|line| !line.row.differs.is_empty());
     }
@@ -53,101 +50,37 @@ pub async fn deploys(client: &Client, deploys: &Deploys, screen: &Screen) -> Res
         if !screen.is_terminal() {
             screen.table(&[], lines.iter().flat_map(for_programs));
         } else if !lines.is_empty() {
-            show_table(&lines, screen);
+            show_table(&lines, &environments, screen);
         } else if deploys.differing {
-            screen.say("Production does not differ.");
+            screen.say(if not_compared.is_some() { "Muster has found no difference." } else { "Production does not differ." });
         } else {
             screen.say("Muster knows no value that you may read. A deploy job sets one: muster set FILE KEY=VALUE --wait");
         }
     });
+    if deploys.differing {
+        not_compared.iter().for_each(|sentence| screen.progress(sentence));
+    }
     Ok(())
 }
 
-/// A person may have pushed the service a moment ago. So for an unclear name, the server reads the newest commits first.
-async fn read_service(client: &Client, served: &Served, typed: &str) -> Result<Vec<Line>, Failure> {
-    if let Ok(lines) = of_service(read_lines(client, served).await?, typed) {
-        return Ok(lines);
+/// Names the services with a version that Muster has not compared.
+fn not_compared(lines: &[Line]) -> Option<String> {
+    let advice = format!("{SERVICES_FILE} can declare the environments, and what they inherit.");
+    if !lines.iter().any(|line| line.row.is_compared) {
+        return Some(format!("Nothing was compared, because no key has a value in production and in a stage before it. {advice}"));
     }
 
-    let mut outage = None;
-    for target in served.branch_targets() {
-        let read = client.read_order::<Value>(&json!({ "action": "plan_promotion", "target_key": target })).await;
-        // A branch that the caller may not read has none of their services.
-        if let Err(failure) = read.map_err(present::explained)
-            && failure.kind() == Kind::Unavailable
-        {
-            outage = Some(failure);
-        }
+    let is_open = |row: &&ValueRow| row.is_version && !row.is_compared && !row.folders.is_empty();
+    let services: BTreeSet<&str> = lines.iter().map(|line| &line.row).filter(is_open).map(|row| row.service.as_str()).collect();
+    let mut names = services.iter().take(NAMED_MAX).copied().collect::<Vec<_>>().join(", ");
+    if services.len() > NAMED_MAX {
+        names += &format!(" and {} more", services.len() - NAMED_MAX);
     }
-
-    of_service(read_lines(client, served).await?, typed).map_err(|unclear| match outage {
-        _ if unclear.is_ambiguous => Failure::new(Kind::Usage, unclear.in_words()),
-        Some(outage) => {
-            Failure::new(Kind::Unavailable, format!("{}\nMuster cannot read the newest commits: {}", unclear.in_words(), outage.message()))
-        }
-        None => Failure::new(Kind::NotFound, unclear.in_words()),
-    })
-}
-
-fn of_service(mut lines: Vec<Line>, typed: &str) -> Result<Vec<Line>, UnclearName> {
-    let all: BTreeSet<&str> = lines.iter().map(|line| line.row.service.as_str()).collect();
-    let named: BTreeSet<String> = services::named(typed, &all)?.into_iter().map(str::to_owned).collect();
-    lines.retain(|line| named.contains(&line.row.service));
-    Ok(lines)
-}
-
-/// The server reads a large repository in sections, so the parts of one row can be on different pages.
-async fn read_lines(client: &Client, served: &Served) -> Result<Vec<Line>, Failure> {
-    let mut lines = BTreeMap::<_, Line>::new();
-    let mut cursor = None;
-    loop {
-        let query = [("limit", PAGE.to_string())].into_iter().chain(cursor.map(|cursor| ("cursor", cursor))).collect();
-        let page: ValuePage = client.read(Call { query, ..Call::get("/values") }).await?.typed;
-        for row in &page.rows {
-            let service = &row.service;
-            if service.is_empty() {
-                client.check_version().await?;
-            }
-            for (environment, value) in row.cells().filter(|(_, value)| !is_deleted(value)) {
-                let label = served.label(Some(&value.partition));
-                let empty = ValueRow { service: service.clone(), path: row.path.clone(), key: row.key.clone(), ..ValueRow::default() };
-                let place = (environment.is_none(), service.clone(), label.words(), row.path.clone(), row.key.clone());
-                let line = lines.entry(place).or_insert(Line { row: empty, label });
-                line.row.folders.extend(environment.map(str::to_owned));
-                line.row.values.push(Some(value.clone()));
-            }
-        }
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            return Ok(lines.into_values().map(|line| Line { row: line.row.compared(), label: line.label }).collect());
-        }
-    }
-}
-
-/// A person has removed the key or its file, and nothing is open for it.
-fn is_deleted(value: &PresentValue) -> bool {
-    value.value.as_deref() == Some(NO_VALUE) && value.operation_id.is_empty() && states(value).is_empty()
+    (!services.is_empty()).then(|| format!("Not compared, because production or the stage before it has no value: {names}. {advice}"))
 }
 
 fn shown(value: &PresentValue) -> String {
     value.value.clone().unwrap_or_else(|| "(not shown)".to_owned())
-}
-
-/// What is open or wrong for a value.
-fn states(value: &PresentValue) -> Vec<String> {
-    let mut states = Vec::new();
-    states.extend(value.apply.iter().filter(|apply| apply.status != ApplyStatus::Applied).map(state_in_words));
-    if !value.holds.is_empty() {
-        states.push("held".to_owned());
-    }
-    if let Some(failed) = value.failed.last() {
-        states.push(format!("{} failed", failed.value.as_deref().unwrap_or("a change")));
-    }
-    if let Some(waiting) = value.waiting.last() {
-        let state = if waiting.is_proposal { "waits for approval" } else { "waits" };
-        states.push(format!("{} {state}", waiting.value.as_deref().unwrap_or("a change")));
-    }
-    states
 }
 
 /// One row for each environment, so that the columns do not depend on the repository.
@@ -162,10 +95,10 @@ fn for_programs(Line { row, label }: &Line) -> Vec<[String; 7]> {
     row.cells().map(cells).collect()
 }
 
-fn show_table(lines: &[Line], screen: &Screen) {
-    let environments: BTreeSet<Environment> =
-        lines.iter().flat_map(|line| &line.row.folders).map(|name| Environment::named(name)).collect();
-    let mut columns: Vec<Option<&str>> = environments.iter().map(|environment| Some(environment.name.as_str())).collect();
+fn show_table(lines: &[Line], environments: &BTreeSet<Environment>, screen: &Screen) {
+    let names: BTreeSet<&str> = lines.iter().flat_map(|line| &line.row.folders).map(String::as_str).collect();
+    let mut columns: Vec<Option<&str>> = names.into_iter().map(Some).collect();
+    columns.sort_by_key(|column| environments.iter().position(|environment| Some(environment.name.as_str()) == *column));
     if lines.iter().any(|line| line.row.folders.is_empty()) {
         columns.push(None);
     }
@@ -182,12 +115,22 @@ fn show_table(lines: &[Line], screen: &Screen) {
     let headings: Vec<&str> = ["SERVICE", "KEY"].into_iter().chain(names.iter().map(String::as_str)).chain(["NOTE"]).collect();
     screen.table(&headings, lines.iter().map(cells));
 
-    let promotable = lines.iter().filter(|line| line.row.is_version).find_map(|line| Some((line, line.row.differs.first()?)));
+    let promotable = lines.iter().filter(|line| line.row.is_version).find_map(|line| {
+        let difference = line.row.differs.iter().find(|difference| !is_step_down(&line.row, difference))?;
+        Some((line, difference))
+    });
     if let Some((line, difference)) = promotable {
         let [service, from, to] = [&line.row.service, &difference.from, &difference.environment].map(|word| for_shell(word));
         let repository = line.label.repository.as_ref().map(|name| format!(" --repo {name}")).unwrap_or_default();
         screen.say(&format!("\nPromote one: muster promote {service} --from {from} --to {to}{repository}"));
     }
+}
+
+/// Production may have a hotfix, so the command does not suggest to replace it.
+fn is_step_down(row: &ValueRow, difference: &Difference) -> bool {
+    let value_in =
+        |name: &str| row.cells().find(|(environment, _)| *environment == Some(name)).and_then(|(_, value)| value.value.as_deref());
+    value_in(&difference.environment).zip(value_in(&difference.from)).is_some_and(|(old, new)| versions::is_step_down(old, new))
 }
 
 fn notes(row: &ValueRow) -> Vec<String> {

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
 use clap::Args;
 
-use super::past::{file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
+use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
+use super::service::{InEnvironment, instead_of_file};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::apply;
@@ -16,10 +17,13 @@ use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct History {
-    /// The file, as for `muster set`
+    /// The file, as for `muster set`; or a service, with --env
     file: String,
     /// Show only this key [default: all keys of the file]
     key: Option<String>,
+    /// Show this environment of the service, in all its files
+    #[arg(long, value_name = "ENV", conflicts_with = "key")]
+    env: Option<String>,
     #[command(flatten)]
     which: WhichBranch,
     /// Show at most this number
@@ -27,23 +31,51 @@ pub struct History {
     limit: u16,
 }
 
-pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
-    let (named, to) = file_and_key(client, &history.file, history.key.as_deref(), &history.which, screen).await?;
-    to.label.tell(screen);
-    tell_if_behind(client, screen).await;
-    let mut changes: Vec<Answer<HistoryEntry>> = Vec::new();
+type Page = HistoryPage<Answer<HistoryEntry>>;
+
+async fn read(client: &Client, named: &Parameters, limit: usize) -> Result<Page, Failure> {
+    let mut changes = Vec::new();
     let mut cursor = None;
-    let (present, moves) = loop {
+    loop {
         let mut query = named.clone();
-        query.push(("limit", (usize::from(history.limit) - changes.len()).min(PAGE).to_string()));
+        query.push(("limit", (limit - changes.len()).min(PAGE).to_string()));
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
-        let page: HistoryPage<Answer<HistoryEntry>> = client.read(Call { query, ..Call::get("/values/history") }).await?.typed;
+        let page: Page = client.read(Call { query, ..Call::get("/values/history") }).await?.typed;
         changes.extend(page.changes);
         cursor = page.next_cursor;
-        if cursor.is_none() || changes.len() >= usize::from(history.limit) {
-            break (page.present, page.moves);
+        if cursor.is_none() || changes.len() >= limit {
+            return Ok(Page { present: page.present, changes, next_cursor: None, moves: page.moves });
         }
+    }
+}
+
+async fn read_service(client: &Client, found: &InEnvironment, limit: usize) -> Result<Page, Failure> {
+    let mut changes = Vec::new();
+    for (path, key) in found.keys() {
+        let named = vec![("path", path.to_owned()), ("key", key.to_owned()), ("target", found.to.target.clone())];
+        changes.extend(read(client, &named, limit).await?.changes);
+    }
+    changes.sort_by(|a, b| b.at.cmp(&a.at));
+    changes.truncate(limit);
+    Ok(Page { present: found.values.clone(), changes, next_cursor: None, moves: Vec::new() })
+}
+
+pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
+    let limit = usize::from(history.limit);
+    let (page, to) = if let Some(environment) = &history.env {
+        let found = InEnvironment::find(client, &history.file, environment, &history.which, screen).await?;
+        (read_service(client, &found, limit).await, found.to)
+    } else {
+        let (named, to) = file_and_key(client, &history.file, history.key.as_deref(), &history.which, screen).await?;
+        (read(client, &named, limit).await, to)
     };
+    to.label.tell(screen);
+    tell_if_behind(client, screen).await;
+    let Page { present, mut changes, moves, .. } = match page {
+        Ok(page) => page,
+        Err(failure) => return Err(instead_of_file(client, "history", &history.file, failure).await),
+    };
+
     changes.iter_mut().for_each(|entry| to.label.add_to(&mut entry.json));
     screen.answer(&Answer::array(&changes), |screen| {
         if !screen.is_terminal() {
@@ -51,7 +83,11 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
             return screen.table(&[], changes.iter().map(|entry| for_programs(entry)));
         }
         let row = |entry: &Answer<HistoryEntry>| {
-            let key = if present.len() > 1 || history.key.is_none() { entry.value.key.clone() } else { String::new() };
+            let key = match (&history.env, &history.key) {
+                (Some(_), _) => entry.value.file_and_key(),
+                (None, Some(_)) if present.len() <= 1 => String::new(),
+                (None, _) => entry.value.key.clone(),
+            };
             let (time, id) = match (&entry.operation_id, &entry.merge_sha) {
                 (Some(id), _) => (since(&entry.at), screen.id(id).to_owned()),
                 (None, Some(commit)) => (since(&entry.at), format!("commit {commit:.8}")),
@@ -71,9 +107,10 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
 }
 
 fn rollback_command(history: &History, changes: &[Answer<HistoryEntry>], to: &Destination) -> String {
-    let mut words = match &history.key {
-        Some(key) => file_and_key_for_shell(&history.file, Some(key.as_str())),
-        None => newest_change_for_shell(&history.file, changes),
+    let mut words = match (&history.env, &history.key) {
+        (Some(environment), _) => vec![for_shell(&history.file), "--env".to_owned(), for_shell(environment)],
+        (None, Some(key)) => file_and_key_for_shell(&history.file, Some(key.as_str())),
+        (None, None) => newest_change_for_shell(&history.file, changes),
     };
     words.extend(to.options().into_iter().map(for_shell));
     format!("muster rollback {}", words.join(" "))

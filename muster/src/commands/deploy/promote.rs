@@ -1,13 +1,13 @@
 //! `muster promote`: shows the server's plan, and sends one ordinary change for each service.
 
-mod outcome;
-mod send;
+mod report;
 
 use api::promotions::{PlanPromotion, PromotedService, Promotion, State};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use super::{Options, present, wrong};
+use super::outcome::Outcome;
+use super::{Options, present, send_planned, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::agreed;
@@ -15,7 +15,6 @@ use crate::commands::base::repository::{Destination, WhichBranch};
 use crate::commands::base::sending::Sending;
 use crate::commands::base::{options, wording};
 use crate::screen::Screen;
-use outcome::Outcome;
 
 #[derive(Debug, Args)]
 pub struct Promote {
@@ -34,9 +33,15 @@ pub struct Promote {
     /// Also promote a version that the check of the source has not applied
     #[arg(long)]
     unapplied: bool,
-    /// Also promote a version that the destination has rolled back
+    /// Also promote a version that the destination has rolled back, or has replaced by a hotfix
     #[arg(long)]
     rolled_back: bool,
+    /// Also promote a version if the environments name different images or charts
+    #[arg(long)]
+    other_image: bool,
+    /// Also change a value with a YAML anchor, and so each alias of it
+    #[arg(long)]
+    anchors: bool,
     /// The subject of the request for one service, if a rule needs one [default: FILE:KEY]
     #[arg(long)]
     subject: Option<String>,
@@ -73,11 +78,11 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
     let Promote { all, subject, which, dry_run, sending, .. } = promote;
     let options = Options { subject, which, sequence: None, hold: false, overwrite: false, dry_run, sending };
     let mut outcomes: Vec<Outcome<'_>> = plan.services.iter().map(|service| Outcome::new(service, obstacle(service, all))).collect();
-    send::all(client, &options, &to, &mut outcomes, screen).await?;
+    send_planned::all(client, &options, &to, &mut outcomes, screen).await?;
     if options.sending.wait && !dry_run {
-        send::wait(client, &options.sending, &mut outcomes, screen).await?;
+        send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
     }
-    outcome::report(&plan, &outcomes, &options, &to, screen)
+    report::report(&plan, &outcomes, &options, &to, screen)
 }
 
 async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Result<Answer<Promotion>, Failure> {
@@ -89,6 +94,8 @@ async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Resu
         all: promote.all,
         unapplied: promote.unapplied,
         rolled_back: promote.rolled_back,
+        other_image: promote.other_image,
+        anchors: promote.anchors,
     };
     client.read_order(&order).await.map_err(|failure| {
         let answer = failure.to_json();
@@ -101,6 +108,7 @@ async fn read_plan(client: &Client, promote: &Promote, to: &Destination) -> Resu
 
 /// Each old and new value. The question follows on standard error, so a person sees both even if the result goes into a pipe.
 fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
+    plan.layout_problem.iter().for_each(|problem| screen.progress(&format!("Warning: {problem}")));
     for service in &plan.services {
         let name = &service.service;
         let is_same = service.state == State::Same;
@@ -108,12 +116,16 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
             continue;
         }
         screen.progress(&match &service.reason {
+            _ if is_same && service.left_behind > 0 => format!("{name}: Muster has nothing to copy, but {} may differ", plan.to),
             _ if is_same => format!("{name}: {} has the versions of {} already", plan.to, plan.from),
             Some(reason) => format!("{name}: left out, because {}", options::with_hints(reason)),
             None => format!("{name}:"),
         });
         service.values.iter().for_each(|value| screen.progress(&format!("  {}", value.in_words())));
-        service.notes.iter().for_each(|note| screen.progress(&format!("  Note: {note}")));
+        for note in &service.notes {
+            let has_label = ["Warning: ", "Stays behind: "].iter().any(|label| note.starts_with(label));
+            screen.progress(&format!("  {}{note}", if has_label { "" } else { "Note: " }));
+        }
     }
 }
 
@@ -125,6 +137,7 @@ fn obstacle(service: &PromotedService, is_for_all: bool) -> Option<Failure> {
         Some(State::Missing) => Failure::new(Kind::NotFound, reason),
         Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
         Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),
+        Some(State::OtherImage) => Failure::new(Kind::No, format!("{reason}; if both have this version, add --other-image")),
         Some(State::Refused | State::Ready | State::Same) | None => Failure::new(Kind::No, reason),
     })
 }

@@ -13,6 +13,7 @@ use reqwest::Method;
 use super::held::{call, keys};
 use super::location::Location;
 use super::past::new_path;
+use super::service::{InEnvironment, instead_of_file};
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
@@ -24,12 +25,15 @@ use crate::screen::Screen;
 
 #[derive(Debug, Args)]
 pub struct Release {
-    /// The held file, as for `muster set`; or the ID that `muster holds` shows
+    /// The held file, as for `muster set`; or the ID that `muster holds` shows; or a service, with --env
     #[arg(value_name = "FILE")]
     held: String,
     /// Release only the holds of these keys [default: all holds of the file]
     #[arg(value_name = "KEY")]
     keys: Vec<String>,
+    /// Release the holds of the service in this environment
+    #[arg(long, value_name = "ENV", conflicts_with_all = ["keys", "reset_sequence"])]
+    env: Option<String>,
     /// The reason, for the audit
     #[arg(long, short = 'm', value_name = "TEXT")]
     reason: Option<String>,
@@ -88,7 +92,12 @@ async fn reset(client: &Client, reset: &ResetSequence, to: &Destination, signed:
 }
 
 pub async fn release(client: &Client, release: Release, screen: &Screen) -> Result<(), Failure> {
-    let Release { held, keys: wanted, reason, reset_sequence, which, dry_run } = release;
+    let Release { held, keys: wanted, env, reason, reset_sequence, which, dry_run } = release;
+    if let Some(environment) = env {
+        let ids = holds_of_service(client, &held, &environment, &which, screen).await?;
+        return end(client, &Served::read(client, which.target.as_deref()).await?, ids, reason, screen).await;
+    }
+
     let (file, document) = held.rsplit_once('#').map_or((held.as_str(), None), |(file, document)| (file, Some(document)));
     let location = Location::find(client, &which).await?;
     let repository_path = |file: &str| location.repository_path(Path::new(file)).map_err(wrong);
@@ -124,16 +133,48 @@ pub async fn release(client: &Client, release: Release, screen: &Screen) -> Resu
             Err(_) => None,
         };
         let advice = advice.unwrap_or_else(|| "List the holds: muster holds".to_owned());
-        return Err(Failure::new(Kind::NotFound, format!("there is no hold of {place}. {advice}")));
+        let failure = Failure::new(Kind::NotFound, format!("there is no hold of {place}. {advice}"));
+        return Err(instead_of_file(client, "release", &held, failure).await);
     } else if holds.iter().any(|hold| hold.partition != holds[0].partition) {
         return Err(wrong(format!(
             "{path} is held in several partitions; add --repo and --branch, or give the id of the request, which `muster holds` shows"
         )));
     }
+    end(client, &served, holds.iter().map(|hold| hold.operation_id.clone()).collect(), reason, screen).await
+}
+
+/// The hold of an inherited value stays if it is also that of other environments.
+async fn holds_of_service(
+    client: &Client,
+    service: &str,
+    environment: &str,
+    which: &WhichBranch,
+    screen: &Screen,
+) -> Result<BTreeSet<String>, Failure> {
+    let found = InEnvironment::find(client, service, environment, which, screen).await?;
+
+    let mut ids = BTreeSet::new();
+    let mut advice = "List the holds: muster holds".to_owned();
+    for value in &found.values {
+        for hold in &value.holds {
+            if value.is_inherited && found.other_holds.contains(&hold.operation_id) {
+                advice = format!("It inherits a held value: {}", found.to.command(&format!("muster release {}", value.path)));
+            } else {
+                ids.insert(hold.operation_id.clone());
+            }
+        }
+    }
+    if ids.is_empty() {
+        return Err(Failure::new(Kind::NotFound, format!("there is no hold of {service} in {environment}. {advice}")));
+    }
+    Ok(ids)
+}
+
+async fn end(client: &Client, served: &Served, ids: BTreeSet<String>, reason: Option<String>, screen: &Screen) -> Result<(), Failure> {
     let mut released = Vec::new();
     // Each rollback of a key has its own hold.
     let mut said = BTreeSet::new();
-    for id in holds.iter().map(|hold| &hold.operation_id).collect::<BTreeSet<_>>() {
+    for id in ids {
         let query = reason.iter().map(|reason| ("reason", reason.clone())).collect();
         let mut ended = call(client, Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?;
         for hold in &mut ended {

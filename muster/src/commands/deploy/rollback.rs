@@ -1,11 +1,13 @@
 //! `muster rollback`: sends the earlier values as an ordinary change, with the present values as its conditions and with a hold.
 
+mod plan;
+mod several;
+
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use api::admissions::{Admitted, ItemResult, ItemResults, NewRequest};
-use api::deploys::{self, ChangedValue, TriedRollback};
-use api::values::{NoValue, RefusedValue};
+use api::deploys::{self, ChangedValue};
 use clap::Args;
 use model::ids::IdPart;
 use model::request::exact_json;
@@ -14,31 +16,34 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::location::Location;
-use super::operands::Reading;
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell};
-use super::{Options, addressed, assignment, show_dry_run, wrong};
-use crate::client::failure::{Failure, Kind};
+use super::service::{InEnvironment, instead_of_file};
+use super::{Options, addressed, show_dry_run, wrong};
+use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::ids::id_to_change;
+use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::{Destination, WhichBranch};
 use crate::commands::base::sending::Sending;
-use crate::commands::base::{options, wording};
+use crate::commands::base::wording;
 use crate::screen::Screen;
-
-const NEXT_STEP: &str = "Show the values: muster history FILE. Set one yourself: muster set FILE KEY=VALUE --hold";
-/// A slow forge must not delay the hold for long.
-const TRIAL_LIMIT: Duration = Duration::from_secs(15);
+use plan::checked_plan;
 
 #[derive(Debug, Args)]
 pub struct Rollback {
-    /// The file, as for `muster set`; or the ID of a merged request, to undo all its values
+    /// The file, as for `muster set`; a service, with --env; or the ID of a merged request, to undo all its values
     #[arg(value_name = "FILE")]
     named: String,
     /// Roll back only this key; a tag takes its digest and its name along [default: the keys of the file's newest change]
     #[arg(value_name = "KEY")]
     only_key: Option<String>,
+    /// More requests, as `muster promote` prints them
+    #[arg(value_name = "ID")]
+    more: Vec<String>,
+    /// Roll back the service in this environment, in all its files
+    #[arg(long, value_name = "ENV", conflicts_with_all = ["only_key", "more"])]
+    env: Option<String>,
     /// Return to this value of `muster history`, or to the values of commit:ID [default: the last earlier value that has not failed to apply]
     #[arg(long, value_name = "VALUE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     to: Option<String>,
@@ -57,11 +62,44 @@ pub struct Rollback {
     sending: Sending,
 }
 
+fn is_id(typed: &str) -> bool {
+    IdPart::parse(typed.to_lowercase()).is_ok() && !Path::new(typed).exists()
+}
+
+/// An approved proposal stands for its request.
+async fn request_id(client: &Client, typed: &str) -> Result<String, Failure> {
+    let id = id_to_change(client, typed).await?;
+    Ok(match proposals::find(client, &id).await {
+        Ok(RequestOrProposal::Request(request)) => request.operation_id.clone(),
+        Ok(RequestOrProposal::Proposal(_)) | Err(_) => id,
+    })
+}
+
 impl Rollback {
+    /// `None`: the user has not named several requests.
+    fn several_ids(&self) -> Result<Option<Vec<String>>, Failure> {
+        let words: Vec<String> = [&self.named].into_iter().chain(&self.only_key).chain(&self.more).cloned().collect();
+        if words.len() > 1 && self.to.is_none() && words.iter().all(|word| is_id(word)) {
+            return Ok(Some(words));
+        }
+        if self.more.is_empty() {
+            Ok(None)
+        } else {
+            Err(wrong("name one file and at most one KEY, or only the IDs of requests".to_owned()))
+        }
+    }
+
     /// A request has no destination yet: its plan names the target.
     async fn query(&self, client: &Client, screen: &Screen) -> Result<(Parameters, Option<Destination>), Failure> {
-        let is_id = IdPart::parse(self.named.to_lowercase()).is_ok() && !Path::new(&self.named).exists();
-        if !is_id {
+        if let Some(environment) = &self.env {
+            let found = InEnvironment::find(client, &self.named, environment, &self.which, screen).await?;
+            plan::read_files(client, &found).await?;
+            let mut query =
+                vec![("service", self.named.clone()), ("environment", environment.clone()), ("target", found.to.target.clone())];
+            query.extend(self.to.clone().map(|to| ("to", to)));
+            return Ok((query, Some(found.to)));
+        }
+        if !is_id(&self.named) {
             let (mut query, to) = file_and_key(client, &self.named, self.only_key.as_deref(), &self.which, screen).await?;
             query.extend(self.to.clone().map(|to| ("to", to)));
             return Ok((query, Some(to)));
@@ -69,7 +107,7 @@ impl Rollback {
         if self.only_key.is_some() || self.to.is_some() {
             return Err(wrong("the rollback of a request undoes all its values; for KEY or --to, name the file".to_owned()));
         }
-        Ok((vec![("request", id_to_change(client, &self.named).await?)], None))
+        Ok((vec![("request", request_id(client, &self.named).await?)], None))
     }
 
     /// Gives each of two readings its command.
@@ -87,7 +125,7 @@ impl Rollback {
 
     /// Without a key, the user may mean the keys that a commit has changed after those of the plan.
     fn check_newest(&self, plan: &deploys::Rollback, later_keys: &[String], to: Option<&Destination>) -> Result<(), Failure> {
-        let (None, None, Some(to), [_, ..]) = (&self.only_key, &self.to, to, later_keys) else { return Ok(()) };
+        let (None, None, None, Some(to), [_, ..]) = (&self.only_key, &self.to, &self.env, to, later_keys) else { return Ok(()) };
         let later: Vec<String> = later_keys.iter().map(|key| self.command(Some(key.as_str()), None, to)).collect();
         let planned = match &plan.values[..] {
             [one] if !one.key.ends_with(']') => self.command(Some(one.key.as_str()), None, to),
@@ -108,9 +146,21 @@ impl Rollback {
         )))
     }
 
+    /// The command that ends the hold. One file stands for all files of a hold.
+    fn release_command(&self, plan: &deploys::Rollback) -> String {
+        let paths: BTreeSet<&str> = plan.values.iter().map(|value| value.path.as_str()).collect();
+        match &self.env {
+            Some(environment) => format!("muster release {} --env {}", for_shell(&self.named), for_shell(environment)),
+            None => format!("muster release {}", for_shell(paths.first().copied().unwrap_or("FILE"))),
+        }
+    }
+
     /// The command for a key and a value, as the history names them.
     fn command(&self, key: Option<&str>, value: Option<&str>, to: &Destination) -> String {
-        let mut words = file_and_key_for_shell(&self.named, key);
+        let mut words = match &self.env {
+            Some(environment) => vec![for_shell(&self.named), format!("--env {}", for_shell(environment))],
+            None => file_and_key_for_shell(&self.named, key),
+        };
         words.extend(value.map(|value| format!("--to{}{}", if value.starts_with('-') { '=' } else { ' ' }, for_shell(value))));
         words.extend(self.subject.iter().map(|subject| format!("--subject {}", for_shell(subject))));
         to.command(&format!("muster rollback {}", words.join(" ")))
@@ -118,11 +168,21 @@ impl Rollback {
 }
 
 pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> Result<(), Failure> {
+    if let Some(ids) = rollback.several_ids()? {
+        return Box::pin(several::rollback(client, rollback, ids, screen)).await;
+    }
     let (query, to) = rollback.query(client, screen).await?;
     let label = to.as_ref().map(|to| to.label.clone()).unwrap_or_default();
-    let (plan, mut notes) = checked_plan(client, &rollback, query, to.as_ref())
-        .await
-        .map_err(|failure| label.explain(rollback.with_choices(failure, to.as_ref())))?;
+    let (plan, mut notes) = match checked_plan(client, &rollback, query, rollback.sending.key.as_ref(), to.as_ref()).await {
+        Ok(checked) => checked,
+        Err(mut failure) => {
+            if rollback.env.is_none() && to.is_some() {
+                failure = instead_of_file(client, "rollback", &rollback.named, failure).await;
+            }
+            return Err(label.explain(rollback.with_choices(failure, to.as_ref())));
+        }
+    };
+    let release = rollback.release_command(&plan);
     let label = if to.is_some() { label } else { rollback.which.repository.of_target(client, &plan.target_key).await? };
     let to = Destination { target: plan.target_key, label, is_elsewhere: false };
     let Rollback { subject, which, yes, dry_run, mut sending, .. } = rollback;
@@ -145,97 +205,13 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
         agreed("this rolls back", async || Ok("Roll back, and hold these keys against jobs".to_owned())).await?;
     }
     options.send(client, &to, body, &asked, &[], screen).await?;
-    let held = format!("A hold stops other changes of its keys. End it: {}", to.command("muster release FILE"));
+    let held = format!("A hold stops other changes of its keys. End it: {}", to.command(&release));
     screen.say(match (plan.was_sent, options.sending.wait) {
         (true, _) => "List the holds: muster holds",
         (false, true) => held.as_str(),
         (false, false) => "The rollback is not done yet. If it does not land, its hold ends too.",
     });
     Ok(())
-}
-
-/// The plan for the branch as it is now, and notes about it. A plan that a round would reject is an error.
-async fn checked_plan(
-    client: &Client,
-    rollback: &Rollback,
-    query: Parameters,
-    to: Option<&Destination>,
-) -> Result<(deploys::Rollback, Vec<String>), Failure> {
-    let mut plan = fresh_plan(client, rollback, &query).await.map_err(with_next_step)?;
-    if plan.was_sent {
-        return Ok((plan, vec!["This rollback was sent before with the same --key, so nothing more changes.".to_owned()]));
-    }
-    let mut trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
-    if trial.as_ref().is_ok_and(|trial| trial.rejection.is_some()) {
-        // The trial may have read commits that the plan did not know. A new plan has them, or names the one that is in the way.
-        let newer = read_plan(client, query, None).await.map_err(with_next_step)?;
-        if newer.change != plan.change {
-            plan = newer;
-            trial = tried(client, &plan.target_key, json!({ "change": plan.change })).await;
-        }
-    }
-    let failed = |one: &ChangedValue| {
-        format!("Passing over {} {}, which failed to apply.", one.file_and_key(), one.new.as_deref().unwrap_or("(not shown)"))
-    };
-    let mut notes: Vec<String> = plan.passed_over.iter().map(failed).collect();
-    if plan.undoes_rollback {
-        notes.push("Warning: this undoes a rollback, and brings back what that rollback has removed.".to_owned());
-    }
-    match trial {
-        Ok(TriedRollback { rejection: None, later_keys, .. }) => rollback.check_newest(&plan, &later_keys, to)?,
-        Ok(TriedRollback { rejection: Some(why), .. }) => {
-            return Err(Failure::new(Kind::No, format!("nothing was sent: {}", options::with_hints(&why))).then(NEXT_STEP));
-        }
-        // A commit has changed the file, so the plan may have the wrong values.
-        Err(failure) if is_unread(&failure) => return Err(not_sent(&failure)),
-        // In an outage of the forge, the hold must still begin.
-        Err(failure) => notes.push(format!("Not checked: whether the target branch still has these values ({}).", failure.message())),
-    }
-    Ok((plan, notes))
-}
-
-/// Lets the server read the newest commits first, and older ones if the history has no earlier value.
-async fn fresh_plan(client: &Client, rollback: &Rollback, query: &Parameters) -> Result<deploys::Rollback, Failure> {
-    let plan = || read_plan(client, query.clone(), rollback.sending.key.as_ref());
-    let [("path", path), ("target", target), ..] = &query[..] else { return plan().await };
-    let is_missing = |planned: &Result<deploys::Rollback, Failure>| matches!(planned, Err(failure) if failure.kind() == Kind::NotFound);
-    let named = |key: &str| Reading::default().edit(&Location::current()?, &rollback.named, assignment::place(key)?, edits::Action::Unset);
-
-    let mut read = tried(client, target, json!({ "path": path })).await;
-    let mut planned = plan().await;
-    if is_missing(&planned)
-        && let Some(Ok(file)) = rollback.only_key.as_deref().map(named)
-    {
-        read = tried(client, target, json!({ "path": path, "place": json!(file.edit).to_string() })).await;
-        planned = plan().await;
-    }
-
-    match read {
-        // The missing value may be in the commits that the server has not read.
-        Err(failure) if is_missing(&planned) && (is_unread(&failure) || failure.kind() == Kind::Unavailable) => Err(not_sent(&failure)),
-        // A plan gets its own trial.
-        _ => planned,
-    }
-}
-
-fn is_unread(failure: &Failure) -> bool {
-    RefusedValue::deserialize(failure.to_json()).is_ok_and(|refused| refused.code == NoValue::Unavailable)
-}
-
-fn not_sent(failure: &Failure) -> Failure {
-    Failure::new(Kind::Unavailable, format!("nothing was sent: {}", failure.message())).then(NEXT_STEP)
-}
-
-async fn tried(client: &Client, target: &str, mut order: Value) -> Result<TriedRollback, Failure> {
-    order["action"] = json!("try_rollback");
-    order["target_key"] = json!(target);
-    let answer = tokio::time::timeout(TRIAL_LIMIT, client.read_order(&order)).await;
-    Ok(answer.map_err(|_| Failure::new(Kind::Unavailable, "there was no answer in time"))??.typed)
-}
-
-async fn read_plan(client: &Client, mut query: Parameters, key: Option<&String>) -> Result<deploys::Rollback, Failure> {
-    query.extend(key.map(|key| ("idempotency_key", key.clone())));
-    Ok(client.read(Call { query, ..Call::get("/values/rollback") }).await?.typed)
 }
 
 /// Lets the server admit the request without storing it. Returns a note.
@@ -253,8 +229,4 @@ async fn rehearse(client: &Client, options: &Options, body: &NewRequest) -> Resu
         Some(ItemResult { request: Some(Admitted::Proposal(_)), .. }) => Ok(Some("It would wait for an approval.".to_owned())),
         _ => Ok(None),
     }
-}
-
-fn with_next_step(failure: Failure) -> Failure {
-    if failure.kind() == Kind::NotFound { failure.then(NEXT_STEP) } else { failure }
 }

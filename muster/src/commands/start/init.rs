@@ -1,4 +1,4 @@
-//! `muster init`: proposes places for the accesses of a checkout, and first rules. It calls no server.
+//! `muster init`: proposes places for the accesses of a checkout, its services, and first rules. It calls no server.
 
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;
@@ -15,7 +15,7 @@ use crate::commands::base::folders;
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::choice::{Asking, Choice};
 use crate::commands::base::survey::first_rules::{FirstRules, RulesFor};
-use crate::commands::base::survey::{PLACES_FILE, prefixes};
+use crate::commands::base::survey::{PLACES_FILE, prefixes, services};
 use crate::input;
 use crate::screen::Screen;
 
@@ -56,6 +56,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
         })?;
         rules.propose(&init.folder, || init.yes || asks && is_confirmed("Write these rules"), screen)
     };
+    let has_written = services::offer(&init.folder, || init.yes || asks && is_confirmed("Write this layout"), screen)?;
     let wants_rules = !init.approvers.is_empty() && !init.folder.join(model::rules::FILE).exists();
     if (asks || init.yes) && !init.force && init.output.exists() {
         if wants_rules {
@@ -65,6 +66,11 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
             let answer = json!({ "proposals": [], "left_out": [], "places": places, "output": null, "next": [], "rules": rules });
             let next = rules.and_then(|rules| rules.next());
             screen.answer(&answer, |screen| screen.say(next.as_deref().unwrap_or("Nothing was written.")));
+            return Ok(());
+        }
+        if has_written {
+            let answer = json!({ "proposals": [], "left_out": [], "places": [], "output": null, "next": [], "rules": null });
+            screen.answer(&answer, |screen| screen.say(&format!("{} exists, and stays as it is.", init.output.display())));
             return Ok(());
         }
         return Err(wrong(&init.output, "the file exists; name another one with --output, or replace it with --force".to_owned()));
@@ -89,7 +95,7 @@ pub fn init(init: &Init, screen: &Screen) -> Result<(), Failure> {
     let output = writes.then(|| init.output.display().to_string());
     let answer = json!({ "proposals": found, "left_out": left_out, "places": accepted, "output": output, "next": next, "rules": rules });
     let after_rules = rules.and_then(|rules| rules.next());
-    let nothing = if after_rules.is_some() { "" } else { " Nothing was written." };
+    let nothing = if after_rules.is_some() || has_written { "" } else { " Nothing was written." };
     screen.answer(&answer, |screen| {
         screen.say(&match &output {
             Some(output) if next.is_empty() => format!("No place was taken. {output} has the proposals as comments; edit it to use one."),

@@ -8,12 +8,13 @@ use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::rows::FromRow;
+use model::secrets::Patterns;
 use serde_json::json;
 
+use super::layouts::Layouts;
 use super::{Branches, Present};
 use crate::error::StoreError;
 use crate::read::marks;
-use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 
@@ -23,11 +24,13 @@ pub const LISTED_MAX: usize = 20;
 /// A request that waits again still names its last batch, whose old values may be outdated.
 const READ_RENDERED: &str = sql!(
     "/* values.read_rendered */ SELECT changed.operation_id, changed.partition_key, changed.path, changed.key_name, changed.place, \
-        changed.is_hold, COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value \
+        changed.is_hold, COALESCE(changed.old_value, 'null') AS old_value, COALESCE(changed.new_value, 'null') AS new_value, \
+        COALESCE(settings.secret_patterns, 'null') AS patterns \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS listed \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = listed.operation_id \
     STRAIGHT_JOIN value_change changed FORCE INDEX (PRIMARY) ON changed.batch_id = request.batch_id \
         AND changed.operation_id = request.operation_id \
+    LEFT JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = changed.partition_key \
     WHERE request.status <> {OperationStatus::Waiting} ORDER BY changed.number"
 );
 
@@ -44,6 +47,9 @@ struct RenderedRow {
     old_value: Kept,
     #[mysql(json)]
     new_value: Kept,
+    /// Waiting jobs repeat this read often, so it needs no statement of its own for them.
+    #[mysql(json)]
+    patterns: Option<Patterns>,
 }
 
 /// What one change asks for.
@@ -60,15 +66,16 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         return Ok(found);
     }
     let rows: Vec<RenderedRow> = store.rows(READ_RENDERED, (json!(ids).to_string(),)).await?;
-    let all = AllPatterns::for_rows(store, &rows).await?;
+    let layouts = Layouts::read(store).await?;
     for mut row in rows {
-        let patterns = all.of(&row.partition_key);
+        let patterns = row.patterns.as_ref().unwrap_or(Patterns::NONE);
         row.old_value.hide_secret(&row.path, row.place.as_ref(), patterns);
         row.new_value.hide_secret(&row.path, row.place.as_ref(), patterns);
         let (old, new) = Kept::pair_in_words(&row.old_value, &row.new_value);
         let asked = found.entry(row.operation_id).or_default();
         asked.is_hold = row.is_hold;
-        asked.values.push(ChangedValue { path: row.path, key: row.key_name, old, new, old_since: None });
+        let value = ChangedValue { path: row.path, key: row.key_name, old, new, ..ChangedValue::default() };
+        asked.values.push(layouts.locate(&row.partition_key, value));
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
     if !others.is_empty() {
@@ -76,7 +83,7 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         for (mark, value) in of_marks(store, &marks).await? {
             let asked = found.entry(mark.operation_id.to_string()).or_default();
             asked.is_hold = mark.holds;
-            asked.values.push(value);
+            asked.values.push(layouts.locate(mark.partition_key.as_str(), value));
         }
     }
     found.retain(|_, asked| asked.values.iter().any(|value| value.new.is_some()));
@@ -100,7 +107,7 @@ async fn of_marks<'m>(store: &Store, marks: &'m [Mark]) -> Result<Vec<(&'m Mark,
         let landed = if is_open(mark) { present.get(branches.of(&mark.partition_key), &mark.path, &key) } else { None };
         let (old, old_since) = old_value(mark, at, landed);
         let (old, new) = Kept::pair_in_words(old, mark.new_values.get(at).unwrap_or(&Kept::Unknown));
-        values.push((mark, ChangedValue { path: mark.path.clone(), key, old, new, old_since }));
+        values.push((mark, ChangedValue { path: mark.path.clone(), key, old, new, old_since, declared: None }));
     }
     Ok(values)
 }

@@ -6,6 +6,7 @@ pub mod note_head;
 pub mod record_apply;
 pub mod record_commits;
 pub mod record_found;
+pub mod record_layout;
 pub mod record_moves;
 pub mod redirect_change;
 pub mod release_hold;

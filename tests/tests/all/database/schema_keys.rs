@@ -104,6 +104,7 @@ async fn every_table_has_a_version_except_append_only_tables() {
         "branch_commit",
         "decision",
         "due_return",
+        "file_outline",
         "grant_role",
         "hot_intent",
         "hot_log",

@@ -20,7 +20,7 @@ use document::{Row, drawn, table};
 use map::Transitions;
 
 /// Transactions that change no state of a request, an access or a batch: they run no statement of the table.
-const STATELESS: [&str; 51] = [
+const STATELESS: [&str; 52] = [
     "accept_head",
     "advance_branch",
     "announce_due",
@@ -58,6 +58,7 @@ const STATELESS: [&str; 51] = [
     "record_commits",
     "record_deliveries",
     "record_found",
+    "record_layout",
     "record_merge_request",
     "record_moves",
     "redirect_change",

@@ -19,6 +19,7 @@ use shared::transactions::sweep::purge::PurgeDated;
 const HOUSE_ORDER: &[&[&str]] = &[
     &["branch_position"],
     &["branch_commit"],
+    &["file_outline"],
     &["merge_partition"],
     &["rule_set"],
     &["owner"],

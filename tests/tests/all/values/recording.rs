@@ -3,6 +3,7 @@
 mod commits;
 mod doubtful_moves;
 mod first;
+mod layouts;
 mod moved_files;
 mod moving;
 mod old_paths;

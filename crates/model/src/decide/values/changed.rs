@@ -4,6 +4,7 @@ use edits::Edit;
 use serde::{Deserialize, Serialize};
 
 use super::Kept;
+use super::environments::Location;
 use crate::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use crate::moment::Moment;
 use crate::rows::FromRow;
@@ -22,6 +23,9 @@ pub struct ChangedValue {
     /// Only before the change is rendered: when Muster merged the old value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub old_since: Option<String>,
+    /// Only if the team has declared the file.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub declared: Option<Location>,
 }
 
 impl ChangedValue {

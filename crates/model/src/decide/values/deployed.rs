@@ -1,18 +1,49 @@
 //! Finds the keys of a file that say what is deployed: the tags and digests of images, and the versions of charts.
 
-use std::collections::BTreeMap;
-
-use edits::images::{ImageRef, is_deployed_version};
+use edits::images::{ImageRef, KeyKind, is_deployed_version};
 use edits::{Edit, Format};
 use places::Places;
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use super::leaves::{self, INNER, Leaf, text_of};
+use super::markers::Markers;
+use super::versions::is_release;
 use crate::paths::check_path;
 
 /// Keys of one file.
 const KEYS_MAX: usize = 2_000;
-/// The first of these keys that tells a list item from the others selects it.
-const SELECTORS: [&str; 3] = ["name", "alias", "chart"];
+
+/// Where a field has its version.
+#[derive(Clone, Copy)]
+enum Field {
+    /// In its whole value.
+    Version,
+    /// In its whole value, unless that is a branch.
+    Revision,
+    /// In the tag of an image, or else in its digest.
+    Image,
+    /// In the `ref` of an address, unless that is a branch.
+    Address,
+}
+
+/// The fields that their makers have published. Each has the kinds of its document, if it needs one, and the last keys of its place.
+const PUBLISHED: [(&[&str], &[&str], Field); 11] = [
+    // Flux. A patch of a HelmRelease need not name its chart.
+    (&[], &["spec", "chart", "spec", "version"], Field::Version),
+    (&["OCIRepository", "GitRepository"], &["spec", "ref", "tag"], Field::Version),
+    (&["OCIRepository"], &["spec", "ref", "digest"], Field::Version),
+    (&["GitRepository"], &["spec", "ref", "commit"], Field::Version),
+    // Argo CD
+    (&[], &["spec", "source", "targetRevision"], Field::Revision),
+    (&[], &["spec", "sources", "targetRevision"], Field::Revision),
+    (&[], &["kustomize", "images"], Field::Image),
+    // Kustomize
+    (&[], &["resources"], Field::Address),
+    (&[], &["bases"], Field::Address),
+    (&[], &["components"], Field::Address),
+    // Kubernetes
+    (&[], &["image"], Field::Image),
+];
 
 /// Whether the file is worth a read.
 pub fn may_have_keys(layout: &Places, path: &str) -> bool {
@@ -21,69 +52,103 @@ pub fn may_have_keys(layout: &Places, path: &str) -> bool {
 
 /// The places, as a job names them. A file that cannot be read has none.
 pub fn keys(path: &str, text: &str) -> Vec<Edit> {
-    let documents = edits::documents_as_written(path, text, None).unwrap_or_default();
-    let names: Vec<Option<String>> = documents.iter().map(name_of).collect();
+    keys_with(path, text, None)
+}
+
+/// As [`keys`]. `declared` has the keys that the team has declared as versions, if the layout has the file.
+///
+/// Such a file can override the version of another. So it also gives each key that may hold one, such as a lone `tag` or a branch.
+pub fn keys_with(path: &str, text: &str, declared: Option<&[String]>) -> Vec<Edit> {
     let mut keys = Vec::new();
-    for (number, document) in documents.iter().enumerate() {
-        let mut places = Vec::new();
-        walk(document, &mut Vec::new(), &mut places);
-        places.extend(of_flux_source(document));
-        for at in places.into_iter().take(KEYS_MAX - keys.len()) {
-            let mut edit = json!({ "at": at, "unset": true });
-            if documents.len() > 1 {
-                let is_named = names[number].is_some() && names.iter().filter(|name| **name == names[number]).count() == 1;
-                edit["document"] = if is_named { json!(names[number]) } else { json!(number) };
-            }
-            keys.extend(serde_json::from_value::<Edit>(edit).ok());
-        }
-    }
+    each_version(path, text, declared, |_, place, _| keys.push(place));
     keys
 }
 
-pub(super) fn name_of(document: &Value) -> Option<String> {
-    Some(format!("{}/{}", document["kind"].as_str()?, document["metadata"]["name"].as_str()?))
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Certainty {
+    Sure,
+    /// It is a version if it overrides one.
+    Possible,
 }
 
-/// An OCIRepository pins a chart or an artifact, and a GitRepository a release.
-fn of_flux_source(document: &Value) -> Vec<Vec<Value>> {
-    if !matches!(document["kind"].as_str(), Some("OCIRepository" | "GitRepository")) {
-        return Vec::new();
-    }
-    let pinned = ["tag", "digest"].into_iter().filter(|key| is_literal(&document["spec"]["ref"][*key]));
-    pinned.map(|key| vec![json!("spec"), json!("ref"), json!(key)]).collect()
+pub(super) fn each_version(path: &str, text: &str, declared: Option<&[String]>, mut on_version: impl FnMut(&Leaf<'_>, Edit, Certainty)) {
+    let markers = Markers::of(text);
+    let mut count = 0;
+    leaves::visit(path, text, &mut |leaf| {
+        if count >= KEYS_MAX || !leaf.is_reachable {
+            return;
+        }
+
+        let field = field_of(leaf);
+        let is_declared = is_declared(leaf, declared.unwrap_or_default(), &markers);
+        if let Some(place) = sure_place(leaf, field, is_declared) {
+            count += 1;
+            on_version(leaf, place, Certainty::Sure);
+        } else if declared.is_some() && (field.is_some() || is_declared || has_name_of_version(leaf)) {
+            count += 1;
+            let part = matches!(field, Some(Field::Address)).then_some(edits::REF);
+            on_version(leaf, leaf.place(part), Certainty::Possible);
+        }
+    });
 }
 
-fn walk(node: &Value, at: &mut Vec<Value>, places: &mut Vec<Vec<Value>>) {
-    if places.len() >= KEYS_MAX {
-        return;
+fn sure_place(leaf: &Leaf<'_>, field: Option<Field>, is_declared: bool) -> Option<Edit> {
+    if !is_literal(leaf.value) {
+        return None;
     }
-    let parent = at.iter().rev().find_map(Value::as_str).unwrap_or_default().to_lowercase();
-    for (key, value) in node.as_object().into_iter().flatten() {
-        at.push(json!(key));
-        if !is_literal(value) {
-            walk(value, at, places);
-        } else if is_deployed_version(&parent, node, key) {
-            places.push(at.clone());
-        } else if key == "image" && value.as_str().is_some_and(|image| ImageRef::of(image).tag().is_some()) {
-            places.push([at.as_slice(), &[json!(edits::TAG)]].concat());
-        } else if key == "image" && value.as_str().is_some_and(|image| image.contains("@sha256:")) {
-            places.push(at.clone());
-        }
-        at.pop();
+    let published = field.and_then(|field| place_in(leaf, field));
+    if published.is_some() || !is_declared {
+        return published;
     }
-    let items = node.as_array().map(Vec::as_slice).unwrap_or_default();
-    let mut counts = BTreeMap::<(&str, &str), usize>::new();
-    for item in items {
-        for selector in SELECTORS.into_iter().filter_map(|key| Some((key, item[key].as_str()?))) {
-            *counts.entry(selector).or_default() += 1;
-        }
+
+    let is_image = text_of(leaf.value).contains('/');
+    place_in(leaf, if is_image { Field::Image } else { Field::Version }).or_else(|| Some(leaf.place(None)))
+}
+
+fn has_name_of_version(leaf: &Leaf<'_>) -> bool {
+    KeyKind::of_place(leaf.at).selects_release() && !leaf.value.is_boolean() && leaf.keys().last() != Some(&"apiVersion")
+}
+
+fn is_declared(leaf: &Leaf<'_>, declared: &[String], markers: &Markers<'_>) -> bool {
+    let is_marked = leaf.keys().last().is_some_and(|key| markers.has(key, leaf.value));
+    is_marked || !declared.is_empty() && declared.contains(&edits::place(leaf.at))
+}
+
+fn field_of(leaf: &Leaf<'_>) -> Option<Field> {
+    let mut keys = leaf.keys();
+    // A parameter of Argo CD and a JSON patch name their key in a text.
+    let named = match keys[..] {
+        [.., "helm", "parameters", "value"] => leaf.holder["name"].as_str(),
+        [.., "patch", INNER, "value"] => leaf.holder["path"].as_str(),
+        _ => None,
+    };
+    if let Some(named) = named {
+        keys = named.split(['.', '/']).collect();
     }
-    for item in items.iter().take(KEYS_MAX) {
-        let selects = |key: &&str| item[*key].as_str().is_some_and(|name| counts[&(*key, name)] == 1);
-        if let Some(key) = SELECTORS.into_iter().find(selects) {
-            at.push(json!({ key: item[key] }));
-            walk(item, at, places);
-            at.pop();
+
+    let (key, above) = keys.split_last()?;
+    let parent = above.last().map(|parent| parent.to_lowercase()).unwrap_or_default();
+    let is_beside_image = leaf.holder["image"].as_str().is_some_and(|image| ImageRef::of(image).version.is_empty());
+    let is_of_image = *key == "version" && (parent == "image" || is_beside_image);
+    if leaf.holder.is_object() && (is_of_image || is_deployed_version(&parent, leaf.holder, key)) {
+        return Some(Field::Version);
+    }
+
+    let kind = leaf.root["kind"].as_str().unwrap_or_default();
+    let published = PUBLISHED.iter().find(|(kinds, end, _)| keys.ends_with(end) && (kinds.is_empty() || kinds.contains(&kind)));
+    published.map(|(_, _, field)| *field)
+}
+
+fn place_in(leaf: &Leaf<'_>, field: Field) -> Option<Edit> {
+    let text = text_of(leaf.value);
+    match field {
+        Field::Version => Some(leaf.place(None)),
+        Field::Revision => is_release(&text).then(|| leaf.place(None)),
+        Field::Image if ImageRef::of(&text).tag().is_some() => Some(leaf.place(Some(edits::TAG))),
+        Field::Image => text.contains("@sha256:").then(|| leaf.place(None)),
+        Field::Address => {
+            let (_, rest) = text.split_once("?ref=")?;
+            is_release(rest.split('&').next()?).then(|| leaf.place(Some(edits::REF)))
         }
     }
 }
@@ -108,9 +173,26 @@ mod tests {
             ("sources: [{chart: shop, targetRevision: 1.2.3}, {path: a, targetRevision: HEAD}]", "sources[chart=shop].targetRevision"),
             ("version: 1\ndependencies: [{name: db, version: 2}]", "dependencies[name=db].version"),
             ("kind: Job\nmetadata: {name: a}\nimageTag: v1\n---\nimageTag: v2", "#Job/a imageTag #1 imageTag"),
-            ("kind: OCIRepository\nspec: {url: 'oci://r/a', ref: {tag: 1.2.3, digest: 'sha256:1'}}", "spec.ref.tag spec.ref.digest"),
+            ("kind: OCIRepository\nspec: {url: 'oci://r/a', ref: {tag: 1.2.3, digest: 'sha256:1'}}", "spec.ref.digest spec.ref.tag"),
             ("kind: OCIRepository\nspec: {ref: {semver: '>=1'}}\n---\nkind: Link\nspec: {ref: {tag: a}}", ""),
             ("containers: [{name: a, image: 'reg:5000/a@sha256:1'}]", "containers[name=a].image"),
+            ("spec: {chart: {spec: {version: 1.2.3}}}", "spec.chart.spec.version"),
+            ("spec: {source: {path: a, targetRevision: v1.2.3}}", "spec.source.targetRevision"),
+            ("spec: {source: {path: a, targetRevision: release-1.2}}", ""),
+            ("helm: {parameters: [{name: image.tag, value: v1}, {name: size, value: '2'}]}", "helm.parameters[name=image.tag].value"),
+            ("helm:\n  values: |\n    image: {tag: v1}", "helm.values.|yaml.image.tag"),
+            ("kustomize: {images: ['acme/shop:v1']}", "kustomize.images[^=acme/shop:].|tag"),
+            ("resources: ['a.io/b?ref=v1.0.0', 'a.io/c?ref=main', 'https://u:p@a.io/d?ref=v1.0.0']", "resources[^=a.io/b?ref=].|ref"),
+            ("patches:\n- target: {name: a}\n  patch: |\n    image: a:v1", "patches[target.name=a].patch.|yaml.image.|tag"),
+            (
+                "patches:\n- target: {kind: Job}\n  patch: |\n    - {op: replace, path: /a/0/image, value: 'a:v1'}",
+                "patches[target.kind=Job].patch.|yaml[path=/a/0/image].value.|tag",
+            ),
+            (
+                "a: {image: shop, version: 1}\nimage: {version: 2}\nz: {image: 'shop:v1', version: 3}",
+                "a.version image.version z.image.|tag",
+            ),
+            ("build: b1 # {\"$imagepolicy\": \"a:b:tag\"}\nrepo: shop # {\"$imagepolicy\": \"a:b:name\"}", "build"),
             ("tag: blue\nimage: {tag: ''}\nimageTag: '{{ .tag }}'", ""),
             ("image: {tag: [v1", ""),
         ] {

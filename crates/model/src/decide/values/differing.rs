@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use edits::{Edit, Format};
 use serde_json::{Value, json};
 
-use super::deployed::name_of;
+use super::leaves::name_of;
 
 /// The places, as a job names them. Only the documents that both texts have are compared.
 pub fn keys(path: &str, format: Option<Format>, old: &str, new: &str) -> Vec<Edit> {

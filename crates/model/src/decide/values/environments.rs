@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
+
 // Programs that use the library of 0.4.0 have this path.
 pub use super::stages::stage;
 use super::stages::{is_among, rank_of};
@@ -60,6 +62,11 @@ fn stage_in(name: &str) -> Option<Range<usize>> {
     let (start, _) = words[at - words[..at].iter().rev().take_while(qualifies).count()];
     let (last, word) = words[at + words[at + 1..].iter().take_while(qualifies).count()];
     Some(start..last + word.len())
+}
+
+/// Whether a name is that of a region or a cluster, such as `eu-west-1` or `02`.
+pub(super) fn is_region(name: &str) -> bool {
+    !name.is_empty() && name.split(['-', '_']).all(|word| is_among(word, QUALIFIERS))
 }
 
 fn without_extension(path: &str) -> &str {
@@ -140,7 +147,7 @@ pub fn rows<'n>(names: &[(&'n str, &'n str)]) -> Vec<(Row, Option<&'n str>)> {
 }
 
 /// The service and the environment of a key.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Location {
     pub service: String,
     pub environment: Option<String>,
@@ -156,7 +163,7 @@ pub fn locate(names: &[(&str, &str)]) -> Vec<Location> {
 
 /// The name without its environment, if it tells services apart.
 fn telling(name: &str) -> Option<&str> {
-    let name = name.trim_matches(['*', '-', '_', '.', '"', '|']);
+    let name = name.trim_matches(['*', '-', '_', '.', '"', '|', ':']);
     let mut general = GENERAL.split(' ').chain(PARENTS.iter().chain(SHARED).copied());
     (!name.is_empty() && !general.any(|word| word.eq_ignore_ascii_case(name))).then_some(name)
 }

@@ -5,6 +5,10 @@ pub mod deployed;
 pub mod differing;
 pub mod environments;
 mod items;
+pub mod layout;
+mod leaves;
+pub mod markers;
+pub mod outline;
 pub mod promotion;
 pub mod recording;
 pub mod rollback;
@@ -12,6 +16,7 @@ pub mod secrets;
 pub mod services;
 pub mod stages;
 pub mod summary;
+pub mod table;
 pub mod versions;
 
 use edits::{Action, Edit};

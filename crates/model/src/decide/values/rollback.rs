@@ -4,6 +4,7 @@
 
 mod image_names;
 mod request;
+mod service;
 mod stack;
 
 use std::cmp::Reverse;
@@ -17,6 +18,7 @@ use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::Landed;
 pub use image_names::align;
 pub use request::{is_from_history, undoes_only_its_change, values_of};
+pub use service::ServiceHistory;
 use stack::{ByHand, Point, Stack, Time};
 
 /// Names the values of a commit, as in `commit:1a2b3c4d`. A tag can look like a commit, too.
@@ -102,10 +104,14 @@ fn past_failures(mut stacks: Vec<Stack<'_>>) -> Vec<Step<'_>> {
     steps.collect()
 }
 
-/// Undoes the newest change that is still in force, in all its keys.
+/// Undoes the newest change that is still in force, in all its keys. This history may have several files.
 pub fn of_newest(history: &[Landed]) -> Result<Vec<Step<'_>>, Obstacle<'_>> {
+    let mut places = BTreeMap::<(&str, &str), Vec<&Landed>>::new();
+    for change in history {
+        places.entry((&change.path, &change.key)).or_default().push(change);
+    }
     let [undoing, further] = [ByHand::Change, ByHand::Rollback].map(|by_hand| {
-        let mut stacks: Vec<Stack<'_>> = by_key(history).into_values().map(|changes| Stack::of(changes[0], &changes, by_hand)).collect();
+        let mut stacks: Vec<Stack<'_>> = places.values().map(|changes| Stack::of(changes[0], changes, by_hand)).collect();
         let Some(newest) = newest(&stacks) else { return Vec::new() };
         for stack in stacks.iter_mut().filter(|stack| stack.changed_at() == Some(newest)) {
             stack.pop();

@@ -31,7 +31,10 @@ impl UnclearName {
         if self.is_ambiguous {
             return format!("{typed:?} can mean several services; name one of them: {candidates}");
         }
-        let unknown = format!("Muster knows no {kind} {typed:?} that you may read");
+        let mut unknown = format!("Muster knows no {kind} {typed:?} that you may read");
+        if *kind == "environment" {
+            unknown += &format!(" ({} can declare one)", crate::paths::SERVICES_FILE);
+        }
         if candidates.is_empty() { unknown } else { format!("{unknown}; the closest names are: {candidates}") }
     }
 }

@@ -20,7 +20,7 @@ const STAGES: [&[&str]; 10] = [
 
 /// The position of an environment in the order of promotion, and the name of that stage.
 pub fn stage(environment: &str) -> Option<(usize, &'static str)> {
-    let name = environment.to_ascii_lowercase().replace("pre-prod", "preprod").replace("non-prod", "nonprod");
+    let name = without_region(environment).to_ascii_lowercase().replace("pre-prod", "preprod").replace("non-prod", "nonprod");
     let rank = name.split(['-', '_', '.']).filter_map(rank_of).min()?;
     Some((rank, STAGES[rank][0]))
 }
@@ -43,7 +43,9 @@ pub struct Difference {
 }
 
 /// Compares production with staging, or else with the last stage before production. `values` has pairs of an environment and its value.
-pub fn differences(values: &[(&str, &str)]) -> Vec<Difference> {
+///
+/// `None`: one of the two has no value, so nothing was compared.
+pub fn differences(values: &[(&str, &str)]) -> Option<Vec<Difference>> {
     let stage_name = |environment: &str| stage(environment).map(|(_, name)| name);
     let in_stage = |name: &str| Vec::from_iter(values.iter().copied().filter(|(environment, _)| stage_name(environment) == Some(name)));
 
@@ -54,15 +56,41 @@ pub fn differences(values: &[(&str, &str)]) -> Vec<Difference> {
     {
         sources = in_stage(name);
     }
-    let Some((from, _)) = sources.first() else { return Vec::new() };
+    compare(&in_stage("production"), &sources)
+}
 
-    let differing = in_stage("production").into_iter().filter(|(_, value)| sources.iter().all(|(_, staged)| !includes(value, staged)));
-    differing.map(|(environment, _)| Difference { environment: environment.to_owned(), from: (*from).to_owned() }).collect()
+/// As [`differences`], in the order that a team has declared. Its last environment is production, and so is each one with such a name.
+pub fn declared_differences(order: &[String], values: &[(&str, &str)]) -> Option<Vec<Difference>> {
+    let is_production = |name: &String| Some(name) == order.last() || stage(name).is_some_and(|(_, stage)| stage == "production");
+    let of_environment = |name: &String| Vec::from_iter(values.iter().copied().filter(|(own, _)| without_region(own) == name));
+
+    let production: Vec<(&str, &str)> = order.iter().filter(|name| is_production(name)).flat_map(of_environment).collect();
+    let sources = order.iter().rev().filter(|name| !is_production(name)).map(of_environment).find(|found| !found.is_empty())?;
+    compare(&production, &sources)
+}
+
+/// `prd` for `prd/01`.
+pub fn without_region(environment: &str) -> &str {
+    environment.split('/').next().unwrap_or(environment)
+}
+
+fn compare(production: &[(&str, &str)], sources: &[(&str, &str)]) -> Option<Vec<Difference>> {
+    let (from, _) = sources.first()?;
+    if production.is_empty() {
+        return None;
+    }
+    let differing = production.iter().filter(|(_, value)| sources.iter().all(|(_, staged)| !includes(value, staged)));
+    Some(differing.map(|(environment, _)| Difference { environment: (*environment).to_owned(), from: (*from).to_owned() }).collect())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{differences, stage};
+    use super::{Difference, declared_differences, differences, stage};
+
+    fn in_words(found: Option<Vec<Difference>>) -> String {
+        let Some(found) = found else { return "not compared".to_owned() };
+        found.iter().map(|one| format!("{} from {}", one.environment, one.from)).collect::<Vec<_>>().join(", ")
+    }
 
     #[test]
     fn production_is_compared_with_staging_or_else_with_the_stage_before_it() {
@@ -70,14 +98,22 @@ mod tests {
             (&[("dev", "3"), ("staging", "2"), ("canary", "1"), ("prod-eu", "2"), ("prod-us", "1")], "prod-us from staging"),
             (&[("staging-a", "3"), ("staging-b", "2"), ("prod", "2")], ""),
             (&[("dev", "1"), ("qa", "2"), ("prod", "1")], "prod from qa"),
-            (&[("dev", "2"), ("staging", "1")], ""),
+            (&[("dev", "2"), ("staging", "1")], "not compared"),
             (&[("staging", "v2"), ("prod-eu", "v2@sha256:1"), ("prod-us", "v20")], "prod-us from staging"),
-            (&[("blue", "2"), ("prod", "1")], ""),
+            (&[("blue", "2"), ("prod", "1")], "not compared"),
         ];
         for (values, expected) in cases {
-            let found: Vec<String> = differences(values).iter().map(|one| format!("{} from {}", one.environment, one.from)).collect();
-            assert_eq!(found.join(", "), expected, "{values:?}");
+            assert_eq!(in_words(differences(values)), expected, "{values:?}");
         }
+    }
+
+    #[test]
+    fn the_last_declared_environment_is_compared_with_the_one_before() {
+        let order = ["at22", "tt02", "main"].map(str::to_owned);
+        let found = |values: &[(&str, &str)]| in_words(declared_differences(&order, values));
+        assert_eq!(found(&[("at22", "3"), ("tt02", "2"), ("main/01", "2"), ("main/02", "1")]), "main/02 from tt02");
+        assert_eq!(found(&[("at22", "3"), ("main", "2")]), "main from at22");
+        assert_eq!(found(&[("at22", "3"), ("tt02", "2")]), "not compared");
     }
 
     #[test]

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::changed::ChangedValue;
 use super::environments::{Location, locate};
+use super::layout::ServiceLayout;
 use super::stages::stage;
 use super::versions::is_version;
 
@@ -73,14 +74,18 @@ pub fn services_in_words(values: &[ChangedValue]) -> String {
 }
 
 /// The name of these keys of a file, such as `cart · prod`. Without keys, it names the whole file.
-pub fn name_of_keys(path: &str, keys: &[String]) -> String {
-    let value = |key: &str| ChangedValue { path: path.to_owned(), key: key.to_owned(), ..ChangedValue::default() };
+pub fn name_of_keys(layout: Option<&ServiceLayout>, path: &str, keys: &[String]) -> String {
+    let value = |key: &str| {
+        let declared = layout.and_then(|layout| layout.locate(path, key));
+        ChangedValue { path: path.to_owned(), key: key.to_owned(), declared, ..ChangedValue::default() }
+    };
     let values: Vec<ChangedValue> = if keys.is_empty() { vec![value("")] } else { keys.iter().map(|key| value(key)).collect() };
     summary(&values).into_iter().map(|line| line.name).collect::<Vec<_>>().join("; ")
 }
 
 fn locations(values: &[ChangedValue]) -> Vec<Location> {
-    locate(&values.iter().map(|value| (value.path.as_str(), value.key.as_str())).collect::<Vec<_>>())
+    let guessed = locate(&values.iter().map(|value| (value.path.as_str(), value.key.as_str())).collect::<Vec<_>>());
+    values.iter().zip(guessed).map(|(value, guessed)| value.declared.clone().unwrap_or(guessed)).collect()
 }
 
 fn named(names: &[&str], plural: &str) -> String {
@@ -132,7 +137,7 @@ mod tests {
         let value = |text: &&str| {
             let words: Vec<&str> = text.split(' ').collect();
             let known = |at: usize| (words[at] != "?").then(|| words[at].to_owned());
-            ChangedValue { path: words[0].into(), key: words[1].into(), old: known(2), new: known(3), old_since: None }
+            ChangedValue { path: words[0].into(), key: words[1].into(), old: known(2), new: known(3), ..ChangedValue::default() }
         };
         texts.iter().map(value).collect()
     }

@@ -14,12 +14,12 @@ use shared::StoreError;
 use shared::read::partitions::Partition;
 use shared::read::sweep::branches::RecentBatch;
 use shared::read::values::current::{self, RowId};
-use shared::read::values::{HISTORY_MAX, Present, rollbacks};
+use shared::read::values::{HISTORY_MAX, Present, layouts, rollbacks};
 use shared::store::Store;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 use shared::transactions::values::record_found::{FoundCommit, RecordFound};
 
-use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, outrun};
+use super::{ATTEMPTS, Pass, Recorder, Stored, known_files, layout, outrun};
 use crate::branch::next::PART_FILES;
 use crate::branch::stored::target_of;
 use crate::branch::{ChangedFile, Moved, partitions_of, position};
@@ -50,6 +50,9 @@ impl Inventory {
     ) -> Result<(), EffectError> {
         let project = &ProjectRef::of(&partition.settings);
         let moved = Moved::new(project, Some(&head), &head);
+        if !self.is_dry_run && self.after.is_empty() {
+            Box::pin(layout::refresh(&relay.store, project.at(&*relay.forge, &head))).await?;
+        }
         let mut files = deploy_files(relay, project.at(&*relay.forge, &head), partition).await?;
         files.retain(|(path, _)| *path > self.after);
         for (number, part) in files.chunks(PART_FILES).enumerate() {
@@ -70,6 +73,7 @@ impl Inventory {
                 if position(&relay.store, project).await?.head_sha.as_ref() != Some(&head) {
                     return Ok(());
                 }
+                Box::pin(recorder.record_outlines(partition, &paths)).await?;
             }
             self.after = paths.last().copied().unwrap_or_default().to_owned();
         }
@@ -78,20 +82,29 @@ impl Inventory {
     }
 }
 
-/// The files with a history, and those that may get one, by path. A file has its id if a list of a folder has given that.
+/// The files with a history or an outline, and those that may get one, by path. A file has its id if a list of a folder has given that.
 pub(in crate::branch) async fn deploy_files(
     relay: &Relay,
     head: At<'_>,
     partition: &Partition,
 ) -> Result<Vec<(String, Option<String>)>, EffectError> {
     let prefixes = &partition.settings.allowed_prefixes;
-    let known = known_files(&relay.store, head.project).await?;
+    let mut known = known_files(&relay.store, head.project).await?;
+    known.extend(layouts::outlines(&relay.store, &head.project.path, &head.project.target_branch).await?.into_keys());
+    let declared = layout::stored(&relay.store, head.project).await?.and_then(|stored| stored.layout);
     let mut files: BTreeMap<String, Option<String>> = known.iter().map(|path| (path.clone(), None)).collect();
     let own: Vec<&str> = included(prefixes).collect();
     for prefix in own {
         if prefix.is_empty() || prefix.ends_with('/') {
             let entries = head.forge.list_folder(head.project, head.commit, prefix.trim_end_matches('/'), Depth::All).await?;
-            files.extend(entries.into_iter().filter(|entry| entry.kind == Kind::File).map(|entry| (entry.path, Some(entry.blob_id))));
+            for entry in entries {
+                if entry.kind == Kind::File {
+                    files.insert(entry.path, Some(entry.blob_id));
+                } else if entry.kind == Kind::Link && declared.as_ref().is_some_and(|declared| declared.versions_in(&entry.path).is_some())
+                {
+                    files.insert(entry.path, None);
+                }
+            }
         } else {
             files.insert(prefix.to_owned(), None);
         }
@@ -149,10 +162,12 @@ impl Recorder<'_> {
         }
         self.contents.read_texts(head, &wanted).await?;
         let Stored { read_rows, rows, present } = Stored::read(store, partition, paths).await?;
+        let declared = layout::stored(store, self.moved.project).await?.and_then(|stored| stored.layout);
         let mut commits = Vec::new();
         for path in wanted {
             let Some(text) = self.contents.text(head, &path) else { continue };
-            let mut keys = deployed::keys(&path, text);
+            let versions = declared.as_ref().and_then(|declared| declared.versions_in(&path));
+            let mut keys = deployed::keys_with(&path, text, versions.as_deref());
             // A batch that is underway would not record its change of a key that it does not know.
             for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
                 keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));

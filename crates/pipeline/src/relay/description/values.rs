@@ -5,6 +5,7 @@ use model::decide::order::ChangedPlace;
 use model::decide::render::BaseFiles;
 use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
+use model::decide::values::layout::ServiceLayout;
 use model::decide::values::secrets::SecretFiles;
 use model::decide::values::summary::summary;
 use model::ids::{SubjectId, TargetKey};
@@ -38,20 +39,21 @@ impl Described {
     }
 }
 
-pub(super) struct Values<'b> {
+pub(in crate::relay) struct Values<'b> {
     layout: &'b Layout,
     /// The files at the batch's start commit.
     base: &'b BaseFiles,
     secrets: &'b SecretFiles,
+    services: Option<&'b ServiceLayout>,
     read_bytes: usize,
 }
 
 impl<'b> Values<'b> {
-    pub fn new(layout: &'b Layout, base: &'b BaseFiles, secrets: &'b SecretFiles) -> Self {
-        Self { layout, base, secrets, read_bytes: 0 }
+    pub fn new(layout: &'b Layout, base: &'b BaseFiles, secrets: &'b SecretFiles, services: Option<&'b ServiceLayout>) -> Self {
+        Self { layout, base, secrets, services, read_bytes: 0 }
     }
 
-    pub fn describe(&mut self, change: &Change) -> Described {
+    pub(super) fn describe(&mut self, change: &Change) -> Described {
         let mut described = Described::default();
         for file in change.files().iter().take(NAMED_MAX) {
             let done = match (&file.content, self.base.contains_key(&file.path)) {
@@ -88,7 +90,8 @@ impl<'b> Values<'b> {
         // Two secrets read the same, so equal words do not show that the value stays.
         let old = self.old(file).filter(|old| *old != new);
         let key = ChangedPlace(Some(edit)).key();
-        described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), old_since: None });
+        let declared = self.services.and_then(|services| services.locate(path, &key));
+        described.values.push(ChangedValue { path: path.clone(), key, old, new: Some(new), old_since: None, declared });
     }
 
     /// `None`: it was not read.

@@ -32,15 +32,22 @@ pub(super) struct History {
     pub changes: Vec<Landed>,
 }
 
+pub(super) fn target_of(query: &mut Query) -> Option<TargetKey> {
+    query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string())).or_else(|| TargetKey::parse(NO_TARGET).ok())
+}
+
 impl NamedFile {
     /// `None`: the query has no `path`.
-    pub fn of(query: &mut Query) -> Option<Self> {
+    pub fn of(query: &mut Query, target: Option<TargetKey>) -> Option<Self> {
         let mut text = |name: &str| query.optional(name, |text| Ok(text.to_owned()));
         let path = text("path");
         let key = text("key");
         let document = text("document");
-        let target = query.optional("target", |text| TargetKey::parse(text).map_err(|why| why.to_string()));
-        Some(Self { path: path?, key, document, target: target.or_else(|| TargetKey::parse(NO_TARGET).ok())? })
+        Some(Self { path: path?, key, document, target: target? })
+    }
+
+    pub fn has_all_keys(&self) -> bool {
+        self.key.is_none()
     }
 
     pub fn with_all_keys(&self) -> Self {

@@ -13,7 +13,7 @@ use shared::StoreError;
 use shared::read::values::{Branches, HISTORY_MAX, Present, before};
 use shared::store::Store;
 
-use super::file::{History, NamedFile};
+use super::file::{History, NamedFile, target_of};
 use super::{Open, cursor, next_cursor};
 use crate::AdmitState;
 use crate::caller::Caller;
@@ -27,7 +27,8 @@ const PRESENT_MAX: usize = 100;
 
 pub(crate) async fn show(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let mut query = Query::of(request, &["path", "key", "document", "target", "cursor", "limit"]);
-    let file = NamedFile::of(&mut query);
+    let target = target_of(&mut query);
+    let file = NamedFile::of(&mut query, target);
     let skipped = cursor(&mut query);
     let limit = query.limit() as usize;
     query.end()?;
@@ -82,7 +83,7 @@ fn entries(history: &[Landed], earlier: &[Landed], open: &Open) -> Vec<HistoryEn
     for change in history.iter().rev() {
         let entry = |old: &Kept, new: &Kept| {
             let (old, new) = Kept::pair_in_words(old, new);
-            let value = ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None };
+            let value = ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, ..ChangedValue::default() };
             HistoryEntry { value, at: change.merged_at.to_rfc3339(), ..HistoryEntry::default() }
         };
         if let Some(before) = left.insert(&change.key, &change.new)

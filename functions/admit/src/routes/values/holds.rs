@@ -8,6 +8,8 @@ use model::decide::order::Mark;
 use model::decide::values::summary::name_of_keys;
 use model::request::check_reason;
 use shared::read::marks;
+use shared::read::values::layouts::Layouts;
+use shared::store::Store;
 use shared::transactions::values::release_hold::ReleaseHold;
 
 use crate::AdmitState;
@@ -22,13 +24,14 @@ pub(crate) fn may_release(sight: &Sight<'_>, hold: &Mark, all: &[Mark]) -> bool 
     own.all(|mark| sight.may(Act::EndHold, &About { has_reason: true, ..About::hold(mark) }))
 }
 
-fn listed(sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem> {
+async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem> {
+    let layouts = Layouts::read(store).await.map_err(problems::store)?;
     let shown = |hold: &Mark| Hold {
         operation_id: hold.operation_id.to_string(),
         partition: hold.partition_key.to_string(),
         path: hold.path.clone(),
         keys: hold.keys(),
-        name: name_of_keys(&hold.path, &hold.keys()),
+        name: name_of_keys(layouts.of(hold.partition_key.as_str()), &hold.path, &hold.keys()),
         holder: hold.asked_by.clone(),
         reason: hold.reason.clone(),
         created_at: hold.created_at.to_rfc3339(),
@@ -42,7 +45,7 @@ fn listed(sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem
 pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<String>, Problem> {
     let sight = Sight::of(state, caller).await?;
     let holds = marks::holds(&state.store).await.map_err(problems::store)?;
-    listed(&sight, &holds)
+    listed(&state.store, &sight, &holds).await
 }
 
 pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<String>, Problem> {
@@ -69,5 +72,5 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
     }
     let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
     caller.run(state, &transaction).await?;
-    listed(&sight, &holds)
+    listed(&state.store, &sight, &holds).await
 }

@@ -1,5 +1,7 @@
 //! `GET /values/rollback`: the change that undoes an earlier one. It changes nothing: the caller sends it as an ordinary request.
 
+use std::collections::BTreeSet;
+
 use adapters::Request;
 use adapters::problem::Problem;
 use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
@@ -12,9 +14,12 @@ use model::moment::Moment;
 use model::request::{Change, FileEdit, WrittenIn, subject};
 use model::rules::JudgedRequest;
 use serde_json::{Value, json};
+use shared::StoreError;
 use shared::read::values::{self as read, Branches, rollbacks};
+use shared::store::Store;
 
-use super::file::NamedFile;
+use super::file::{NamedFile, target_of};
+use super::service::NamedService;
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::Sight;
@@ -23,8 +28,11 @@ use crate::web::problems;
 use crate::web::query::Query;
 
 pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
-    let mut query = Query::of(request, &["path", "key", "document", "target", "to", "request", "idempotency_key"]);
-    let file = NamedFile::of(&mut query);
+    let mut query =
+        Query::of(request, &["path", "key", "document", "target", "to", "request", "service", "environment", "idempotency_key"]);
+    let target = target_of(&mut query);
+    let file = NamedFile::of(&mut query, target.clone());
+    let [service, environment] = ["service", "environment"].map(|name| query.optional(name, |text| Ok(text.to_owned())));
     let to = query.optional("to", |text| Ok(text.to_owned()));
     let operation = query.optional("request", |text| OperationId::parse(text).map_err(|why| why.to_string()));
     let key = query.optional("idempotency_key", |text| RequestKey::parse(text).map_err(|why| why.to_string()));
@@ -36,8 +44,8 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
         Some(key) => rollbacks::sent(store, &caller.identity.principal, &key).await.map_err(problems::store)?,
         None => None,
     };
-    match (file, operation) {
-        (Some(file), None) => {
+    match (file, operation, service, environment.zip(target)) {
+        (Some(file), None, None, None) => {
             let mut history = file.history(store, &sight, &branches).await?;
             if let Some(sent) = sent.filter(|sent| is_about(sent, &history, to.as_deref())) {
                 return repeated(&sent, &file.target);
@@ -48,9 +56,24 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             rollback::align(&mut history, &stored);
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
-            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?, &history, &file.target)
+            let steps = steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?;
+            let mut plan = planned(&sight, &steps, &history, &file.target);
+            if file.has_all_keys() && to.is_none() {
+                add_what_stays(store, &sight, &steps, &of_file, &mut plan).await.map_err(problems::store)?;
+            }
+            answer::ok(&plan)
         }
-        (None, Some(operation)) if to.is_none() => {
+        (None, None, Some(service), Some((environment, target))) => {
+            let named = NamedService { service, environment, target };
+            let history = named.history(store, &sight, &branches).await?;
+            if let Some(sent) = sent.filter(|sent| is_about(sent, &history.own, to.as_deref())) {
+                return repeated(&sent, &named.target);
+            }
+            let steps = history.steps(to.as_deref()).map_err(|obstacle| refusal(&obstacle, &named.in_words()))?;
+            let staying = history.staying(&steps).into_iter().take(read::LISTED_MAX).map(as_changed).collect();
+            answer::ok(&Rollback { staying, ..planned(&sight, &steps, &history.own, &named.target) })
+        }
+        (None, Some(operation), None, None) if to.is_none() => {
             let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
             if own.is_empty() || !own.iter().all(|one| sight.reads_values(&one.partition_key, &one.target_key, &one.path)) {
                 return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
@@ -69,10 +92,50 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
             let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
-            planned(&sight, &steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?, &history, &own[0].target_key)
+            let steps = steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?;
+            answer::ok(&planned(&sight, &steps, &history, &own[0].target_key))
         }
-        _ => Err(problems::invalid(vec![InputError::general("the query needs either path or request, and only path allows to")])),
+        _ => {
+            let why = "the query needs either path, request, or service with environment; request allows no to";
+            Err(problems::invalid(vec![InputError::general(why)]))
+        }
     }
+}
+
+/// A promotion has one request for each service, and a request can have several files. The rollback of a file undoes only a part.
+async fn add_what_stays(
+    store: &Store,
+    sight: &Sight<'_>,
+    steps: &[Step<'_>],
+    of_file: &[Landed],
+    plan: &mut Rollback,
+) -> Result<(), StoreError> {
+    let Some(undone) = steps.first().map(|step| step.present).filter(|undone| !undone.is_hold) else { return Ok(()) };
+    let Some(request) = &undone.operation_id else { return Ok(()) };
+
+    let is_newest = |change: &Landed| of_file.iter().find(|other| other.key == change.key) == Some(change);
+    let mut staying: Vec<Landed> = of_file
+        .iter()
+        .filter(|change| change.batch_id == undone.batch_id && change.operation_id.is_some() && is_newest(change))
+        .cloned()
+        .collect();
+    staying.retain(|change| steps.iter().all(|step| step.present.key != change.key));
+    let in_other_files = read::of_merged(store, request).await?.into_iter().filter(|change| change.path != undone.path);
+    staying.extend(in_other_files.filter(|change| sight.reads_values(&change.partition_key, &change.target_key, &change.path)));
+    staying.retain(|change| !change.changes_nothing());
+    if staying.is_empty() {
+        return Ok(());
+    }
+
+    let requests: BTreeSet<&OperationId> = staying.iter().flat_map(|change| &change.operation_id).chain([request]).collect();
+    plan.requests_of_merge = requests.into_iter().map(ToString::to_string).collect();
+    plan.staying = staying.iter().take(read::LISTED_MAX).map(as_changed).collect();
+    Ok(())
+}
+
+fn as_changed(change: &Landed) -> ChangedValue {
+    let (old, new) = Kept::pair_in_words(&change.old, &change.new);
+    ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, ..ChangedValue::default() }
 }
 
 /// Whether a rollback that was sent has a key of these changes, with the named value. If not, the admission refuses its idempotency key.
@@ -95,26 +158,22 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
     let value = |(one, file): (&WrittenIn, &FileEdit)| {
         let (old, new) = values_of(&file.edit);
         let (old, new) = Kept::pair_in_words(&old, &new);
-        ChangedValue { path: one.path.clone(), key: one.key.clone(), old, new, old_since: None }
+        ChangedValue { path: one.path.clone(), key: one.key.clone(), old, new, ..ChangedValue::default() }
     };
     let values = sent.written_in().iter().zip(sent.edits()).map(value).collect();
     answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
 }
 
-fn planned(sight: &Sight<'_>, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Answered {
+fn planned(sight: &Sight<'_>, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Rollback {
     let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) = steps.iter().filter_map(Step::edit).unzip();
-    let failed = |change: &&Landed| {
-        let (old, new) = Kept::pair_in_words(&change.old, &change.new);
-        ChangedValue { path: change.path.clone(), key: change.key.clone(), old, new, old_since: None }
-    };
     let request = request_for(&edits, &written_in, target);
-    answer::ok(&Rollback {
+    Rollback {
         approval: steps.first().and_then(|step| needed_approval(sight, &step.present.partition_key, &request)),
         values: steps.iter().map(changed_value).collect(),
         undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
-        passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(failed).collect(),
+        passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(|change| as_changed(change)).collect(),
         ..request
-    })
+    }
 }
 
 /// What the rules will say if the caller sends the rollback with a hold and a reason.
@@ -138,7 +197,7 @@ fn needed_approval(sight: &Sight<'_>, partition: &PartitionKey, rollback: &Rollb
 fn changed_value(Step { present, to, .. }: &Step<'_>) -> ChangedValue {
     let (old, new) = Kept::pair_in_words(&present.new, to);
     let old_since = (old.is_some() && present.old != present.new).then(|| present.merged_at.to_rfc3339());
-    ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since }
+    ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since, declared: None }
 }
 
 fn two_readings(readings: &[rollback::Reading<'_>], named: &str) -> Problem {

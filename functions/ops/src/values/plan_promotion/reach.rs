@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::route::{Sibling, route};
 use model::decide::values::changed::Landed;
+use model::decide::values::table::{Key, Known};
 use model::ids::TargetKey;
 use model::paths::is_allowed;
 use model::rules::Identity;
@@ -12,12 +13,22 @@ use model::state::Action;
 use shared::StoreError;
 use shared::read::partitions::{Partition, partition};
 use shared::read::rules::rule_sets;
+use shared::read::values::layouts::{self, Layouts};
 use shared::read::values::{self, Branches, KnownKey, Present};
 use shared::read::{siblings, spellings, targets};
 use shared::store::Store;
 
 /// A promotion looks at this many changes of a file.
 const CHANGES_MAX: u32 = 200;
+
+/// What the database has about the readable files of the branch.
+pub(super) struct Recorded {
+    pub known: Known,
+    /// The newest change of each key.
+    pub present: Vec<Landed>,
+    pub layout_blob_id: Option<String>,
+    pub layout_problem: Option<String>,
+}
 
 pub(super) struct Reach<'c> {
     /// The partition of the target.
@@ -109,11 +120,20 @@ impl<'c> Reach<'c> {
         (by_target || by_change).then_some(owner)
     }
 
-    /// The newest change of each key.
-    pub async fn present(&self, store: &Store) -> Result<Vec<Landed>, StoreError> {
+    pub async fn recorded(&self, store: &Store) -> Result<Recorded, StoreError> {
         let branches = Branches::read(store).await?;
         let keys: Vec<&KnownKey> = self.keys.values().flatten().collect();
-        Ok(Present::read(store, &branches, &keys).await?.on_branch(branches.of(&self.home.key)))
+        let present = Present::read(store, &branches, &keys).await?.on_branch(branches.of(&self.home.key));
+        let mut known = Known { keys: present.iter().map(Key::of).collect(), ..Known::default() };
+
+        let all = Layouts::read(store).await?;
+        let Some(stored) = all.stored(self.home.key.as_str()) else {
+            return Ok(Recorded { known, present, layout_blob_id: None, layout_problem: None });
+        };
+        known.layout.clone_from(&stored.layout);
+        known.outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
+        known.outlines.retain(|path, _| self.partition_of(path).is_some());
+        Ok(Recorded { known, present, layout_blob_id: Some(stored.blob_id.clone()), layout_problem: stored.warning() })
     }
 
     /// The newest changes of a file, the newest first. A key that rarely changes has at least its change of `present`.

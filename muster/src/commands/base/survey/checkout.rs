@@ -37,7 +37,9 @@ impl Checkout {
             let entry = entry?;
             let name = entry.file_name().to_string_lossy().into_owned();
             // The approvers of the rules look like a list of accesses.
-            if SKIPPED.contains(&name.as_str()) || name == model::rules::FILE || name == super::PLACES_FILE {
+            if SKIPPED.contains(&name.as_str())
+                || [model::rules::FILE, super::PLACES_FILE, model::paths::SERVICES_FILE].contains(&name.as_str())
+            {
                 continue;
             }
             if !entry.file_type()?.is_dir() {

@@ -12,6 +12,7 @@ mod matches;
 mod naming;
 mod notes;
 mod propose;
+pub mod services;
 mod tables;
 mod words;
 

@@ -220,7 +220,7 @@ async fn on_this_machine(options: &Setup, screen: &Screen) -> Result<(), Failure
         let mut adopted = Ok(());
         if let Some(plan) = &plan {
             calls::apply(&client, plan).await?;
-            partition::keep_places(plan, &remote, screen);
+            partition::write_files(plan, &remote, screen);
             adopted = calls::adopt(&client, plan, screen).await;
         }
         store(&installation, &changes)?;

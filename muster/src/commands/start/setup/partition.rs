@@ -212,8 +212,12 @@ fn generated_paths(options: &Options, remote: &Remote, checkout: &Checkout<'_>, 
     found
 }
 
-/// The partition stores its places, so a checkout that cannot be written does not stop the setup.
-pub fn keep_places(plan: &Plan, remote: &Remote, screen: &Screen) {
+/// Writes the places, and a proposal for the services. The partition works without these files, so no error stops the setup.
+pub fn write_files(plan: &Plan, remote: &Remote, screen: &Screen) {
+    if let Err(failure) = survey::services::offer(&remote.root, || true, screen) {
+        screen.say(&format!("Warning: {}", failure.message()));
+    }
+
     let Some(choice) = &plan.choice else { return };
     let file = std::fs::File::create_new(remote.root.join(PLACES_FILE));
     screen.say(&match file.and_then(|mut file| file.write_all(choice.file().as_bytes())) {

@@ -3,37 +3,20 @@
 //! Each history here has the changes of one file, the newest first.
 
 use edits::Edit;
-use edits::images::ImageRef;
-use serde_json::Value;
 
-use super::copy::is_set;
-use super::pairs::whole_value;
+use super::copied::{is_same_key, is_same_version, is_set};
 use super::{Copied, Direction};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;
+use crate::decide::values::versions::is_step_down;
 use crate::state::ApplyStatus;
 
-/// A job may have set the whole image, and not only its tag.
 fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
-    let is_same_key = |other: &Edit| whole_value(&other.at) == whole_value(&place.at) && edits::collide(other, place);
-    history.iter().filter(|change| change.place.as_ref().is_some_and(is_same_key)).collect()
+    history.iter().filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
 }
 
-/// The history may have a whole image, and under another name.
 fn has_version(kept: &Kept, copied: &Copied) -> bool {
-    if let (Kept::Value(Value::String(image)), Kept::Value(Value::String(new))) = (kept, &copied.new) {
-        let version = ImageRef::of(image).version;
-        let is_same = if copied.pair.is_image() {
-            let new_version = ImageRef::of(new).version;
-            version == new_version || new_version.strip_prefix(':') == Some(image.as_str())
-        } else {
-            version.strip_prefix(':') == Some(new.as_str())
-        };
-        if is_same {
-            return true;
-        }
-    }
-    kept.in_words() == copied.new.in_words()
+    is_same_version(kept, &copied.new)
 }
 
 /// The version that the destination would get. `None`: the key stays, or is removed.
@@ -66,11 +49,49 @@ pub fn unapplied(copied: &Copied, history: &[Landed], Direction { from, .. }: Di
 /// Says who has taken the value away in the destination: a hold, or a commit that has returned to an earlier value.
 pub fn rolled_back(copied: &Copied, history: &[Landed], Direction { to, .. }: Direction<'_>) -> Option<String> {
     let version = new_version(copied)?;
-    let changes = changes_of(&copied.pair.to.edit, history);
+    let changes = changes_of(&copied.place().edit, history);
     let at = changes.iter().position(|change| has_version(&change.old, copied) && !has_version(&change.new, copied))?;
     let change = changes[at];
 
     let had_value = changes[at + 1..].iter().any(|earlier| earlier.old.is_same(&change.new));
     let is_revert = change.operation_id.is_none() && change.new != Kept::Missing && had_value;
-    (change.is_hold || is_revert).then(|| format!("{version} was rolled back in {to} by {}", change.origin()))
+    (change.is_hold || is_revert).then(|| format!("{version} was rolled back in {to} {}", who_and_why(change)))
+}
+
+/// Says so if the destination has gone past the version, to one that the source never had.
+///
+/// `destination` is the history of the file that has its present value.
+pub fn hotfix(copied: &Copied, source: &[Landed], destination: &[Landed], Direction { from, to }: Direction<'_>) -> Option<String> {
+    let version = new_version(copied)?;
+    let present = copied.replaced();
+    let is_present = |kept: &Kept| is_same_version(kept, present);
+    let in_source = changes_of(&copied.pair.from.edit, source);
+    let was_in_source = in_source.iter().any(|change| is_present(&change.old) || is_present(&change.new));
+    if !is_set(present) || was_in_source {
+        return None;
+    }
+
+    let changes = changes_of(&copied.pair.to.edit, destination);
+    let has_left_it = has_version(&copied.old, copied) || changes.iter().any(|change| has_version(&change.old, copied));
+    let got_present = changes.iter().find(|change| is_present(&change.new) && !change.changes_nothing());
+    let present = present.in_words()?;
+
+    // A value that a shared file has always had may be a placeholder, which can be any number.
+    let may_be_placeholder = copied.added.is_some() && copied.underway.is_none() && got_present.is_none();
+    let is_higher = !may_be_placeholder && is_step_down(&present, &version);
+    // Hashes have no order. But a build that the source had before the hotfix cannot contain it.
+    let got_version = in_source.iter().find(|change| has_version(&change.new, copied));
+    let is_later = !is_step_down(&version, &present)
+        && got_present.is_some_and(|hotfix| got_version.is_none_or(|build| build.merged_at < hotfix.merged_at));
+
+    (has_left_it || is_higher || is_later)
+        .then(|| format!("{to} has the hotfix {present}, which {from} never had, and {version} would undo it"))
+}
+
+/// `by ann on 2026-10-01 12:30 UTC (bad build)`
+fn who_and_why(change: &Landed) -> String {
+    let who = change.by().unwrap_or_else(|| change.origin());
+    let time = format!("{:.16}", change.merged_at.to_rfc3339()).replace('T', " ");
+    let reason = change.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+    format!("by {who} on {time} UTC{reason}")
 }

@@ -1,25 +1,13 @@
 //! Reads the values of a promotion from the files at the head of the branch.
 
-use std::collections::BTreeMap;
-
-use places::Places;
+use edits::Edit;
 use serde_json::Value;
 
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::deployed::is_literal;
+pub(super) use crate::decide::values::outline::Files;
 use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
-use crate::secrets::Patterns;
-
-/// A file at the head of the branch, with the settings of its partition.
-pub struct File<'f> {
-    pub text: &'f str,
-    pub layout: &'f Places,
-    pub patterns: &'f Patterns,
-}
-
-/// By path. An error says why the file is not available. A file that does not exist has no entry.
-pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
 
 pub(super) fn read(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
     let Some(file) = files.get(place.path.as_str()) else { return Ok(Kept::Missing) };
@@ -30,7 +18,7 @@ pub(super) fn read(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> 
 pub(super) fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
     let named = ChangedPlace(Some(&place.edit)).in_words(&place.path);
     match read(place, files)? {
-        Kept::Unknown => Err(format!("Muster cannot read {named}")),
+        Kept::Unknown => Err(cause_at(place, files).unwrap_or_else(|| format!("Muster cannot read {named}"))),
         Kept::Digest(_) => Err(format!("{named} is a secret, a list or a map")),
         // A setting such as `pinDigest: true`.
         Kept::Value(Value::Bool(_)) => Ok(Kept::Missing),
@@ -38,6 +26,35 @@ pub(super) fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, 
             Err(format!("{named} is no version, but {}", edits::in_words(&value)))
         }
         kept => Ok(kept),
+    }
+}
+
+fn cause_at(place: &FileEdit, files: &Files<'_>) -> Option<String> {
+    let file = files.get(place.path.as_str())?.as_ref().ok()?;
+    edits::value_at(&place.path, file.text, &place.edit).err().map(|refusal| refusal.to_string())
+}
+
+/// A declared file can override any version, so Muster must understand all of it.
+pub(super) fn check_readable(path: &str, files: &Files<'_>, is_declared: bool) -> Result<(), String> {
+    let Some(file) = files.get(path) else { return Ok(()) };
+    let file = file.as_ref().map_err(String::clone)?;
+    if is_declared {
+        edits::documents_as_written(path, file.text, None).map_err(|refusal| refusal.to_string())?;
+    }
+    Ok(())
+}
+
+/// The reason for which a round would reject these edits of one file now.
+pub(super) fn try_edits(path: &str, own: Vec<Edit>, must_change: bool, files: &Files<'_>) -> Result<(), String> {
+    let Some(Ok(file)) = files.get(path) else { return Ok(()) };
+    if let Some(mistake) = edits::mistakes(path, file.text, &[own.as_slice()]).pop().flatten() {
+        return Err(mistake.to_string());
+    }
+    match edits::apply(path, Some(file.text), &[own]).outcomes.pop() {
+        Some(Err(refusal)) => Err(refusal.to_string()),
+        // The number `1.1` does not replace `1.10`.
+        Some(Ok(result)) if must_change && !result.changed => Err(format!("{path} reads both versions as one number; put them in quotes")),
+        Some(Ok(_)) | None => Ok(()),
     }
 }
 

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 
-use super::Direction;
-use crate::decide::values::changed::Landed;
-use crate::decide::values::environments::{self, Row};
+use super::{Direction, declared, guessed, locks};
+use crate::decide::values::Kept;
+use crate::decide::values::layout::Part;
 use crate::decide::values::services::{self, UnclearName};
-use crate::decide::values::versions::may_be_version;
+use crate::decide::values::stages::without_region;
+use crate::decide::values::table::{Key, Line, Table};
+use crate::decide::values::versions::{may_be_version, whole_value, without_name};
 use crate::request::FileEdit;
 
 #[derive(Debug, Clone, Copy)]
@@ -25,11 +27,63 @@ pub struct Pair {
     pub to: FileEdit,
 }
 
-/// The steps to the whole value, without the step to a part of its text.
-pub(super) fn whole_value(at: &[Step]) -> &[Step] {
-    match at {
-        [whole @ .., Step::Key(part)] if part == edits::TAG || part == edits::REF => whole,
-        _ => at,
+/// What lands together.
+#[derive(Debug, Default)]
+pub struct Service {
+    pub(super) versions: Vec<Version>,
+    /// The files of the source and of the destination, for each part and region.
+    pub(super) sides: BTreeSet<[Vec<String>; 2]>,
+    /// Files that the environments probably inherit, or that they lack as far as Muster knows.
+    pub(super) other_files: BTreeSet<String>,
+    /// The files that other entries of the layout would give to it.
+    pub(super) possible_parts: BTreeSet<String>,
+    /// The team has declared the service. If the source has it, and if the destination has it.
+    pub(super) presence: Option<[bool; 2]>,
+    /// Why Muster cannot tell what to copy.
+    pub(super) obstacle: Option<String>,
+    /// Sentences about what the promotion does not reach.
+    pub(super) left: BTreeSet<String>,
+}
+
+/// One version in the source and in one region of the destination.
+#[derive(Debug)]
+pub(super) struct Version {
+    /// The places of the values that win.
+    pub pair: Pair,
+    /// A file or the layout shows that it is a version. Otherwise only its name suggests that.
+    pub is_sure: bool,
+    /// The files in which each side may have the name of its image. A later one overrides an earlier one.
+    pub sides: [Vec<String>; 2],
+    pub writing: Writing,
+    /// The others whose value comes from the same place, each with its files.
+    pub followers: Vec<(String, Vec<String>)>,
+}
+
+#[derive(Debug)]
+pub(super) enum Writing {
+    InPlace,
+    /// The destination shares the file of its value with others. One of its own files must override it.
+    Override {
+        own_files: Vec<String>,
+        object: Option<String>,
+        image: Option<String>,
+        /// No other container with this image needs another version.
+        may_set_image: bool,
+    },
+    /// The destination lacks the key, and probably inherits this one. `layout` has the lines that would declare that.
+    ProbablyInherited {
+        path: String,
+        value: Kept,
+        layout: String,
+    },
+}
+
+impl Service {
+    /// The files whose texts the plan needs.
+    pub fn paths(&self) -> BTreeSet<String> {
+        let own: Vec<&String> = self.sides.iter().flatten().flatten().collect();
+        let locks = own.iter().filter_map(|path| locks::lock_of(path));
+        own.iter().copied().chain(&self.other_files).chain(&self.possible_parts).cloned().chain(locks).collect()
     }
 }
 
@@ -62,67 +116,71 @@ impl Pair {
     pub(super) fn is_image(&self) -> bool {
         KeyKind::of_place(&self.to.edit.at) == KeyKind::Image
     }
-}
 
-/// The known places of one row, by environment.
-type Cells<'k> = BTreeMap<&'k str, FileEdit>;
-
-/// The pairs of each selected service. `present` has the newest change of each key on one branch.
-pub fn select(present: &[Landed], selection: Selection<'_>, direction: Direction<'_>) -> Result<BTreeMap<String, Vec<Pair>>, UnclearName> {
-    let rows = rows_of_versions(present);
-    let environments: BTreeSet<&str> = rows.values().flat_map(Cells::keys).copied().collect();
-    if let Some(unknown) = [direction.from, direction.to].into_iter().find(|name| !environments.contains(name)) {
-        return Err(UnclearName::unknown("environment", unknown, &environments));
+    /// Whether the sides write the version in different ways, such as `newTag` and the image of a container.
+    pub(super) fn is_mixed(&self) -> bool {
+        let [from, to] = [&self.from, &self.to].map(|place| KeyKind::of_place(whole_value(&place.edit.at)));
+        from != to
     }
 
-    let mut names: BTreeMap<&Row, String> = rows.keys().map(|row| (row, row.service())).collect();
+    /// The pair with the tag of each side that is a whole image.
+    pub(super) fn tags(&self) -> Self {
+        let tag = |place: &FileEdit| {
+            let is_image = KeyKind::of_place(&place.edit.at) == KeyKind::Image;
+            with_steps(place, place.edit.at.iter().cloned().chain(is_image.then(|| Step::Key(edits::TAG.to_owned()))).collect())
+        };
+        Self { from: tag(&self.from), to: tag(&self.to) }
+    }
+}
+
+/// `None`: it is a whole file, or an item of a list.
+pub(super) fn place_of(key: &Key) -> Option<FileEdit> {
+    key.place.clone().filter(|place| place.action == Action::Unset).map(|edit| FileEdit { path: key.path.clone(), edit })
+}
+
+/// The version in a key, without the name of its image.
+pub(super) fn version_in(key: &Key) -> Option<String> {
+    let Kept::Value(_) = key.value else { return None };
+    key.value.in_words().map(|words| without_name(&key.name, &words).to_owned())
+}
+
+/// Whether the environment is the named one, or one of its regions.
+pub(super) fn is_in(environment: &str, named: &str) -> bool {
+    environment == named || without_region(environment) == named
+}
+
+/// The selected services, by name.
+pub fn select(table: &Table, selection: Selection<'_>, direction: Direction<'_>) -> Result<BTreeMap<String, Service>, UnclearName> {
+    let mut lines: Vec<&Line> = table.lines.iter().filter(|line| has_version(table, line)).collect();
+    check_environments(table, &lines, direction)?;
+
+    let mut names: BTreeSet<&str> = lines.iter().map(|line| line.service.as_str()).collect();
+    names.extend(table.parts.iter().filter_map(Part::service));
     if let Selection::Named(typed) = selection {
-        let all: BTreeSet<&str> = names.values().map(String::as_str).collect();
         let mut wanted = BTreeSet::new();
         for name in typed {
-            wanted.extend(services::named(name, &all)?.into_iter().map(str::to_owned));
+            wanted.extend(services::named(name, &names)?);
         }
-        names.retain(|_, name| wanted.contains(name.as_str()));
+        names = wanted;
     }
 
-    let in_files: BTreeSet<(&str, &str)> = names.iter().map(|(row, name)| (row.path.as_str(), name.as_str())).collect();
-    let mut pairs = BTreeMap::<String, Vec<Pair>>::new();
-    for (&row, name) in &names {
-        // `cart/worker` lands with `cart` if they share a file.
-        let mut wholes = name.match_indices('/').map(|(slash, _)| &name[..slash]);
-        let service = wholes.find(|whole| in_files.contains(&(row.path.as_str(), *whole))).unwrap_or(name);
-        let [from, to] = [direction.from, direction.to].map(|environment| place_in(row, &rows[row], environment));
-        pairs.entry(service.to_owned()).or_default().extend(from.zip(to).map(|(from, to)| Pair { from, to }));
-    }
-    Ok(pairs)
+    let guess = guessed::Guess::new(table, &lines, direction);
+    lines.retain(|line| names.contains(line.service.as_str()));
+    let mut services = declared::services(table, &lines, &names, direction);
+    guess.add_services(&lines, &mut services);
+    Ok(services)
 }
 
-fn rows_of_versions(present: &[Landed]) -> BTreeMap<Row, Cells<'_>> {
-    let names: Vec<(&str, &str)> = present.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
-    let mut rows = BTreeMap::<Row, Cells<'_>>::new();
-    for (change, (row, environment)) in present.iter().zip(environments::rows(&names)) {
-        let (Some(environment), Some(place)) = (environment, &change.place) else { continue };
-        if place.action == Action::Unset && may_be_version(&change.path, &change.key) {
-            rows.entry(row).or_default().insert(environment, FileEdit { path: change.path.clone(), edit: place.clone() });
-        }
-    }
-    rows
+pub(super) fn has_version(table: &Table, line: &Line) -> bool {
+    let mut keys = line.cells.iter().filter(|cell| cell.environment.is_some()).map(|cell| table.key(cell));
+    keys.any(|key| place_of(key).is_some() && (line.is_version || may_be_version(&key.path, &key.name)))
 }
 
-/// A file can have a key without a history, for example if jobs only set it in staging. Then another environment shows its place.
-fn place_in(row: &Row, cells: &Cells<'_>, environment: &str) -> Option<FileEdit> {
-    if let Some(known) = cells.get(environment) {
-        return Some(known.clone());
+fn check_environments(table: &Table, lines: &[&Line], direction: Direction<'_>) -> Result<(), UnclearName> {
+    let mut known: BTreeSet<&str> = lines.iter().flat_map(|line| &line.cells).filter_map(|cell| cell.environment.as_deref()).collect();
+    known.extend(table.known.layout.iter().flat_map(|layout| &layout.environments).map(String::as_str));
+    match [direction.from, direction.to].into_iter().find(|name| !known.contains(name)) {
+        Some(unknown) => Err(UnclearName::unknown("environment", unknown, &known)),
+        None => Ok(()),
     }
-
-    let (other, FileEdit { path, edit }) = cells.first_key_value()?;
-    if row.path != *path {
-        let (before, after) = row.path.split_once('*').filter(|(_, after)| !after.contains('*'))?;
-        return Some(FileEdit { path: format!("{before}{environment}{after}"), edit: edit.clone() });
-    }
-
-    let mut at = edit.at.clone();
-    let step = at.iter_mut().find(|step| matches!(step, Step::Key(key) if key.as_str() == *other))?;
-    *step = Step::Key(environment.to_owned());
-    Some(FileEdit { path: path.clone(), edit: Edit { at, ..edit.clone() } })
 }

@@ -6,6 +6,7 @@ use serde_json::json;
 use super::*;
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::changed::Landed;
+use crate::decide::values::table::{Key, Known, Table};
 use crate::decide::values::{Kept, deployed};
 use crate::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use crate::moment::Moment;
@@ -50,25 +51,35 @@ fn place(key: &str) -> edits::Edit {
 /// The history knows the keys that `setup` finds, and these keys of jobs in the first file. Its values are outdated.
 fn plans(texts: &[(&str, &str)], of_jobs: &[&str]) -> Vec<(String, Plan)> {
     let found = texts.iter().flat_map(|(path, text)| deployed::keys(path, text).into_iter().map(move |place| (*path, place)));
-    let places = found.chain(of_jobs.iter().map(|key| (texts[0].0, place(key))));
-    let mut present: Vec<Landed> = places.map(|(path, place)| change(path, place, 1, ["0", "0"])).collect();
-    present.push(change("envs/prod/other/values.yaml", place("image.tag"), 1, ["0", "0"]));
+    let places =
+        found.chain(of_jobs.iter().map(|key| (texts[0].0, place(key)))).chain([("envs/prod/other/values.yaml", place("image.tag"))]);
+    let key = |(path, place): (&str, edits::Edit)| Key {
+        path: path.to_owned(),
+        name: ChangedPlace(Some(&place)).key(),
+        place: Some(place),
+        value: Kept::Value("0".into()),
+        is_requested: true,
+    };
+    let mut known = Known { keys: places.map(key).collect(), ..Known::default() };
 
     let layout = Places::of_path_template("access/{target_key}/{subject_id}.json");
     let files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File { text, layout: &layout, patterns: Patterns::NONE }))).collect();
-    let services = select(&present, Selection::All, DIRECTION).unwrap();
-    services.into_iter().map(|(name, pairs)| (name, plan(&pairs, &files, DIRECTION))).filter(|(name, _)| name != "other").collect()
+    known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
+    let table = Table::new(known);
+    let mut planner = Planner::new(&table, &files, DIRECTION, &[], false);
+    let services = select(&table, Selection::All, DIRECTION).unwrap();
+    services.into_iter().map(|(name, service)| (name, planner.plan(&service))).filter(|(name, _)| name != "other").collect()
 }
 
 fn in_words((name, plan): &(String, Plan)) -> String {
     let values = plan.values.iter().map(Copied::shown).map(|value| format!("{} {}", value.key, value.arrow()));
-    let parts: Vec<String> = values.chain(plan.reason.clone()).chain(plan.notes.iter().cloned()).collect();
-    format!("{name} {:?}: {}", plan.state, parts.join("; "))
+    let sentences = plan.reason.iter().chain(&plan.other_image).chain(&plan.notes).chain(&plan.left).cloned();
+    format!("{name} {:?}: {}", plan.state, values.chain(sentences).collect::<Vec<_>>().join("; "))
 }
 
 #[test]
 fn a_promotion_copies_versions_and_nothing_else() {
-    let cases: [(&str, &str, &[&str], &str); 16] = [
+    let cases: [(&str, &str, &[&str], &str); 23] = [
         ("image: {tag: v2}\nreplicas: 1", "image: {tag: v1}\nreplicas: 9", &["replicas"], "Ready: image.tag v1 → v2"),
         ("image: {tag: 1.10}", "image: {tag: 1.1}", &[], "Ready: image.tag 1.1 → 1.10"),
         ("image: {tag: 1.10}", "image: {tag: '1.10'}", &[], "Same: "),
@@ -97,7 +108,7 @@ fn a_promotion_copies_versions_and_nothing_else() {
             "image: {repository: a, tag: v2}",
             "image: {repository: b, tag: v1}",
             &[],
-            "Ready: image.tag v1 → v2; image.repository is a in staging, and b in prod. That name stays.",
+            "Ready: image.tag v1 → v2; image.repository is a in staging, and b in prod",
         ),
         (
             "chart: {version: 2.0.0}\nworker: {image: {tag: v2}}",
@@ -107,6 +118,43 @@ fn a_promotion_copies_versions_and_nothing_else() {
         ),
         ("image: cart@x:2", "image: cart:v1", &["image"], "Ready: image cart:v1 → cart@x:2"),
         ("cart: {chart: a, version: 2.0.0}", "cart: {chart: a, version: 1.0.0}", &[], "Ready: cart.version 1.0.0 → 2.0.0"),
+        (
+            "chart: {version: 2.0.0}",
+            "chart: {version: 1.x}",
+            &[],
+            "Same: chart.version is 1.x in prod, and 2.0.0 in staging. Muster copies no branch and no range",
+        ),
+        (
+            "spec: {source: {targetRevision: 2.0.0}}",
+            "spec: {source: {targetRevision: main}}",
+            &[],
+            "Same: spec.source.targetRevision is main in prod, and 2.0.0 in staging. Muster copies no branch and no range",
+        ),
+        (
+            "imageTag: v1\nplugin: a-2.0.0.zip\nhost: 10.0.0.2\napi: https://s.org/1.0.0\npassword: 2.0.0-Xy7!kq",
+            "imageTag: v1\nplugin: a-1.0.0.zip\nhost: 10.0.0.1\napi: https://p.org/1.0.0\npassword: 1.0.0-Xy7!kq",
+            &[],
+            "Same: envs/prod/cart/values.yaml plugin is 1.0.0 in prod, and 2.0.0 in staging. Muster does not know it as a version",
+        ),
+        (
+            "imageTag: v2",
+            "imageTag: v1\nworker: {imageTag: v0}",
+            &[],
+            "Ready: imageTag v1 → v2; envs/prod/cart/values.yaml worker.imageTag is v0 in prod, and staging has no such value",
+        ),
+        ("imageTag: 1.9.0", "imageTag: 1.10.0", &[], "Ready: imageTag 1.10.0 → 1.9.0; Warning: 1.9.0 is lower than 1.10.0."),
+        (
+            "imageTag: latest",
+            "imageTag: v1",
+            &[],
+            "Ready: imageTag v1 → latest; Warning: the tag latest names no fixed image, so prod may run one that nobody has tested.",
+        ),
+        (
+            "image: a/cart-staging:v2",
+            "image: a/cart:v1",
+            &[],
+            "Ready: image.|tag v1 → v2; image.|name is a/cart-staging in staging, and a/cart in prod. That name stays.",
+        ),
         ("tag: v2", "tag: v1", &["tag"], "Ready: tag v1 → v2"),
         ("image: {tag: v2}", "replicas: 1", &[], "Missing: prod lacks envs/prod/cart/values.yaml image.tag"),
         ("image: {tag: v2}", "image: {tag: $TAG}", &[], "Refused: envs/prod/cart/values.yaml image.tag is no version, but $TAG"),
@@ -175,4 +223,40 @@ fn a_version_is_rolled_back_by_a_hold_or_by_a_revert() {
         history.push(deploy(1, ["v1", "v2"]));
         assert_eq!(rolled_back(&copied(), &history, DIRECTION).is_some(), expected, "{history:?}");
     }
+}
+
+#[test]
+fn a_hotfix_is_a_later_version_that_the_source_never_had() {
+    let is_hotfix = |[new, old]: [&str; 2], source: &[[&str; 2]], destination: &[[&str; 2]]| {
+        let texts = [new, old].map(|tag| format!("image: {{tag: {tag}}}"));
+        let copied = plans(&[(SOURCE, &texts[0]), (DESTINATION, &texts[1])], &[]).remove(0).1.values.remove(0);
+        let [source, destination] =
+            [source, destination].map(|all| Vec::from_iter(all.iter().map(|values| request("image.tag", 1, *values, None))));
+        hotfix(&copied, &source, &destination, DIRECTION).is_some()
+    };
+
+    assert!(is_hotfix(["1.4.0", "1.4.1"], &[], &[]));
+    assert!(is_hotfix(["a1b2c3d", "f9e8d7c"], &[], &[["a1b2c3d", "f9e8d7c"]]));
+    assert!(is_hotfix(["a1b2c3d", "f9e8d7c"], &[], &[["0a0a0a0", "f9e8d7c"]]));
+    assert!(!is_hotfix(["a1b2c3d", "f9e8d7c"], &[["0a0a0a0", "a1b2c3d"]], &[["0a0a0a0", "f9e8d7c"]]));
+    assert!(!is_hotfix(["a1b2c3d", "f9e8d7c"], &[], &[]));
+    assert!(!is_hotfix(["1.5.0", "1.4.1"], &[], &[["1.4.0", "1.4.1"]]));
+    assert!(!is_hotfix(["1.4.0", "1.4.1"], &[["1.4.1", "1.4.0"]], &[["1.4.0", "1.4.1"]]));
+}
+
+#[test]
+fn the_files_of_one_service_land_together() {
+    let names = |files: &[(&str, &str)]| {
+        let texts = files.iter().flat_map(|(path, text)| {
+            [("staging", "v2"), ("prod", "v1")].map(|(name, tag)| (path.replace("ENV", name), text.replace("TAG", tag)))
+        });
+        let texts: Vec<(String, String)> = texts.collect();
+        let found = plans(&Vec::from_iter(texts.iter().map(|(path, text)| (path.as_str(), text.as_str()))), &[]);
+        found.iter().map(|(name, plan)| format!("{name} {}", plan.values.len())).collect::<Vec<_>>()
+    };
+
+    assert_eq!(names(&[("shop/ENV/deployment.yaml", "image: a:TAG"), ("shop/ENV/migrate.yaml", "image: b:TAG")]), ["shop 2"]);
+    assert_eq!(names(&[("shop/ENV/api.yaml", "image: a:TAG"), ("shop/ENV/migrate.yaml", "image: a:TAG")]), ["shop 2"]);
+    assert_eq!(names(&[("shop/ENV/values.yaml", "api: {imageTag: TAG}\nworker: {imageTag: TAG}")]), ["shop 2"]);
+    assert_eq!(names(&[("team/ENV/cart.yaml", "image: a:TAG"), ("team/ENV/mail.yaml", "image: b:TAG")]), ["team/cart 1", "team/mail 1"]);
 }

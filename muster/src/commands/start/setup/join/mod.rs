@@ -63,7 +63,7 @@ impl Join<'_> {
         if let Some(plan) = &plan {
             confirm(options)?;
             // A second run makes no plan for a partition that exists, so the file comes first.
-            partition::keep_places(plan, remote, screen);
+            partition::write_files(plan, remote, screen);
             calls::apply(client, plan).await?;
         }
         remember()?;

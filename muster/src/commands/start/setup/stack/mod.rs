@@ -189,7 +189,7 @@ async fn finish(
     let mut adopted = Ok(());
     if let Some(plan) = &plan {
         calls::apply(client, plan).await?;
-        partition::keep_places(plan, remote, screen);
+        partition::write_files(plan, remote, screen);
         adopted = calls::adopt(client, plan, screen).await;
     }
     let examined = calls::examine(client, screen).await;

@@ -1,4 +1,4 @@
-//! Sends the requests of a promotion, and waits for them.
+//! Sends the requests of a promotion or of its rollback, and waits for them.
 
 use api::admissions::{ItemResult, ItemResults, NewRequest};
 use model::request::{BATCH_ITEMS_MAX, exact_json};
@@ -21,6 +21,11 @@ use crate::screen::Screen;
 /// Hex digits that keep the idempotency keys of the services apart.
 const KEY_DIGITS: usize = 12;
 
+/// The idempotency key of one service.
+pub(super) fn own_key(key: &str, service: &str) -> String {
+    format!("{key}-{}", &hex::encode(Sha256::digest(service))[..KEY_DIGITS])
+}
+
 /// One call carries many requests, so that they reach the same round. In a dry run, the server stores none of them.
 pub(super) async fn all(
     client: &Client,
@@ -35,8 +40,7 @@ pub(super) async fn all(
         let service = outcome.service;
         let Some(planned) = &service.request else { continue };
         let body = addressed(options.body(&planned.subject_id, exact_json(&planned.change).map_err(wrong)?), to);
-        let own_key = format!("{key}-{}", &hex::encode(Sha256::digest(&service.service))[..KEY_DIGITS]);
-        items.push((outcome, NewRequest { idempotency_key: Some(own_key), ..body }));
+        items.push((outcome, NewRequest { idempotency_key: Some(own_key(&key, &service.service)), ..body }));
     }
 
     for some in items.chunks_mut(BATCH_ITEMS_MAX) {

@@ -1,12 +1,10 @@
-//! What has become of each service of a promotion, and the command's result.
+//! What has become of each service of a promotion, or of its rollback.
 
 use api::admissions::Admitted;
-use api::promotions::{PromotedService, Promotion};
+use api::promotions::PromotedService;
 use serde_json::{Value, json};
 
-use crate::client::Answer;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::repository::Destination;
 use crate::commands::base::{proposals, wording};
 use crate::commands::deploy::Options;
 use crate::screen::Screen;
@@ -24,6 +22,10 @@ impl<'p> Outcome<'p> {
         Self { service, admitted: None, ended: None, failure }
     }
 
+    pub fn is_good(&self) -> bool {
+        self.admitted.is_some() && self.failure.is_none()
+    }
+
     pub fn tell_admission(&self, screen: &Screen) {
         let service = &self.service.service;
         match &self.admitted {
@@ -39,7 +41,7 @@ impl<'p> Outcome<'p> {
     }
 
     /// Adds the result to the service's part of the plan.
-    fn add_to(&self, document: &mut Value, options: &Options) {
+    pub fn add_to(&self, document: &mut Value, options: &Options) {
         let is_proposal = matches!(self.admitted, Some(Admitted::Proposal(_)));
         document["needs_approval"] = json!(is_proposal);
         document["exit_code"] = json!(self.failure.as_ref().map_or(0, Failure::code));
@@ -51,53 +53,16 @@ impl<'p> Outcome<'p> {
     }
 }
 
-/// Prints the result. It is a failure if any service has one.
-pub(super) fn report(
-    plan: &Answer<Promotion>,
-    outcomes: &[Outcome<'_>],
-    options: &Options,
-    to: &Destination,
-    screen: &Screen,
-) -> Result<(), Failure> {
-    let mut document = plan.json.clone();
-    to.label.add_to(&mut document);
-    for (at, outcome) in outcomes.iter().enumerate() {
-        outcome.add_to(&mut document["services"][at], options);
-    }
-    screen.answer(&document, |screen| tell(plan, outcomes, options, screen));
-
+/// A failure if any outcome has one. It calls the whole `action`, and each outcome `noun`.
+pub(super) fn result(outcomes: &[Outcome<'_>], action: &str, noun: &str) -> Result<(), Failure> {
     let failed: Vec<(&str, &Failure)> =
         outcomes.iter().filter_map(|one| Some((one.service.service.as_str(), one.failure.as_ref()?))).collect();
     let Some((_, first)) = failed.first() else { return Ok(()) };
     let kind = if failed.iter().all(|(_, failure)| failure.kind() == first.kind()) { first.kind() } else { Kind::No };
 
-    let mut message = format!("the promotion of {} has not succeeded", wording::counted(failed.len(), "service"));
+    let mut message = format!("{action} of {} has not succeeded", wording::counted(failed.len(), noun));
     for (service, failure) in &failed {
         message += &format!("\n- {service}: {}", failure.message().replace('\n', "\n  "));
     }
     Err(Failure::new(kind, message).shown())
-}
-
-fn tell(plan: &Promotion, outcomes: &[Outcome<'_>], options: &Options, screen: &Screen) {
-    let Promotion { from, to, .. } = plan;
-    let good: Vec<&Outcome<'_>> = outcomes.iter().filter(|one| one.admitted.is_some() && one.failure.is_none()).collect();
-    if good.is_empty() {
-        if outcomes.iter().all(|one| one.failure.is_none()) {
-            screen.say(&format!("There is nothing to promote from {from} to {to}."));
-        }
-        return;
-    }
-
-    let counted = wording::counted(good.len(), "service");
-    if options.dry_run {
-        screen.say(&format!("Nothing was sent. The command would promote {counted} from {from} to {to}."));
-        for outcome in good.iter().filter(|one| matches!(one.admitted, Some(Admitted::Proposal(_)))) {
-            screen.say(&format!("{} would wait for an approval.", outcome.service.service));
-        }
-    } else if options.sending.wait {
-        screen.say(&format!("\nPromoted {counted} from {from} to {to}."));
-    } else {
-        good.iter().for_each(|outcome| outcome.tell_admission(screen));
-        screen.say("Follow one: muster watch ID. See all: muster deploys");
-    }
 }

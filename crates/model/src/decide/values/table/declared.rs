@@ -1,0 +1,241 @@
+//! Finds the value that wins among the files of an environment, and the values of other environments that are the same version.
+//!
+//! A later file overrides the same key of the same object. Kustomize's `images` overrides each container's image with its name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::{Action, Edit, Step};
+
+use super::{Cell, Known, Line};
+use crate::decide::values::Kept;
+use crate::decide::values::environments::Row;
+use crate::decide::values::layout::{Chain, Part, folder_of, with_stars};
+use crate::decide::values::leaves::{INNER, keys_of};
+use crate::decide::values::outline::{is_set_by_kustomize, kustomize_image};
+use crate::decide::values::versions::{is_version, whole_value};
+
+/// A key in the files of one environment.
+#[derive(Clone)]
+struct Found<'k> {
+    key: usize,
+    path: &'k str,
+    /// Of its file among those of the environment.
+    position: usize,
+    /// The key without its document.
+    slot: String,
+    object: Option<String>,
+    /// The name of the image that has this value.
+    image: Option<&'k str>,
+    /// It sets each image with this name.
+    selects: Option<&'k str>,
+    is_missing: bool,
+    /// It is a version, or overrides one.
+    is_version: bool,
+    /// Muster has only noted it because it might override a version.
+    is_only_possible: bool,
+    removed: Option<usize>,
+}
+
+/// What a later file must set to override this place. An inline patch sets the key that it has inside.
+pub(in crate::decide::values) fn slot_of(place: &Edit) -> String {
+    let at = whole_value(&place.at);
+    let is_patch = |two: &[Step]| keys_of(two) == ["patch", INNER];
+    let inner = at.windows(2).position(is_patch).map_or(at, |start| &at[start + 2..]);
+    match inner {
+        [Step::Item(pairs), Step::Key(_)] if pairs.contains_key("path") => {
+            pairs["path"].as_str().unwrap_or_default().trim_start_matches('/').replace('/', ".")
+        }
+        _ => edits::place(inner),
+    }
+}
+
+struct Resolver<'k> {
+    known: &'k Known,
+    environments: &'k [String],
+    by_path: BTreeMap<&'k str, Vec<usize>>,
+    /// The number of environments and services that read each file.
+    readers: BTreeMap<&'k str, usize>,
+}
+
+pub(super) fn lines(known: &Known, parts: &[Part]) -> Vec<Line> {
+    let Some(layout) = &known.layout else { return Vec::new() };
+    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), readers: BTreeMap::new() };
+    for (number, key) in known.keys.iter().enumerate() {
+        resolver.by_path.entry(&key.path).or_default().push(number);
+    }
+    for path in parts.iter().flat_map(|part| &part.chains).flat_map(|chain| &chain.files) {
+        *resolver.readers.entry(path).or_default() += 1;
+    }
+    parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect()
+}
+
+impl<'k> Resolver<'k> {
+    fn lines_of(&self, number: usize, part: &'k Part) -> Vec<Line> {
+        let is_unknown = |path: &String| self.known.outlines.get(path).is_some_and(|outline| outline.is_unknown);
+        let chains = part.chains.iter().filter(|chain| chain.is_present && !chain.files.iter().any(is_unknown));
+        let winners: Vec<(&Chain, Vec<Found<'k>>)> = chains.map(|chain| (chain, self.winners(part, chain))).collect();
+
+        let selected: BTreeSet<&str> = winners.iter().flat_map(|(_, found)| found).filter_map(|found| found.selects).collect();
+        let mut repeated = BTreeSet::new();
+        for (_, found) in &winners {
+            let mut seen = BTreeSet::new();
+            repeated.extend(found.iter().map(|one| one.slot.as_str()).filter(|slot| !seen.insert(*slot)));
+        }
+
+        let mut lines = BTreeMap::<String, Line>::new();
+        let mut wanted = BTreeSet::new();
+        for (chain, found) in &winners {
+            for one in found {
+                let (identity, name) = self.identity(one, &selected, repeated.contains(one.slot.as_str()));
+                if one.is_version || !one.is_only_possible {
+                    wanted.insert(identity.clone());
+                }
+                let line = lines.entry(identity).or_insert_with(|| Line {
+                    service: part.service_of(&name),
+                    row: Row { path: part.path.clone(), key: name },
+                    part: Some(number),
+                    is_version: false,
+                    cells: Vec::new(),
+                });
+
+                line.is_version |= one.is_version;
+                line.cells.push(Cell {
+                    environment: Some(chain.environment.clone()),
+                    key: one.key,
+                    files: chain.files.clone(),
+                    is_inherited: one.position + 1 < chain.files.len() && self.readers[one.path] > 1,
+                    removed: one.removed,
+                });
+            }
+        }
+        lines.into_iter().filter(|(identity, _)| wanted.contains(identity)).map(|(_, line)| line).collect()
+    }
+
+    /// What is equal for the same version in all environments, and its name for people. `selected`: the images that Kustomize sets in one.
+    fn identity(&self, found: &Found<'_>, selected: &BTreeSet<&str>, needs_object: bool) -> (String, String) {
+        if let Some(image) = found.image.filter(|image| selected.contains(image)).or(found.selects) {
+            let name = format!("images[name={image}].{}", if found.slot.ends_with("digest") { "digest" } else { "newTag" });
+            return (name.clone(), name);
+        }
+
+        let key = &self.known.keys[found.key];
+        let is_tag = key.place.as_ref().is_some_and(|place| keys_of(&place.at).last() == Some(&edits::TAG));
+        let identity = match &found.object {
+            Some(object) if needs_object => format!("#{object} {}", found.slot),
+            _ => found.slot.clone(),
+        };
+        let name = if is_tag { format!("{identity}.{}", edits::TAG) } else { identity.clone() };
+        (identity, name)
+    }
+
+    fn winners(&self, part: &Part, chain: &'k Chain) -> Vec<Found<'k>> {
+        let mut by_slot = BTreeMap::<String, Vec<Found<'k>>>::new();
+        let mut by_name = Vec::new();
+        for position in 0..chain.files.len() {
+            for found in self.keys_in(part, chain, position) {
+                if found.selects.is_some() {
+                    by_name.push(found);
+                } else {
+                    override_key(by_slot.entry(found.slot.clone()).or_default(), found);
+                }
+            }
+        }
+
+        let mut winners: Vec<Found<'k>> = by_slot.into_values().flatten().collect();
+        for found in by_name {
+            override_images(&mut winners, found);
+        }
+        winners
+    }
+
+    fn keys_in(&self, part: &Part, chain: &'k Chain, position: usize) -> Vec<Found<'k>> {
+        let path = &chain.files[position];
+        // If several environments have one file as their own, its keys and the names of its documents tell them apart.
+        let owners: Vec<&str> =
+            part.chains.iter().filter(|one| one.files.last() == Some(path)).map(|one| one.environment.as_str()).collect();
+
+        let mut keys = Vec::new();
+        for &number in self.by_path.get(path.as_str()).into_iter().flatten() {
+            let mut found = self.found(number, position);
+            if owners.len() > 1 {
+                let name = &self.known.keys[number].name;
+                if with_stars(name, &owners) != with_stars(name, &[&chain.environment]) {
+                    continue;
+                }
+                found.slot = with_stars(&found.slot, &owners);
+            }
+            keys.push(found);
+        }
+        keys
+    }
+
+    fn found(&self, number: usize, position: usize) -> Found<'k> {
+        let key = &self.known.keys[number];
+        let place = key.place.as_ref().filter(|place| place.action == Action::Unset);
+        let version = place.and_then(|place| self.known.outlines.get(&key.path)?.any_at(place));
+        let is_sure = self.known.version(key).is_some();
+        let is_only_possible = version.is_some() && !is_sure && !key.is_requested;
+        let slot = place.map_or_else(|| key.name.clone(), slot_of);
+
+        let named = place.and_then(|place| place.named.clone().or(place.document.map(|number| number.to_string())));
+        let object = version.and_then(|version| version.object.clone()).or(named);
+        let image = if place.is_some_and(is_set_by_kustomize) { version.and_then(|version| version.image.as_deref()) } else { None };
+        // A JSON patch names a container by its position, so only its image shows what it overrides.
+        let has_position =
+            place.is_some_and(|place| keys_of(&place.at).contains(&INNER)) && slot.split('.').any(|step| step.parse::<u32>().is_ok());
+        let selects = if has_position { image } else { place.and_then(kustomize_image) };
+
+        Found {
+            key: number,
+            path: &key.path,
+            position,
+            slot,
+            object: object.map(|object| with_stars(&object, self.environments)),
+            image: image.or(selects),
+            selects,
+            is_missing: key.value == Kept::Missing,
+            is_version: is_sure || !is_only_possible && is_version(&key.path, &key.name),
+            is_only_possible,
+            removed: None,
+        }
+    }
+}
+
+/// `same` has the keys with this slot so far. A file that names no object overrides the only one.
+fn override_key<'k>(same: &mut Vec<Found<'k>>, new: Found<'k>) {
+    let is_alone = same.len() == 1;
+    let is_overridden = |old: &&mut Found<'k>| match (&old.object, &new.object) {
+        (Some(old), Some(new)) => old == new,
+        _ => is_alone && (old.position < new.position || old.is_missing || new.is_missing),
+    };
+    match same.iter_mut().find(is_overridden) {
+        Some(old) if new.is_missing => old.removed = Some(new.key),
+        Some(old) => {
+            *old = Found { object: new.object.clone().or(old.object.clone()), is_version: old.is_version || new.is_version, ..new }
+        }
+        None => same.push(new),
+    }
+}
+
+/// Kustomize applies `images` after the patches of the same folder, whatever the order of the files is.
+fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) {
+    let is_overridden = |old: &Found<'k>| {
+        let is_earlier = old.position <= new.position || old.selects.is_none() && folder_of(old.path) == folder_of(new.path);
+        let is_beside = old.path == new.path && old.selects.is_some() && old.slot.starts_with("images[");
+        old.image == new.selects && is_earlier && !is_beside
+    };
+
+    if !new.is_missing {
+        // Later patches have set each container that has this image.
+        let has_no_effect =
+            !winners.iter().any(is_overridden) && winners.iter().any(|other| other.selects.is_none() && other.image == new.image);
+        winners.retain(|old| !is_overridden(old));
+        if !has_no_effect {
+            winners.push(Found { is_version: true, ..new });
+        }
+    } else if let Some(old) = winners.iter_mut().find(|old| is_overridden(old)) {
+        old.removed = Some(new.key);
+    } else {
+        winners.push(new);
+    }
+}

@@ -1,0 +1,92 @@
+//! Keeps the stored layout of the services equal to `muster-services.yaml`, and the outlines equal to the files that it names.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::render::Kind;
+use model::decide::values::layout::ServiceLayout;
+use model::decide::values::outline::{File, Outline};
+use model::paths::{SERVICES_FILE, is_allowed};
+use shared::StoreError;
+use shared::read::partitions::Partition;
+use shared::read::values::layouts::{self, Layouts, StoredLayout};
+use shared::store::Store;
+use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
+
+use super::{Recorder, outrun};
+use crate::contents::{at_paths, texts};
+use crate::forge::{At, ProjectRef};
+use crate::relay::EffectError;
+
+pub(in crate::branch) async fn stored(store: &Store, project: &ProjectRef) -> Result<Option<StoredLayout>, StoreError> {
+    Ok(Layouts::read(store).await?.of_branch(&project.path, &project.target_branch).cloned())
+}
+
+/// `head` is the position. A broken file stops nothing: its problem is stored, and the last valid layout stays.
+pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<(), EffectError> {
+    let earlier = stored(store, head.project).await?;
+    let read_blob_id = earlier.as_ref().map(|earlier| earlier.blob_id.clone());
+    let file = at_paths(head, &[SERVICES_FILE]).await?.remove(SERVICES_FILE);
+    let blob_id = file.as_ref().map(|file| file.blob_id.clone());
+    if blob_id == read_blob_id {
+        return Ok(());
+    }
+
+    let parsed = match file {
+        None => Ok(None),
+        // A request might change the file that a link points to.
+        Some(file) if file.kind != Kind::File => Err(format!("{SERVICES_FILE} is a folder or a link, but it must be a regular file")),
+        Some(file) => match texts(head, &[(SERVICES_FILE.to_owned(), file.blob_id)]).await?.pop() {
+            Some(Ok(text)) => ServiceLayout::parse(&text).map(Some),
+            Some(Err(_)) | None => Err(format!("{SERVICES_FILE} is no UTF-8 text, or is too large")),
+        },
+    };
+    let found = match parsed {
+        Ok(layout) => FoundLayout::File { blob_id, layout, problem: None },
+        Err(problem) => FoundLayout::File { blob_id, layout: earlier.and_then(|earlier| earlier.layout), problem: Some(problem) },
+    };
+    record(store, head.project, head.commit, read_blob_id, found).await
+}
+
+async fn record(
+    store: &Store,
+    project: &ProjectRef,
+    head: &str,
+    read_blob_id: Option<String>,
+    found: FoundLayout,
+) -> Result<(), EffectError> {
+    let read_head = Some(head.to_owned());
+    let transaction = RecordLayout { project: project.path.clone(), branch: project.target_branch.clone(), read_head, read_blob_id, found };
+    if store.run(&transaction).await? { Ok(()) } else { Err(outrun(project)) }
+}
+
+impl Recorder<'_> {
+    pub(super) async fn record_outlines(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<(), EffectError> {
+        let store = &self.relay.store;
+        let project = self.moved.project;
+        let head = self.moved.head;
+        let stored = stored(store, project).await?;
+        let layout = stored.as_ref().and_then(|stored| stored.layout.as_ref());
+
+        let own: Vec<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
+        let declared: Vec<String> =
+            own.iter().filter(|path| layout.is_some_and(|layout| layout.versions_in(path).is_some())).map(ToString::to_string).collect();
+        self.contents.read_texts(head, &declared).await?;
+
+        let accesses = partition.settings.layout();
+        let places = accesses.places();
+        let mut outlines: BTreeMap<String, Option<Outline>> = own.iter().map(|path| ((*path).to_owned(), None)).collect();
+        for path in declared.into_iter().filter(|path| self.contents.has(head, path)) {
+            let versions = layout.and_then(|layout| layout.versions_in(&path));
+            let file = self.contents.text(head, &path).map(|text| File { text, layout: &places, patterns: &partition.settings.secrets });
+            let outline = file.map_or(Outline::UNKNOWN, |file| Outline::of(&path, &file, versions.as_deref()));
+            outlines.insert(path, Some(outline));
+        }
+
+        let earlier = layouts::outlines(store, &project.path, &project.target_branch).await?;
+        outlines.retain(|path, outline| earlier.get(path) != outline.as_ref());
+        if outlines.is_empty() {
+            return Ok(());
+        }
+        record(store, project, self.read_head, stored.map(|stored| stored.blob_id), FoundLayout::Outlines(outlines)).await
+    }
+}

@@ -1,0 +1,190 @@
+//! `GET /values`: the present value of each key with a history.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use adapters::Request;
+use api::deploys::{Environment, FileKey, PresentValue, ValuePage, ValueRow};
+use model::decide::values::stages::without_region;
+use model::decide::values::table::{Cell, Line};
+use shared::StoreError;
+use shared::read::values::layouts::Layouts;
+use shared::read::values::{self as read, Branches, KnownKey, Present};
+use shared::store::Store;
+
+use super::tables::{self, BranchTable};
+use super::{Open, cursor, next_cursor};
+use crate::AdmitState;
+use crate::caller::Caller;
+use crate::caller::sight::Sight;
+use crate::web::answer::{self, Answered};
+use crate::web::problems;
+use crate::web::query::Query;
+
+/// Texts in lower case that a row must contain.
+struct Search {
+    /// In a service, a file or a key.
+    name: Option<String>,
+    value: Option<String>,
+}
+
+pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
+    let mut query = Query::of(request, &["search", "value", "cursor", "limit"]);
+    let [name, value] = ["search", "value"].map(|parameter| query.optional(parameter, |text| Ok(text.trim().to_lowercase())));
+    let skipped = cursor(&mut query);
+    let limit = query.limit() as usize;
+    query.end()?;
+    let sight = Sight::of(state, caller).await?;
+    answer::ok(&page(&state.store, &sight, &Search { name, value }, skipped, limit).await.map_err(problems::store)?)
+}
+
+/// The part of a page that some keys give.
+#[derive(Default)]
+struct Section {
+    rows: Vec<ValueRow>,
+    /// The number of all their rows.
+    count: usize,
+    /// The position of each declared environment.
+    ranks: BTreeMap<String, usize>,
+    layout_problems: Vec<String>,
+}
+
+/// Files that stand side by side can be far apart in the index. So this reads the names of keys in large sections, until the page is full.
+async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
+    let layouts = Layouts::read(store).await?;
+    let end = skipped + limit;
+    let mut all = Section::default();
+    let mut after = String::new();
+    loop {
+        // Any declared file can override another one, so they need one section.
+        let (known, last) = if layouts.is_empty() { read::keys_after(store, &after).await? } else { (read::keys(store).await?, None) };
+        let found = section(store, sight, &layouts, &known, search, skipped.saturating_sub(all.count)..end - all.count).await?;
+        all.rows.extend(found.rows);
+        all = Section { rows: all.rows, count: all.count + found.count, ranks: found.ranks, layout_problems: found.layout_problems };
+        match last {
+            Some(last) if all.count <= end => after = last,
+            _ => break,
+        }
+    }
+
+    let environment = |name: &String| {
+        let guessed = Environment::named(name);
+        Environment { rank: all.ranks.get(without_region(name)).copied().or(guessed.rank), ..guessed }
+    };
+    let environments: BTreeSet<Environment> = all.rows.iter().flat_map(|row| &row.folders).map(environment).collect();
+    Ok(ValuePage {
+        rows: all.rows,
+        environments: Vec::from_iter(environments),
+        layout_problems: all.layout_problems,
+        next_cursor: next_cursor(end, all.count),
+    })
+}
+
+/// One row before it has its values.
+struct Draft<'d> {
+    of: &'d BranchTable<'d>,
+    line: &'d Line,
+    key: &'d str,
+    cells: Vec<&'d Cell>,
+}
+
+impl<'d> Draft<'d> {
+    /// A row has one value for each environment. So a second tag of an image gets another row.
+    fn all_of(of: &'d BranchTable<'d>, line: &'d Line) -> Vec<Self> {
+        let mut drafts = vec![Self { of, line, key: &line.row.key, cells: Vec::new() }];
+        for cell in &line.cells {
+            match drafts.iter_mut().find(|draft| draft.cells.iter().all(|other| other.environment != cell.environment)) {
+                Some(draft) => draft.cells.push(cell),
+                None => drafts.push(Self { of, line, key: &of.table.key(cell).name, cells: vec![cell] }),
+            }
+        }
+        drafts
+    }
+
+    /// The file and the name of each of its keys.
+    fn names(&self) -> Vec<(&'d str, &'d str)> {
+        let keys = &self.of.table.known.keys;
+        let numbers = self.cells.iter().flat_map(|cell| [Some(cell.key), cell.removed]).flatten();
+        numbers.map(|number| (keys[number].path.as_str(), keys[number].name.as_str())).collect()
+    }
+}
+
+async fn section(
+    store: &Store,
+    sight: &Sight<'_>,
+    layouts: &Layouts,
+    known: &[KnownKey],
+    search: &Search,
+    wanted: Range<usize>,
+) -> Result<Section, StoreError> {
+    let branches = Branches::read(store).await?;
+    let tables = tables::read(store, sight, &branches, layouts, known).await?;
+    let mut drafts = Vec::new();
+    for of in &tables {
+        drafts.extend(of.table.lines.iter().flat_map(|line| Draft::all_of(of, line)));
+    }
+
+    if let Some(part) = &search.name {
+        let has_part = |text: &str| text.to_lowercase().contains(part);
+        drafts.retain(|draft| has_part(&draft.line.service) || draft.names().iter().any(|(path, key)| has_part(&format!("{path} {key}"))));
+    }
+    if let Some(part) = &search.value {
+        let all = Present::of_keys(store, &branches, &drafts.iter().flat_map(Draft::names).collect()).await?;
+        drafts.retain(|draft| {
+            let mut values = draft.names().into_iter().filter_map(|(path, key)| all.get(draft.of.branch, path, key)?.new.in_words());
+            values.any(|value| value.to_lowercase().contains(part))
+        });
+    }
+    let count = drafts.len();
+    drafts.sort_by_key(|draft| (draft.cells.iter().any(|cell| cell.environment.is_none()), &draft.line.row, draft.of.branch));
+    let drafts: Vec<Draft<'_>> = drafts.into_iter().take(wanted.end).skip(wanted.start).collect();
+
+    let present = Present::of_keys(store, &branches, &drafts.iter().flat_map(Draft::names).collect()).await?;
+    let mut newest = Vec::new();
+    for draft in &drafts {
+        newest.extend(draft.names().into_iter().filter_map(|(path, key)| present.get(draft.of.branch, path, key)));
+    }
+    let open = Open::read(store, &newest).await?;
+
+    let mut rows = Vec::new();
+    for draft in &drafts {
+        let shown = |number: usize| {
+            let key = &draft.of.table.known.keys[number];
+            Some(open.shown(sight, &branches, present.get(draft.of.branch, &key.path, &key.name)?))
+        };
+        rows.push(row(draft, shown));
+    }
+    rows.retain(|row| row.values.iter().any(Option::is_some));
+
+    let orders = tables.iter().filter_map(|of| of.table.known.layout.as_ref()).map(|layout| &layout.environments);
+    let ranks = orders.flat_map(|order| order.iter().cloned().zip(0..)).collect();
+    Ok(Section { rows, count, ranks, layout_problems: tables.iter().filter_map(|of| of.problem.clone()).collect() })
+}
+
+/// `shown` gives the value of a key of the table.
+fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>) -> ValueRow {
+    let value = |cell: &&Cell| {
+        let mut value = PresentValue { is_inherited: cell.is_inherited, ..shown(cell.key)? };
+        // A rollback has removed an override, and holds that key.
+        if let Some(removed) = cell.removed.and_then(&shown) {
+            value.holds.extend(removed.holds);
+            value.waiting.extend(removed.waiting);
+            value.failed.extend(removed.failed);
+            value.rolled_back_from = removed.rolled_back_from;
+            value.removed_override = Some(FileKey { path: removed.path, key: removed.key });
+        }
+        Some(value)
+    };
+
+    let row = ValueRow {
+        service: draft.line.service.clone(),
+        path: draft.line.row.path.clone(),
+        key: draft.key.to_owned(),
+        folders: draft.cells.iter().filter_map(|cell| cell.environment.clone()).collect(),
+        values: draft.cells.iter().map(value).collect(),
+        is_version: draft.line.is_version,
+        ..ValueRow::default()
+    };
+    let layout = draft.line.part.and(draft.of.table.known.layout.as_ref());
+    row.compared(layout.map(|layout| layout.environments.as_slice()))
+}

@@ -1,0 +1,140 @@
+//! The table of the services on each branch, as one caller may see it. It calls no forge.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::values::Kept;
+use model::decide::values::services::{self, UnclearName};
+use model::decide::values::stages::without_region;
+use model::decide::values::table::{CHART_LOCK, Cell, Key, Known, Line, Table};
+use shared::StoreError;
+use shared::read::values::layouts::{self, Layouts};
+use shared::read::values::{Branches, KnownKey, Present};
+use shared::store::Store;
+
+use crate::caller::sight::Sight;
+
+pub(super) struct BranchTable<'k> {
+    pub branch: &'k str,
+    pub table: Table,
+    /// Why the layout file is not used.
+    pub problem: Option<String>,
+}
+
+/// One table for each branch on which the caller may read one of these keys.
+pub(super) async fn read<'k>(
+    store: &Store,
+    sight: &Sight<'_>,
+    branches: &'k Branches,
+    layouts: &Layouts,
+    known: &'k [KnownKey],
+) -> Result<Vec<BranchTable<'k>>, StoreError> {
+    // Several targets and partitions can change one key. A caller who reads it by one of them gets all, or it would see an outdated value.
+    let mut readable = BTreeMap::<&str, BTreeMap<(&str, &str), &KnownKey>>::new();
+    for key in known.iter().filter(|key| sight.reads_values(&key.partition_key, &key.target_key, &key.path)) {
+        readable.entry(branches.of(&key.partition_key)).or_default().insert((&key.path, &key.key_name), key);
+    }
+
+    let mut tables = Vec::new();
+    for (branch, keys) in readable {
+        let stored = keys.values().next().and_then(|key| layouts.stored(key.partition_key.as_str()));
+        let problem = stored.and_then(layouts::StoredLayout::warning);
+        let Some(stored) = stored.filter(|stored| stored.layout.is_some()) else {
+            // The guess needs only the names, so a page reads only its own values.
+            let key = |(path, name): &(&str, &str)| Key {
+                path: (*path).to_owned(),
+                name: (*name).to_owned(),
+                place: None,
+                value: Kept::Unknown,
+                is_requested: false,
+            };
+            tables.push(BranchTable {
+                branch,
+                table: Table::new(Known { keys: keys.keys().map(key).collect(), ..Known::default() }),
+                problem,
+            });
+            continue;
+        };
+
+        let present = Present::of_keys(store, branches, &keys.keys().copied().collect()).await?.on_branch(branch);
+        let mut outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
+        let ways: BTreeSet<_> = keys.values().map(|key| (&key.partition_key, &key.target_key)).collect();
+        outlines.retain(|path, _| ways.iter().any(|(partition, target)| sight.reads_values(partition, target, path)));
+        let mut table = Table::new(Known { layout: stored.layout.clone(), keys: present.iter().map(Key::of).collect(), outlines });
+
+        // Without one of its files, nobody can tell which value wins in an environment.
+        let is_hidden = |key: &&KnownKey| branches.of(&key.partition_key) == branch && !keys.contains_key(&(&*key.path, &*key.key_name));
+        let hidden: BTreeSet<&String> = known.iter().filter(is_hidden).map(|key| &key.path).collect();
+        let reads_own_file = |cell: &Cell, key: &Key| {
+            let by = keys.get(&(key.path.as_str(), key.name.as_str()));
+            !cell.is_inherited
+                || by.zip(cell.files.last()).is_some_and(|(by, own)| sight.reads_values(&by.partition_key, &by.target_key, own))
+        };
+        for line in &mut table.lines {
+            line.cells.retain(|cell| {
+                let key = &table.known.keys[cell.key];
+                let mut later = cell.files.iter().skip_while(|path| **path != key.path).skip(1);
+                !later.any(|path| hidden.contains(path)) && reads_own_file(cell, key)
+            });
+        }
+        table.lines.retain(|line| !line.cells.is_empty());
+        tables.push(BranchTable { branch, table, problem });
+    }
+    Ok(tables)
+}
+
+/// The keys by which one environment sets one service.
+#[derive(Default)]
+pub(super) struct OwnKeys {
+    /// By file.
+    pub names: BTreeMap<String, BTreeSet<String>>,
+    /// The files whose values it inherits.
+    pub inherited: BTreeSet<String>,
+}
+
+impl OwnKeys {
+    pub fn of(table: &Table, service: &str, environment: &str) -> Result<Self, UnclearName> {
+        let named = services::named(service, &table.lines.iter().map(|line| line.service.as_str()).collect())?;
+        let lines: Vec<&Line> = table.lines.iter().filter(|line| named.contains(line.service.as_str())).collect();
+        if named.len() > 1 && lines.iter().all(|line| line.part.is_some()) {
+            return Err(UnclearName { is_ambiguous: true, ..UnclearName::unknown("service", service, &named) });
+        }
+
+        let is_named =
+            |cell: &Cell| cell.environment.as_deref().is_some_and(|name| name == environment || without_region(name) == environment);
+        let mut shared = BTreeSet::new();
+        for line in &table.lines {
+            let is_own_line = named.contains(line.service.as_str());
+            shared.extend(line.cells.iter().filter(|cell| !is_own_line || !is_named(cell)).map(|cell| cell.key));
+        }
+
+        let mut own = Self::default();
+        let mut others = BTreeSet::new();
+        for cell in lines.iter().flat_map(|line| &line.cells) {
+            if !is_named(cell) {
+                others.extend(cell.environment.as_deref());
+                continue;
+            }
+
+            // The regions of one environment can share a file that no other reads.
+            let is_shared = cell.is_inherited && shared.contains(&cell.key);
+            if is_shared {
+                own.inherited.insert(table.key(cell).path.clone());
+            }
+            for number in cell.removed.into_iter().chain((!is_shared).then_some(cell.key)) {
+                let key = &table.known.keys[number];
+                own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
+            }
+        }
+        if own.names.is_empty() && own.inherited.is_empty() {
+            return Err(UnclearName::unknown("environment", environment, &others));
+        }
+
+        // The lock of a chart returns with its dependencies.
+        let charts: Vec<String> =
+            own.names.keys().filter_map(|path| Some(format!("{}{CHART_LOCK}", path.strip_suffix("Chart.yaml")?))).collect();
+        for key in table.known.keys.iter().filter(|key| charts.contains(&key.path)) {
+            own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
+        }
+        Ok(own)
+    }
+}

@@ -1,0 +1,108 @@
+//! The reasons not to promote a service that its files do not show.
+
+use model::decide::order::{ChangedPlace, Mark, Stage};
+use model::decide::values::changed::Landed;
+use model::decide::values::promotion::{self, Copied, Direction, Plan, State};
+use model::request::FileEdit;
+use model::settings::apply_checks::checks_of;
+use shared::StoreError;
+use shared::store::Store;
+
+use super::reach::Reach;
+
+/// The doubts that the caller has overruled.
+#[derive(Clone, Copy)]
+pub(super) struct Allowed {
+    pub unapplied: bool,
+    pub rolled_back: bool,
+    pub other_image: bool,
+}
+
+pub(super) struct Doubts<'d> {
+    pub store: &'d Store,
+    pub reach: &'d Reach<'d>,
+    /// The newest change of each key.
+    pub present: &'d [Landed],
+    /// The marks of the changes that have not ended.
+    pub open: &'d [&'d Mark],
+    pub direction: Direction<'d>,
+    pub allowed: Allowed,
+}
+
+impl Doubts<'_> {
+    /// A doubt stops the service. If the caller has allowed it, it becomes a note.
+    pub async fn raise(&self, plan: &mut Plan) -> Result<(), StoreError> {
+        self.refuse_during_rollback(plan);
+
+        let mut rolled_back = None;
+        let mut unapplied = None;
+        for copied in plan.values.iter().filter(|copied| copied.changes_version()) {
+            if rolled_back.is_none() {
+                rolled_back = self.rollback_or_hotfix(copied).await?;
+            }
+            let from = &copied.pair.from.path;
+            let has_check = self.reach.partition_of(from).is_some_and(|own| !checks_of(&own.settings.apply_checks, from).is_empty());
+            if has_check && unapplied.is_none() {
+                unapplied = promotion::unapplied(copied, &self.history(from).await?, self.direction);
+            }
+        }
+
+        let doubts = [
+            (rolled_back, State::RolledBack, self.allowed.rolled_back),
+            (unapplied, State::Unapplied, self.allowed.unapplied),
+            (plan.other_image.take(), State::OtherImage, self.allowed.other_image),
+        ];
+        for (doubt, state, is_allowed) in doubts {
+            let Some(doubt) = doubt else { continue };
+            if is_allowed || plan.state != State::Ready {
+                plan.notes.insert(format!("{doubt}."));
+            } else {
+                plan.state = state;
+                plan.reason = Some(doubt);
+            }
+        }
+        Ok(())
+    }
+
+    async fn history(&self, path: &str) -> Result<Vec<Landed>, StoreError> {
+        self.reach.history(self.store, path, self.present).await
+    }
+
+    async fn rollback_or_hotfix(&self, copied: &Copied) -> Result<Option<String>, StoreError> {
+        let mut destination = self.history(&copied.place().path).await?;
+        if let Some(doubt) = promotion::rolled_back(copied, &destination, self.direction) {
+            return Ok(Some(doubt));
+        }
+
+        if copied.place().path != copied.pair.to.path {
+            destination = self.history(&copied.pair.to.path).await?;
+        }
+        // The history of the source can only end the doubt, so most services need no read of it.
+        if promotion::hotfix(copied, &[], &destination, self.direction).is_none() {
+            return Ok(None);
+        }
+        Ok(promotion::hotfix(copied, &self.history(&copied.pair.from.path).await?, &destination, self.direction))
+    }
+
+    /// Until a rollback of the source has merged, its file still has the bad version.
+    ///
+    /// A rollback of the destination holds nothing while it waits for an approval, so a promotion would end it.
+    fn refuse_during_rollback(&self, plan: &mut Plan) {
+        if plan.state != State::Ready {
+            return;
+        }
+
+        let replaces = |mark: &Mark, file: &FileEdit| {
+            mark.path == file.path && mark.each_place().any(|place| place.touches(ChangedPlace(Some(&file.edit))))
+        };
+        let is_in_the_way = |mark: &Mark, copied: &Copied| {
+            replaces(mark, &copied.pair.from) || mark.stage() == Stage::Proposed && replaces(mark, copied.place())
+        };
+        let mut holds = self.open.iter().filter(|mark| mark.holds);
+        let Some(hold) = holds.find(|mark| plan.values.iter().any(|copied| is_in_the_way(mark, copied))) else { return };
+
+        let state = if hold.stage() == Stage::Proposed { "waits for an approval" } else { "has not merged yet" };
+        plan.reason = Some(format!("a rollback or a hold of {} {state}; wait for its result, and promote again", hold.path));
+        plan.state = State::Refused;
+    }
+}

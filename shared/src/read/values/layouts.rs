@@ -1,0 +1,83 @@
+//! The layout that each branch declares, and the outlines of its files.
+
+use std::collections::BTreeMap;
+
+use api::deploys::ChangedValue;
+use model::decide::values::layout::ServiceLayout;
+use model::decide::values::outline::Outline;
+use model::ids::PartitionKey;
+use model::rows::FromRow;
+
+use crate::error::StoreError;
+use crate::store::Store;
+
+const LIST_LAYOUTS: &str = "/* layouts.list_layouts */ \
+    SELECT settings.partition_key, position.project, position.target_branch, position.layout_blob_id AS blob_id, \
+        COALESCE(position.layout, 'null') AS layout, position.layout_problem AS problem \
+    FROM merge_partition settings \
+    STRAIGHT_JOIN branch_position position ON position.project = settings.project AND position.target_branch = settings.target_branch \
+    WHERE position.layout_blob_id IS NOT NULL";
+
+const LIST_OUTLINES: &str =
+    "/* layouts.list_outlines */ SELECT path, outline FROM file_outline FORCE INDEX (PRIMARY) WHERE project = ? AND target_branch = ?";
+
+/// What Muster has read in `muster-services.yaml`.
+#[derive(Debug, Clone, FromRow)]
+pub struct StoredLayout {
+    pub partition_key: PartitionKey,
+    pub project: String,
+    pub target_branch: String,
+    pub blob_id: String,
+    /// The last valid content. It stays in force while the file is broken.
+    #[mysql(json)]
+    pub layout: Option<ServiceLayout>,
+    pub problem: Option<String>,
+}
+
+impl StoredLayout {
+    /// A sentence for those who rely on the layout.
+    pub fn warning(&self) -> Option<String> {
+        let instead = if self.layout.is_some() { "uses its last valid content" } else { "guesses the services from the paths" };
+        self.problem.as_ref().map(|problem| format!("{problem}. Until that is corrected, Muster {instead}."))
+    }
+}
+
+/// One for each partition whose branch has the file.
+#[derive(Debug, Default)]
+pub struct Layouts(Vec<StoredLayout>);
+
+impl Layouts {
+    pub async fn read(store: &Store) -> Result<Self, StoreError> {
+        Ok(Self(store.rows(LIST_LAYOUTS, ()).await?))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn stored(&self, partition: &str) -> Option<&StoredLayout> {
+        self.0.iter().find(|stored| stored.partition_key.as_str() == partition)
+    }
+
+    pub fn of(&self, partition: &str) -> Option<&ServiceLayout> {
+        self.stored(partition)?.layout.as_ref()
+    }
+
+    pub fn of_branch(&self, project: &str, branch: &str) -> Option<&StoredLayout> {
+        self.0.iter().find(|stored| stored.project == project && stored.target_branch == branch)
+    }
+
+    /// Adds the service and the environment that the branch of this partition declares for the value.
+    pub fn locate(&self, partition: &str, value: ChangedValue) -> ChangedValue {
+        ChangedValue { declared: self.of(partition).and_then(|layout| layout.locate(&value.path, &value.key)), ..value }
+    }
+}
+
+/// By path.
+pub async fn outlines(store: &Store, project: &str, branch: &str) -> Result<BTreeMap<String, Outline>, StoreError> {
+    let mut outlines = BTreeMap::new();
+    for (path, outline) in store.rows::<(String, String)>(LIST_OUTLINES, (project, branch)).await? {
+        outlines.insert(path, serde_json::from_str(&outline)?);
+    }
+    Ok(outlines)
+}

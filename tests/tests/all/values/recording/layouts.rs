@@ -1,0 +1,36 @@
+//! The stored copy of `muster-services.yaml`.
+
+use model::paths::SERVICES_FILE;
+use muster_tests::journey::Journey;
+use pipeline::branch::{follow, followed};
+use shared::read::values::layouts::Layouts;
+use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
+
+#[tokio::test]
+async fn a_slow_reader_does_not_replace_a_later_layout() {
+    let journey = Journey::new().await;
+    let store = &journey.relay.store;
+    let project = followed(store).await.expect("the branches").remove(0);
+    follow(&journey.relay, &project).await.expect("a head");
+    let layout = "environments: [pre, prd]\nservices:\n  - files: 'access/{environment}.yaml'\n";
+    journey.forge.push_as("dora", "main", &[(SERVICES_FILE, Some(layout))], "Declare").await.expect("a push");
+    follow(&journey.relay, &project).await.expect("a head");
+
+    let id = |name: &str| journey.forge.git(&["rev-parse", name]).expect("an id");
+    let has_layout_after = async |head: &str, file: Option<&str>| {
+        let removal = RecordLayout {
+            project: project.path.clone(),
+            branch: project.target_branch.clone(),
+            read_head: Some(id(head)),
+            read_blob_id: file.map(id),
+            found: FoundLayout::File { blob_id: None, layout: None, problem: None },
+        };
+        store.run(&removal).await.expect("an outcome");
+        Layouts::read(store).await.expect("the layouts").of("default").is_some()
+    };
+
+    let file = format!("main:{SERVICES_FILE}");
+    assert!(has_layout_after("main~1", Some(&file)).await);
+    assert!(has_layout_after("main", None).await);
+    assert!(!has_layout_after("main", Some(&file)).await);
+}
