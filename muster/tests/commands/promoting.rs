@@ -1,6 +1,7 @@
 //! `muster deploys` and `muster promote`.
 
 mod layouts;
+mod one_sided;
 mod rendered;
 mod underway;
 

@@ -8,7 +8,7 @@ use super::pairs::{Pair, Service, Version, Writing, is_in, place_of, version_in}
 use crate::decide::values::Kept;
 use crate::decide::values::layout::{Chain, Part};
 use crate::decide::values::stages::without_region;
-use crate::decide::values::table::{Cell, Line, Table};
+use crate::decide::values::table::{Cell, Key, Line, Table, slot_of};
 use crate::request::FileEdit;
 
 struct Pairing<'p> {
@@ -16,15 +16,18 @@ struct Pairing<'p> {
     direction: Direction<'p>,
     /// The parts and the environments that read each file.
     readers: BTreeMap<&'p str, Vec<(&'p Part, &'p Chain)>>,
-    files_with_keys: BTreeSet<&'p str>,
+    /// The keys that each file has.
+    keys: BTreeMap<&'p str, Vec<&'p Key>>,
     /// The cells in which each key wins.
     cells: BTreeMap<usize, Vec<(&'p Line, &'p Cell)>>,
 }
 
 /// `lines` and `names` are those of the selected services.
 pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, direction: Direction<'_>) -> BTreeMap<String, Service> {
-    let files_with_keys = table.known.keys.iter().filter(|key| key.value != Kept::Missing).map(|key| key.path.as_str()).collect();
-    let mut pairing = Pairing { table, direction, files_with_keys, readers: BTreeMap::new(), cells: BTreeMap::new() };
+    let mut pairing = Pairing { table, direction, readers: BTreeMap::new(), keys: BTreeMap::new(), cells: BTreeMap::new() };
+    for key in table.known.keys.iter().filter(|key| key.value != Kept::Missing) {
+        pairing.keys.entry(&key.path).or_default().push(key);
+    }
     let mut of_parts = BTreeMap::<(&str, usize), Vec<&Line>>::new();
     for (number, part) in table.parts.iter().enumerate() {
         for chain in &part.chains {
@@ -64,10 +67,14 @@ impl Pairing<'_> {
         let Direction { from, to } = self.direction;
         let chains_in = |name: &str| Vec::from_iter(part.chains.iter().filter(|chain| chain.is_present && is_in(&chain.environment, name)));
         let sources = chains_in(from);
-        let mut destinations = chains_in(to);
         // Without a file of its own, an environment can only inherit, and may not have the service at all.
-        let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.files_with_keys.contains(path.as_str());
-        destinations.retain(|chain| chain.files.iter().any(|path| exists(path) && self.is_own(part, &chain.files, path)));
+        let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.keys.contains_key(path.as_str());
+        let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && self.is_own(part, &chain.files, path));
+        let (destinations, inheriting): (Vec<&Chain>, Vec<&Chain>) = chains_in(to).into_iter().partition(has_own_file);
+        if !destinations.is_empty() {
+            let own_files = inheriting.iter().filter_map(|chain| Some((&chain.environment, chain.files.last()?)));
+            service.left.extend(own_files.map(|(region, path)| format!("{region} lacks {path}")));
+        }
 
         let presence = service.presence.get_or_insert([false; 2]);
         presence[0] |= !sources.is_empty();
@@ -114,25 +121,32 @@ impl Pairing<'_> {
 
         let source = from.first().and_then(|cell| place_of(table.key(cell)));
         let sides = [sources[0].files.clone(), destination.files.clone()];
-        // The file can have the key with a value that is no version, such as a branch.
-        let in_own_file = |files: &[String], other: &FileEdit| {
-            Some(FileEdit { path: files.last()?.clone(), edit: edits::Edit { named: None, document: None, ..other.edit.clone() } })
-        };
         let is_sure = line.is_version;
 
-        if to.is_empty()
-            && let Some((from, to)) = source.clone().zip(source.as_ref().and_then(|source| in_own_file(&destination.files, source)))
-            && from != to
-        {
-            let sides = sides.clone();
-            service.versions.push(Version { pair: Pair { from, to }, is_sure, sides, writing: Writing::InPlace, followers: Vec::new() });
-        } else if to.is_empty() && !values.is_empty() {
-            service.left.insert(format!("{} lacks {}", destination.environment, line.row.key));
+        if to.is_empty() && !values.is_empty() {
+            match source.clone().zip(source.as_ref().and_then(|source| self.in_own_file(&destination.files, source))) {
+                Some((from, to)) => {
+                    let pair = Pair { from, to };
+                    service.versions.push(Version {
+                        pair,
+                        is_sure,
+                        sides: sides.clone(),
+                        writing: Writing::InPlace,
+                        followers: Vec::new(),
+                    });
+                }
+                None => {
+                    service.left.insert(format!("{} lacks {}", destination.environment, line.row.key));
+                }
+            }
         }
 
         for cell in to {
             let Some(to) = place_of(table.key(cell)) else { continue };
-            let Some(from) = source.clone().or_else(|| in_own_file(&sources[0].files, &to)) else { continue };
+            let Some(from) = source.clone().or_else(|| self.in_own_file(&sources[0].files, &to)) else {
+                service.left.insert(format!("{} lacks {}", self.direction.from, line.row.key));
+                continue;
+            };
             service.versions.push(Version {
                 pair: Pair { from, to },
                 is_sure,
@@ -141,6 +155,19 @@ impl Pairing<'_> {
                 followers: self.followers(line, cell),
             });
         }
+    }
+
+    /// The same place in the last of these files, which may have it without a history.
+    ///
+    /// `None`: the table knows that key there. So it belongs to another line, such as that of another document.
+    fn in_own_file(&self, files: &[String], other: &FileEdit) -> Option<FileEdit> {
+        let path = files.last()?;
+        let slot = slot_of(&other.edit);
+        let mut places = self.keys.get(path.as_str()).into_iter().flatten().filter_map(|key| key.place.as_ref());
+        if *path == other.path || places.any(|place| slot_of(place) == slot) {
+            return None;
+        }
+        Some(FileEdit { path: path.clone(), edit: edits::Edit { named: None, document: None, ..other.edit.clone() } })
     }
 
     /// Whether a promotion may write into this one of the destination's `files`.
