@@ -74,7 +74,7 @@ def promotes_one_service_and_then_several(page: Page) -> None:
     read_until(page, production["media"].get_by_role("link", name=re.compile("^1.5.0: history")))
     expect(production["media"]).not_to_contain_text("differs")
 
-    page.get_by_role("button", name="Promote 4 services from staging to production").click()
+    page.get_by_role("button", name="Promote 2 services from staging to production").click()
     expect(dialog.get_by_role("listitem", name="pay")).to_contain_text("Not promoted")
     look(page, "promotion")
     dialog.get_by_role("button", name="Include what was rolled back").click()

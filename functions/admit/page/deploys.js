@@ -100,13 +100,10 @@ function isStopped({ cells }, { from, to }) {
   return Boolean(value?.holds.length) || value?.rolled_back_from === cells.get(from)?.value;
 }
 
-/** @param {Row[]} rows @returns {Wanted[]} */
-function promotionsOf(rows) {
-  const all = rows.flatMap((row) =>
-    [...row.cells.keys()].flatMap((name) => promotionTo(row, name) ?? []).map((wanted) => ({ row, wanted })));
-  const name = (/** @type {Wanted} */ { services, to }) => `${services[0]} ${to}`;
-  const stopped = new Set(all.filter(({ row, wanted }) => isStopped(row, wanted)).map(({ wanted }) => name(wanted)));
-  return all.map(({ wanted }) => wanted).filter((wanted) => !stopped.has(name(wanted)));
+/** @param {Row} row */
+function promotionsOf(row) {
+  const all = [...row.cells.keys()].flatMap((name) => promotionTo(row, name) ?? []);
+  return all.map((wanted) => ({ wanted, isStopped: isStopped(row, wanted) }));
 }
 
 /** @param {Row} row @param {string} environment */
@@ -210,7 +207,7 @@ async function servicesView(query) {
     ? empty("No service fits.")
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
-  const view = screenOf("Deploys", promoteAllButtons(promotionsOf(chosen.rows)),
+  const view = screenOf("Deploys", promoteAllButtons(chosen.rows.flatMap(promotionsOf)),
     element("p", { class: "lead" }, "The version of each service, as Git has it."), behindNotices(behind),
     problems.map((sentence) => element("p", { class: "notice" }, sentence)),
     (!only || only === "trouble") && attention(trouble, rejected),

@@ -127,17 +127,24 @@ export function promoteButton(wanted) {
   return button("Promote…", { "aria-label": `Promote: ${wanted.services[0]} to ${wanted.to}` }, () => confirmPlan(wanted));
 }
 
-/** A button for each pair of environments in which several services differ. @param {Wanted[]} each with one service */
+/**
+ * A button for each pair of environments in which several services can go. Its plan also names the stopped ones, with their reasons.
+ * @param {{wanted: Wanted, isStopped: boolean}[]} each with one service
+ */
 export function promoteAllButtons(each) {
-  /** @type {Map<string, Wanted>} */
+  /** @type {Map<string, {wanted: Wanted, stopped: Set<string>}>} */
   const pairs = new Map();
-  for (const wanted of each) {
+  for (const { wanted, isStopped } of each) {
     const pair = JSON.stringify([wanted.target_key, wanted.from, wanted.to]);
-    pairs.set(pair, { ...wanted, services: [...new Set([...(pairs.get(pair)?.services ?? []), ...wanted.services])] });
+    const known = pairs.get(pair);
+    const services = [...new Set([...(known?.wanted.services ?? []), ...wanted.services])];
+    const stopped = new Set([...(known?.stopped ?? []), ...(isStopped ? wanted.services : [])]);
+    pairs.set(pair, { wanted: { ...wanted, services }, stopped });
   }
 
-  return [...pairs].filter(([, { services }]) => services.length > 1).map(([pair, wanted]) => {
-    const text = `Promote ${wanted.services.length} services from ${wanted.from} to ${wanted.to}…`;
-    return button(text, { id: `promote-${pair}`, class: "primary" }, () => confirmPlan(wanted));
+  return [...pairs].flatMap(([pair, { wanted, stopped }]) => {
+    const count = wanted.services.length - stopped.size;
+    const text = `Promote ${count} services from ${wanted.from} to ${wanted.to}…`;
+    return count > 1 ? [button(text, { id: `promote-${pair}`, class: "primary" }, () => confirmPlan(wanted))] : [];
   });
 }
