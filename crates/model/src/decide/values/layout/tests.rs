@@ -147,7 +147,7 @@ fn a_service_is_only_in_the_regions_that_have_a_file_of_it() {
 }
 
 #[test]
-fn the_proposal_has_one_entry_for_patches_and_images_and_an_environment_that_only_inherits() {
+fn the_proposal_joins_patches_and_images_and_keeps_an_inheriting_environment() {
     let container = |tag: &str| format!("containers: [{{name: app, image: 'a/app:{tag}'}}]");
     let [old, new] = ["v1", "v3"].map(container);
     let texts = [
