@@ -91,6 +91,22 @@ impl Shop {
 }
 
 #[tokio::test]
+async fn a_misspelled_path_names_only_a_file_that_the_rule_allows() {
+    let shop = Shop::new(&[("prod/cart", "tag: v1\n")]).await;
+    let rules = "rules:
+  - {name: on-call, paths: envs/, callers: 'person:olga@x.org'}
+  - {name: short, paths: 'envs/prod/*/*.yml', callers: 'person:cy@x.org'}
+";
+    shop.commit(&[(FILE, rules)]).await;
+    shop.journey.world.set_rules(rules).await;
+
+    let misspelled = "set envs/prod/cart/values.yml tag=v2 --wait";
+    shop.expect("olga", misspelled, 1, "Did you mean envs/prod/cart/values.yaml?").await;
+    let rejected = shop.expect("cy", misspelled, 1, "the file does not exist").await;
+    assert!(!rejected.out.contains("values.yaml") && !rejected.err.contains("values.yaml"), "{rejected:?}");
+}
+
+#[tokio::test]
 async fn the_services_that_differ_are_promoted_in_one_merge_request() {
     let shop = Shop::new(&[
         ("staging/cart", "image:\n  repository: a/cart\n  tag: 1.10\nreplicas: 1\n"),

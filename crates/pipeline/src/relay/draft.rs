@@ -73,7 +73,7 @@ impl Relay {
             if more.is_empty() {
                 Box::pin(renamed::add_new_names(&self.store, &left, &mut rendered.expelled)).await?;
                 let at = project.at(&*self.forge, head);
-                Box::pin(misspelled::add_meant_files(at, allowed_prefixes, &base, &left, &mut rendered.expelled)).await;
+                Box::pin(misspelled::add_meant_files(&self.store, scope, at, &base, &left, &mut rendered.expelled)).await;
                 rendered.expelled.append(&mut refused);
                 let is_new = |(operation, _): &(_, _)| rendered.learnt.iter().all(|(known, _)| known != operation);
                 let adjusted: Members = adjusted.into_iter().filter(is_new).collect();

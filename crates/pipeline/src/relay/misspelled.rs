@@ -3,8 +3,13 @@
 use edits::{Advice, Cause};
 use model::decide::misspelled::MissingName;
 use model::decide::render::{BaseFiles, Expelled, Members};
+use model::ids::{OperationId, PartitionKey};
 use model::paths::is_allowed;
+use shared::StoreError;
+use shared::read::rules::{clearances, rule_sets};
+use shared::store::Store;
 
+use super::draft::DraftScope;
 use crate::contents::file_ids;
 use crate::forge::{At, Depth, ForgeResult};
 
@@ -12,7 +17,14 @@ use crate::forge::{At, Depth, ForgeResult};
 const SEARCHES_MAX: usize = 4;
 
 /// Calls the forge only for the changes that are rejected because their file does not exist.
-pub(super) async fn add_meant_files(head: At<'_>, allowed: &[String], base: &BaseFiles, members: &Members, expelled: &mut [Expelled]) {
+pub(super) async fn add_meant_files(
+    store: &Store,
+    scope: &DraftScope<'_>,
+    head: At<'_>,
+    base: &BaseFiles,
+    members: &Members,
+    expelled: &mut [Expelled],
+) {
     let no_file = Cause::NoFile.to_string();
     let mut searches = 0;
     for rejected in expelled {
@@ -24,10 +36,22 @@ pub(super) async fn add_meant_files(head: At<'_>, allowed: &[String], base: &Bas
         searches += 1;
 
         // The rejection is right without the hint, so a failed call must not stop the round.
-        let Ok(Some(meant)) = meant_file(head, allowed, base, path).await else { continue };
+        let Ok(Some(meant)) = meant_file(head, scope.allowed_prefixes, base, path).await else { continue };
+        if !may_know(store, scope.partition, &rejected.operation, &meant).await.unwrap_or(false) {
+            continue;
+        }
         rejected.reason =
             format!("{place}the file does not exist. Did you mean {meant}? Correct the path; {} only for a new file", Advice::Create);
     }
+}
+
+/// With rules, the sender learns only the name of a file that the rule of its request allows.
+async fn may_know(store: &Store, partition: &PartitionKey, operation: &OperationId, path: &str) -> Result<bool, StoreError> {
+    let sets = rule_sets(store).await?;
+    let Some(set) = sets.iter().find(|set| set.partition == *partition) else { return Ok(true) };
+
+    let Some((_, clearance)) = clearances(store, &[operation]).await?.pop() else { return Ok(false) };
+    Ok(set.rules.named(&clearance.rule).is_some_and(|rule| rule.has_path(path)))
 }
 
 /// The file with which the reason begins. `None` for an access, because its caller may not have chosen the path.
