@@ -72,7 +72,7 @@ const STEPS = {
   closed: "its merge request is closed",
   pipeline_absent: "its pipeline has not started",
   pipeline_underway: "its pipeline is running",
-  pipeline_passed: "it waits for no check",
+  pipeline_passed: "no check is pending",
   pipeline_failed: "its pipeline failed",
   pipeline_canceled: "its pipeline was cancelled",
   pipeline_skipped: "its pipeline was skipped",

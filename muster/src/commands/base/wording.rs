@@ -171,7 +171,7 @@ pub fn step(step: &BatchStep, forge: ForgeWords) -> String {
         BatchStep::PipelineAbsent => "its pipeline has not started",
         BatchStep::PipelineUnderway => "its pipeline is running",
         // A batch also has this step if no check is required, and then no pipeline may have run.
-        BatchStep::PipelinePassed => "it waits for no check",
+        BatchStep::PipelinePassed => "no check is pending",
         BatchStep::PipelineFailed => "its pipeline failed",
         BatchStep::PipelineCanceled => "its pipeline was cancelled",
         BatchStep::PipelineSkipped => "its pipeline was skipped",
@@ -202,7 +202,7 @@ mod tests {
 
     #[test]
     fn a_batch_that_may_have_had_no_pipeline_claims_none() {
-        assert_eq!(step(&BatchStep::PipelinePassed, forge(None)), "it waits for no check");
+        assert_eq!(step(&BatchStep::PipelinePassed, forge(None)), "no check is pending");
     }
 
     #[test]
