@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::deploys::PresentValue;
 use model::decide::values::services::UnclearName;
-use model::decide::values::stages::without_region;
+use model::decide::values::stages::is_in;
 
 use super::past::for_shell;
 use super::rows::{of_service, read_lines, read_service};
@@ -31,7 +31,7 @@ impl InEnvironment {
         let mut other_holds = BTreeSet::new();
         for (name, value) in lines.iter().flat_map(|line| line.row.cells()) {
             match name {
-                Some(name) if name == environment || without_region(name) == environment => values.push(value.clone()),
+                Some(name) if is_in(name, environment) => values.push(value.clone()),
                 name => {
                     others.extend(name);
                     other_holds.extend(value.holds.iter().map(|hold| hold.operation_id.clone()));

@@ -82,6 +82,15 @@ async fn a_broken_layout_has_its_line_and_stops_no_deploy() {
 }
 
 #[tokio::test]
+async fn a_layout_that_was_never_valid_is_named_without_any_known_key() {
+    let shop = Shop::new(&[]).await;
+    shop.declare(&LAYOUT.replace("{environment}", "{env}")).await;
+
+    shop.expect("olga", "deploys", 0, "Warning: muster-services.yaml, line 3").await;
+    assert!(!shop.run("eve", "deploys").await.err.contains("line 3"));
+}
+
+#[tokio::test]
 async fn the_layout_gives_nobody_a_right_and_no_request_edits_it() {
     let shop = Shop::declaring(&INHERITING).await;
     assert!(!shop.expect("cy", "deploys", 0, "cart\tstaging\tv2").await.out.contains("v1"));

@@ -55,6 +55,10 @@ impl Layouts {
         self.0.is_empty()
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = &StoredLayout> {
+        self.0.iter()
+    }
+
     pub fn stored(&self, partition: &str) -> Option<&StoredLayout> {
         self.0.iter().find(|stored| stored.partition_key.as_str() == partition)
     }

@@ -4,6 +4,7 @@ pub mod changed;
 pub mod deployed;
 pub mod differing;
 pub mod environments;
+pub mod file_names;
 mod items;
 pub mod layout;
 mod leaves;

@@ -62,7 +62,7 @@ pub fn differences(values: &[(&str, &str)]) -> Option<Vec<Difference>> {
 /// As [`differences`], in the order that a team has declared. Its last environment is production, and so is each one with such a name.
 pub fn declared_differences(order: &[String], values: &[(&str, &str)]) -> Option<Vec<Difference>> {
     let is_production = |name: &String| Some(name) == order.last() || stage(name).is_some_and(|(_, stage)| stage == "production");
-    let of_environment = |name: &String| Vec::from_iter(values.iter().copied().filter(|(own, _)| without_region(own) == name));
+    let of_environment = |name: &String| Vec::from_iter(values.iter().copied().filter(|(own, _)| is_in(own, name)));
 
     let production: Vec<(&str, &str)> = order.iter().filter(|name| is_production(name)).flat_map(of_environment).collect();
     let sources = order.iter().rev().filter(|name| !is_production(name)).map(of_environment).find(|found| !found.is_empty())?;
@@ -72,6 +72,11 @@ pub fn declared_differences(order: &[String], values: &[(&str, &str)]) -> Option
 /// `prd` for `prd/01`.
 pub fn without_region(environment: &str) -> &str {
     environment.split('/').next().unwrap_or(environment)
+}
+
+/// Whether the environment is the named one, or one of its regions.
+pub fn is_in(environment: &str, named: &str) -> bool {
+    environment == named || without_region(environment) == named
 }
 
 fn compare(production: &[(&str, &str)], sources: &[(&str, &str)]) -> Option<Vec<Difference>> {

@@ -9,15 +9,13 @@ use edits::Edit;
 use super::Kept;
 use super::changed::Landed;
 use super::environments::{self, Row};
+use super::file_names::is_chart_lock;
 use super::layout::{Part, ServiceLayout};
 use super::outline::{File, Files, Outline, Version};
 use super::stages::stage;
 use super::versions::{is_version, is_version_of_service};
 use crate::decide::order::ChangedPlace;
 pub(super) use declared::slot_of;
-
-/// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.
-pub const CHART_LOCK: &str = "Chart.lock";
 
 /// One key of one file.
 #[derive(Debug, Clone)]
@@ -172,7 +170,7 @@ impl Table {
 }
 
 fn guessed_lines(known: &Known, declared: &BTreeSet<&String>) -> Vec<Line> {
-    let is_guessed = |key: &Key| !declared.contains(&key.path) && !key.path.ends_with(CHART_LOCK);
+    let is_guessed = |key: &Key| !declared.contains(&key.path) && !is_chart_lock(&key.path);
     let keys: Vec<(usize, &Key)> = known.keys.iter().enumerate().filter(|(_, key)| is_guessed(key)).collect();
     let names: Vec<(&str, &str)> = keys.iter().map(|(_, key)| (key.path.as_str(), key.name.as_str())).collect();
 

@@ -158,7 +158,19 @@ async fn section(
 
     let orders = tables.iter().filter_map(|of| of.table.known.layout.as_ref()).map(|layout| &layout.environments);
     let ranks = orders.flat_map(|order| order.iter().cloned().zip(0..)).collect();
-    Ok(Section { rows, count, ranks, layout_problems: tables.iter().filter_map(|of| of.problem.clone()).collect() })
+    Ok(Section { rows, count, ranks, layout_problems: layout_problems(sight, layouts, &branches, &tables) })
+}
+
+/// A broken file can be the reason for which a branch has no table. So a reader of the whole partition needs no table to see its problem.
+fn layout_problems(sight: &Sight<'_>, layouts: &Layouts, branches: &Branches, tables: &[BranchTable<'_>]) -> Vec<String> {
+    let mut problems = BTreeMap::new();
+    for stored in layouts.iter() {
+        let branch = branches.of(&stored.partition_key);
+        if tables.iter().any(|of| of.branch == branch) || sight.reads_all_of(stored.partition_key.as_str()) {
+            problems.extend(stored.warning().map(|warning| (branch, warning)));
+        }
+    }
+    problems.into_values().collect()
 }
 
 /// `shown` gives the value of a key of the table.

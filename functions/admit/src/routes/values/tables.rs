@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::Kept;
+use model::decide::values::file_names::lock_of;
 use model::decide::values::services::{self, UnclearName};
-use model::decide::values::stages::without_region;
-use model::decide::values::table::{CHART_LOCK, Cell, Key, Known, Line, Table};
+use model::decide::values::stages::is_in;
+use model::decide::values::table::{Cell, Key, Known, Line, Table};
 use shared::StoreError;
 use shared::read::values::layouts::{self, Layouts};
 use shared::read::values::{Branches, KnownKey, Present};
@@ -16,8 +17,6 @@ use crate::caller::sight::Sight;
 pub(super) struct BranchTable<'k> {
     pub branch: &'k str,
     pub table: Table,
-    /// Why the layout file is not used.
-    pub problem: Option<String>,
 }
 
 /// One table for each branch on which the caller may read one of these keys.
@@ -37,7 +36,6 @@ pub(super) async fn read<'k>(
     let mut tables = Vec::new();
     for (branch, keys) in readable {
         let stored = keys.values().next().and_then(|key| layouts.stored(key.partition_key.as_str()));
-        let problem = stored.and_then(layouts::StoredLayout::warning);
         let Some(stored) = stored.filter(|stored| stored.layout.is_some()) else {
             // The guess needs only the names, so a page reads only its own values.
             let key = |(path, name): &(&str, &str)| Key {
@@ -47,11 +45,7 @@ pub(super) async fn read<'k>(
                 value: Kept::Unknown,
                 is_requested: false,
             };
-            tables.push(BranchTable {
-                branch,
-                table: Table::new(Known { keys: keys.keys().map(key).collect(), ..Known::default() }),
-                problem,
-            });
+            tables.push(BranchTable { branch, table: Table::new(Known { keys: keys.keys().map(key).collect(), ..Known::default() }) });
             continue;
         };
 
@@ -77,7 +71,7 @@ pub(super) async fn read<'k>(
             });
         }
         table.lines.retain(|line| !line.cells.is_empty());
-        tables.push(BranchTable { branch, table, problem });
+        tables.push(BranchTable { branch, table });
     }
     Ok(tables)
 }
@@ -99,8 +93,7 @@ impl OwnKeys {
             return Err(UnclearName { is_ambiguous: true, ..UnclearName::unknown("service", service, &named) });
         }
 
-        let is_named =
-            |cell: &Cell| cell.environment.as_deref().is_some_and(|name| name == environment || without_region(name) == environment);
+        let is_named = |cell: &Cell| cell.environment.as_deref().is_some_and(|name| is_in(name, environment));
         let mut shared = BTreeSet::new();
         for line in &table.lines {
             let is_own_line = named.contains(line.service.as_str());
@@ -130,9 +123,8 @@ impl OwnKeys {
         }
 
         // The lock of a chart returns with its dependencies.
-        let charts: Vec<String> =
-            own.names.keys().filter_map(|path| Some(format!("{}{CHART_LOCK}", path.strip_suffix("Chart.yaml")?))).collect();
-        for key in table.known.keys.iter().filter(|key| charts.contains(&key.path)) {
+        let locks: Vec<String> = own.names.keys().filter_map(|path| lock_of(path)).collect();
+        for key in table.known.keys.iter().filter(|key| locks.contains(&key.path)) {
             own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
         }
         Ok(own)

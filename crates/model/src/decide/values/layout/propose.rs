@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::pattern::{ENVIRONMENT, SERVICE};
 use super::{ServiceLayout, folder_of, with_stars};
 use crate::decide::values::environments::rows;
+use crate::decide::values::file_names::is_kustomization;
 use crate::decide::values::stages::stage;
 use crate::decide::values::table::{Table, name_of_file};
 
@@ -28,10 +29,6 @@ impl Files {
         let is_linked = has_kustomization || !self.inherited.is_disjoint(&other.inherited) || !self.own.is_disjoint(&other.own);
         folders[0] == folders[1] && is_linked
     }
-}
-
-fn is_kustomization(path: &str) -> bool {
-    path.ends_with("kustomization.yaml")
 }
 
 /// `table` is that of the guess, with an outline for each file. `None`: no path names an environment.

@@ -159,5 +159,10 @@ fn the_proposal_joins_patches_and_images_and_keeps_an_inheriting_environment() {
         ("apps/mail/staging/kustomization.yaml", "images: [{name: a/app, newTag: v2}]"),
         ("apps/mail/prod/kustomization.yaml", "resources: [../base]"),
     ];
-    assert_eq!(shown(&propose(&table(None, &texts)).unwrap(), &texts), ["cart staging=v3 prod=(v1)", "mail staging=v2 prod=(v1)"]);
+    for name in ["kustomization.yaml", "kustomization.yml"] {
+        let paths = texts.map(|(path, _)| path.replace("kustomization.yaml", name));
+        let texts: Vec<(&str, &str)> = paths.iter().zip(texts).map(|(path, (_, text))| (path.as_str(), text)).collect();
+        let proposal = propose(&table(None, &texts)).unwrap();
+        assert_eq!(shown(&proposal, &texts), ["cart staging=v3 prod=(v1)", "mail staging=v2 prod=(v1)"], "{name}");
+    }
 }

@@ -11,9 +11,9 @@ use super::files::{Files, keys_of, read, read_version};
 use crate::decide::order::{ChangedPlace, Mark};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::ChangedValue;
+use crate::decide::values::file_names::is_chart_lock;
 use crate::decide::values::leaves::text_of;
 use crate::decide::values::outline::kustomize_image;
-use crate::decide::values::table::CHART_LOCK;
 use crate::decide::values::versions::{includes, whole_value};
 use crate::request::FileEdit;
 
@@ -61,7 +61,7 @@ impl Copied {
 
     /// Whether it changes a version, and not only the lock of a chart.
     pub fn changes_version(&self) -> bool {
-        !self.stays() && !self.pair.to.path.ends_with(CHART_LOCK)
+        !self.stays() && !is_chart_lock(&self.pair.to.path)
     }
 
     /// A digest that only the destination has pins the same tag, so it is no other version.

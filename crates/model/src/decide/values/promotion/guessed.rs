@@ -11,6 +11,7 @@ use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::decide::values::Kept;
 use crate::decide::values::environments::is_region;
+use crate::decide::values::file_names::KUSTOMIZATIONS;
 use crate::decide::values::layout::folder_of;
 use crate::decide::values::outline::{is_set_by_kustomize, kustomize_image};
 use crate::decide::values::stages::stage;
@@ -171,7 +172,7 @@ impl<'g> Guess<'g> {
             return place;
         }
 
-        let paths = ["yaml", "yml"].map(|extension| format!("{}kustomization.{extension}", folder_of(&place.path)));
+        let paths = KUSTOMIZATIONS.map(|name| format!("{}{name}", folder_of(&place.path)));
         let keys = paths.iter().flat_map(|path| self.keys.get(path.as_str())).flatten();
         let mut tags = keys.filter(|key| key.value != Kept::Missing && key.name.ends_with("newTag")).filter_map(|key| place_of(key));
         tags.find(|tag| kustomize_image(&tag.edit) == Some(image)).unwrap_or(place)

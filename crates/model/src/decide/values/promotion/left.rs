@@ -6,10 +6,11 @@ use edits::images::{ImageRef, KeyKind};
 
 use super::Direction;
 use super::files::Files;
-use super::pairs::{is_in, version_in};
+use super::pairs::version_in;
 use crate::decide::values::layout::with_stars;
 use crate::decide::values::leaves::{self, Leaf, text_of};
 use crate::decide::values::outline::Secrets;
+use crate::decide::values::stages::is_in;
 use crate::decide::values::table::{Line, Table, slot_of};
 use crate::decide::values::versions::release_numbers;
 

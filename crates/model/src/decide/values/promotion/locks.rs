@@ -6,15 +6,11 @@ use serde_json::Value;
 use super::copied::{Copied, is_set};
 use super::files::{Files, read};
 use super::{Direction, Pair};
+use crate::decide::values::file_names::lock_of;
 use crate::decide::values::leaves::{item, keys_of, place_at};
-use crate::decide::values::table::CHART_LOCK;
 use crate::request::FileEdit;
 
 const DEPENDENCIES: &str = "dependencies";
-
-pub(super) fn lock_of(path: &str) -> Option<String> {
-    path.strip_suffix("Chart.yaml").map(|folder| format!("{folder}{CHART_LOCK}"))
-}
 
 /// The keys of the source's locks. They are copied one by one, because a whole file has no rollback.
 pub(super) fn copies(values: &[Copied], files: &Files<'_>, direction: Direction<'_>) -> Result<Vec<Copied>, String> {

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::copied::{Copied, Override};
 use super::files::Files;
 use crate::decide::values::Kept;
+use crate::decide::values::file_names::is_kustomization;
 use crate::decide::values::leaves::{INNER, item, keys_of, name_of, place_at, text_of};
 use crate::decide::values::outline::{is_set_by_kustomize, kustomize_image};
 use crate::decide::values::versions::whole_value;
@@ -29,9 +30,8 @@ pub(super) fn find(copied: &Copied, inherited: Inherited<'_>, files: &Files<'_>)
     let Kept::Value(new) = &copied.new else { return None };
     inherited.own_files.iter().rev().find_map(|path| {
         let text = files.get(path.as_str())?.as_ref().ok()?.text;
-        let is_kustomization = matches!(path.rsplit('/').next(), Some("kustomization.yaml" | "kustomization.yml"));
         let (edit, value) =
-            if is_kustomization { in_images(copied, new, inherited)? } else { in_same_key(copied, new, inherited, path, text)? };
+            if is_kustomization(path) { in_images(copied, new, inherited)? } else { in_same_key(copied, new, inherited, path, text)? };
         Some(Override { place: FileEdit { path: path.clone(), edit }, value })
     })
 }

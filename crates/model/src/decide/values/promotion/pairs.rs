@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 
-use super::{Direction, declared, guessed, locks};
+use super::{Direction, declared, guessed};
 use crate::decide::values::Kept;
+use crate::decide::values::file_names::lock_of;
 use crate::decide::values::layout::Part;
 use crate::decide::values::services::{self, UnclearName};
-use crate::decide::values::stages::without_region;
 use crate::decide::values::table::{Key, Line, Table};
 use crate::decide::values::versions::{may_be_version, whole_value, without_name};
 use crate::request::FileEdit;
@@ -82,7 +82,7 @@ impl Service {
     /// The files whose texts the plan needs.
     pub fn paths(&self) -> BTreeSet<String> {
         let own: Vec<&String> = self.sides.iter().flatten().flatten().collect();
-        let locks = own.iter().filter_map(|path| locks::lock_of(path));
+        let locks = own.iter().filter_map(|path| lock_of(path));
         own.iter().copied().chain(&self.other_files).chain(&self.possible_parts).cloned().chain(locks).collect()
     }
 }
@@ -142,11 +142,6 @@ pub(super) fn place_of(key: &Key) -> Option<FileEdit> {
 pub(super) fn version_in(key: &Key) -> Option<String> {
     let Kept::Value(_) = key.value else { return None };
     key.value.in_words().map(|words| without_name(&key.name, &words).to_owned())
-}
-
-/// Whether the environment is the named one, or one of its regions.
-pub(super) fn is_in(environment: &str, named: &str) -> bool {
-    environment == named || without_region(environment) == named
 }
 
 /// The selected services, by name.
