@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+/// The requester can be a caller of the API, or a user of the command.
+pub(crate) const SEND_TEXT: &str = "put it in quotes in JSON, or write KEY=TEXT in the command";
+
 /// A stored refusal is only a text, in which the command finds the advice again. So each message takes these words from here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Advice {

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::EditSite;
+use crate::advice::SEND_TEXT;
 use crate::images::KeyKind;
 use crate::locate::values_of;
 use crate::read::items_of;
@@ -94,7 +95,7 @@ impl EditSite<'_> {
     fn tag_as_number(&self, key: &str, new: &Value) -> Option<String> {
         let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && is_tag_or_version(key);
         let is_number = new.is_number() || crate::written(new).is_some();
-        let why = || format!("the value is a text, and the new one is a number; write KEY=TEXT, or confirm {}", Advice::ConfirmNumber);
+        let why = || format!("the value is a text, and the new one is a number; {SEND_TEXT}; or confirm {}", Advice::ConfirmNumber);
         (is_tag && is_number && self.edit.was.is_none()).then(why)
     }
 

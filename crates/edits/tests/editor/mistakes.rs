@@ -47,7 +47,7 @@ fn a_likely_mistake_is_refused_and_a_clear_edit_is_not() {
         ("replicaCount: '2'", set("replicaCount", "3"), None),
         ("weight: 0.5", set("weight", "0.7"), Some("write KEY:=0.7")),
         ("python: 3.9", set("python", "3.10"), None),
-        ("tag: v1", json!([{ "at": ["tag"], "set": 2 }]), Some("write KEY=TEXT")),
+        ("tag: v1", json!([{ "at": ["tag"], "set": 2 }]), Some("put it in quotes in JSON, or write KEY=TEXT")),
         ("tag: v1", json!([{ "at": ["tag"], "set": 2, "was": "v1" }]), None),
         ("maxSurge: 1", set("maxSurge", "25%"), None),
         ("gitSha: 1234567", set("gitSha", "7654321"), None),
