@@ -145,8 +145,8 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Admissions and claims use columns of this migration.
-const NEEDED: i32 = 50;
+/// Admissions use a table of this migration.
+const NEEDED: i32 = 62;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {
