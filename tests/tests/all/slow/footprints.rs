@@ -109,6 +109,8 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
             "forget_rows" => assert_eq!(tables.remove(0), "spelling", "{command:?}"),
             // A split holds the gates of both partitions, and moves the paths after their requests.
             _ if command == Command::SplitPartition => tables.retain(|table| !["request_path", "audit_record"].contains(table)),
+            // Muster records an outage like an operator's command.
+            "note_outage" => assert_eq!(tables.pop(), Some("audit_record"), "{command:?}"),
             // An operator's command writes its audit record last.
             _ if matches!(
                 command,
@@ -146,6 +148,7 @@ async fn a_transaction_that_locks_the_gate_locks_it_first() {
             | "reconcile_late_merge"
             | "rearm"
             | "pause"
+            | "note_outage"
             | "rename_target"
             | "store_rules"
             | "remove_partition"
