@@ -2723,7 +2723,7 @@
   what: "a key that an earlier member used decides"
   file: shared/src/transactions/admit/steps.rs
   text: "keys.get(&key)"
-  replacement: "None::<&(&Member, Admission)>"
+  replacement: "None::<&(&Member, FirstAnswer)>"
   killers: [admit::group::slow::a_group_gives_the_same_results_as_single_admissions]
 
 - id: R-admit-unknown
