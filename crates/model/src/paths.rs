@@ -57,6 +57,11 @@ const CONTROL_FILES: [&str; 29] = [
     ".woodpecker.",
 ];
 
+/// The last part of a path: `values.yaml` of `apps/web/values.yaml`.
+pub fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
 fn is_control_file(name: &str) -> bool {
     CONTROL_FILES.iter().any(|known| name == *known || (known.ends_with('.') && name.starts_with(known)))
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::lines::{is_separator, words};
+use crate::paths::file_name;
 
 /// Positions of members in their batch.
 pub(super) type Owners = BTreeSet<usize>;
@@ -18,17 +19,13 @@ pub(super) struct Files<'p> {
     folders: Paths<'p>,
 }
 
-fn last_segment(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or_default()
-}
-
 fn ends_with_segments(path: &str, end: &str) -> bool {
     path.strip_suffix(end).is_some_and(|start| start.is_empty() || start.ends_with('/'))
 }
 
 impl<'p> Paths<'p> {
     fn add(&mut self, path: &'p str, owner: usize) {
-        self.0.entry(last_segment(path)).or_default().push((path, owner));
+        self.0.entry(file_name(path)).or_default().push((path, owner));
     }
 
     fn owners(&self, word: &str) -> Owners {
@@ -41,7 +38,7 @@ impl<'p> Paths<'p> {
         let is_same = |path: &str| {
             ends_with_segments(path, written) || (ends_with_segments(written, path) && (word.starts_with('/') || path.contains('/')))
         };
-        let known = self.0.get(last_segment(written));
+        let known = self.0.get(file_name(written));
         known.into_iter().flatten().filter(|(path, _)| is_same(path)).map(|(_, owner)| *owner).collect()
     }
 
@@ -76,7 +73,7 @@ impl<'p> Files<'p> {
 
     /// Whether the word is the path of a file that no member changes.
     fn is_other(&self, word: &str) -> bool {
-        let extension = last_segment(word).trim_end_matches('.').rsplit_once('.').map(|(_, extension)| extension);
+        let extension = file_name(word).trim_end_matches('.').rsplit_once('.').map(|(_, extension)| extension);
         let is_file = word.contains('/') && extension.is_some_and(|extension| extension.chars().all(char::is_alphabetic));
         is_file && self.files.owners(word).is_empty()
     }

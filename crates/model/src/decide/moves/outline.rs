@@ -7,6 +7,7 @@ use edits::images::{ImageRef, KeyKind};
 use serde_json::Value;
 
 use super::{Member, is_same_service};
+use crate::paths::file_name;
 use crate::state::MoveEvidence;
 
 /// The share of equal lines, in thousandths, from which two texts are similar. Git uses the same number.
@@ -165,7 +166,7 @@ impl Outline {
         let is_like_team = self.shares_most_persons(new);
         let has_same_team = is_like_team && self.persons().intersection(&new.persons()).count() > 1;
 
-        let has_same_name = from.rsplit('/').next() == to.rsplit('/').next();
+        let has_same_name = file_name(from) == file_name(to);
         let is_related = has_same_name || is_like_team || self.has_same_images(new);
         let needed = if is_related { SIMILAR_SHARE } else { SIMILAR_SHARE_OF_STRANGERS };
 

@@ -2,7 +2,7 @@
 
 use super::BaseFiles;
 use super::misfit::Misfit;
-use crate::paths::folders_above;
+use crate::paths::{file_name, folders_above};
 
 const FILE_NAME: &str = ".gitattributes";
 /// Each repository chooses the names of its filters. These parts are usual.
@@ -58,7 +58,7 @@ fn filter_in<'t>(attributes: &'t str, macros: &[(&str, &'t str)]) -> Option<&'t 
 
 /// A pattern without a slash matches a name in any folder. Git gives braces no meaning.
 fn matches(pattern: &str, path: &str) -> bool {
-    let compared = if pattern.contains('/') { path } else { path.rsplit('/').next().unwrap_or(path) };
+    let compared = if pattern.contains('/') { path } else { file_name(path) };
     let glob = pattern.trim_start_matches('/').replace('{', "\\{").replace('}', "\\}").replace("[[:space:]]", " ");
     !pattern.starts_with("[attr]") && fast_glob::glob_match(glob.as_str(), compared)
 }

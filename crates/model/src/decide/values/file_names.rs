@@ -1,24 +1,40 @@
 //! The files that Helm and Kustomize find by their names.
 
+use super::layout::folder_of;
+use crate::paths::file_name;
+
 const CHART_LOCK: &str = "Chart.lock";
 pub(super) const KUSTOMIZATIONS: [&str; 2] = ["kustomization.yaml", "kustomization.yml"];
 
-fn name_of(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
-}
-
 pub(super) fn is_kustomization(path: &str) -> bool {
-    KUSTOMIZATIONS.contains(&name_of(path))
+    KUSTOMIZATIONS.contains(&file_name(path))
 }
 
 /// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.
 pub(super) fn is_chart_lock(path: &str) -> bool {
-    name_of(path) == CHART_LOCK
+    file_name(path) == CHART_LOCK
 }
 
 /// `None`: the file is no `Chart.yaml`.
 pub fn lock_of(path: &str) -> Option<String> {
-    let name = name_of(path);
-    let folder = path.strip_suffix(name)?;
-    (name == "Chart.yaml").then(|| format!("{folder}{CHART_LOCK}"))
+    (file_name(path) == "Chart.yaml").then(|| format!("{}{CHART_LOCK}", folder_of(path)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_whole_name_of_a_file_counts() {
+        assert_eq!(lock_of("Chart.yaml").as_deref(), Some("Chart.lock"));
+        assert_eq!(lock_of("charts/web/Chart.yaml").as_deref(), Some("charts/web/Chart.lock"));
+        assert_eq!(lock_of("charts/web/my-Chart.yaml"), None);
+
+        assert!(is_chart_lock("charts/web/Chart.lock"));
+        assert!(!is_chart_lock("charts/web/my-Chart.lock"));
+
+        assert!(is_kustomization("kustomization.yaml"));
+        assert!(is_kustomization("apps/prod/kustomization.yml"));
+        assert!(!is_kustomization("apps/prod-kustomization.yaml"));
+    }
 }

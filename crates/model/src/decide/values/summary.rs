@@ -9,6 +9,7 @@ use super::environments::{Location, locate};
 use super::layout::ServiceLayout;
 use super::stages::stage;
 use super::versions::is_version;
+use crate::paths::file_name;
 
 const SEPARATOR: &str = " · ";
 /// A title names this many services or environments. It counts a larger number.
@@ -96,7 +97,7 @@ fn named(names: &[&str], plural: &str) -> String {
 fn named_key(value: &ChangedValue) -> Option<&str> {
     if value.key.is_empty() {
         let is_whole_file = value.new.is_none();
-        return if is_whole_file { value.path.rsplit('/').next() } else { None };
+        return if is_whole_file { Some(file_name(&value.path)) } else { None };
     }
     if !is_version(&value.path, &value.key) {
         return Some(&value.key);

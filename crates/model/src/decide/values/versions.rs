@@ -6,6 +6,7 @@ use edits::Step;
 use edits::images::{ImageRef, KeyKind, is_version_key, is_version_of_known_map};
 
 use super::stages::stage;
+use crate::paths::file_name;
 
 /// Each entry of a map or a file with one of these names is a version.
 const COLLECTIONS: [&str; 2] = ["version", "versions"];
@@ -26,7 +27,7 @@ pub fn is_version(path: &str, key: &str) -> bool {
         return true;
     }
 
-    let file = path.rsplit('/').next().unwrap_or(path).to_lowercase();
+    let file = file_name(path).to_lowercase();
     let is_collection = file.split('.').next().is_some_and(|stem| COLLECTIONS.contains(&stem));
     let is_environment = |step: &str| stage(step).is_some();
     if last == "version" {

@@ -7,8 +7,7 @@ use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::decide::values::Kept;
 use crate::decide::values::layout::{Chain, Part};
-use crate::decide::values::stages::is_in;
-use crate::decide::values::stages::without_region;
+use crate::decide::values::stages::{is_in, without_region};
 use crate::decide::values::table::{Cell, Key, Line, Table, slot_of};
 use crate::request::FileEdit;
 
