@@ -107,6 +107,20 @@ async fn a_misspelled_path_names_only_a_file_that_the_rule_allows() {
 }
 
 #[tokio::test]
+async fn a_request_from_before_the_rules_learns_no_name_of_a_file() {
+    let shop = Shop::new(&[("prod/cart", "tag: v1\n")]).await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    shop.expect("olga", "rules off -m start", 0, "").await;
+    shop.expect("cy", "set envs/prod/cart/values.yml tag=v2", 0, "").await;
+    let request: String = shop.journey.world.rows("SELECT operation_id FROM operation", ()).await.remove(0);
+
+    shop.journey.world.set_rules(RULES).await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+    let rejected = shop.expect("olga", &format!("watch {request}"), 1, "the file does not exist").await;
+    assert!(!rejected.out.contains("values.yaml") && !rejected.err.contains("values.yaml"), "{rejected:?}");
+}
+
+#[tokio::test]
 async fn the_services_that_differ_are_promoted_in_one_merge_request() {
     let shop = Shop::new(&[
         ("staging/cart", "image:\n  repository: a/cart\n  tag: 1.10\nreplicas: 1\n"),

@@ -1,6 +1,6 @@
 //! The stored rules of the partitions.
 
-use model::ids::{OperationId, TargetKey};
+use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
 use model::rules::Clearance;
 use mysql_async::Deserialized;
@@ -57,6 +57,11 @@ pub struct RenamedGrant {
 /// One for each partition with rules.
 pub async fn rule_sets(store: &Store) -> Result<Vec<RuleSet>, StoreError> {
     store.rows(READ_RULE_SETS, ()).await
+}
+
+/// `None`: the partition has no rules.
+pub async fn rule_set_of(store: &Store, partition: &PartitionKey) -> Result<Option<RuleSet>, StoreError> {
+    Ok(rule_sets(store).await?.into_iter().find(|set| set.partition == *partition))
 }
 
 /// The clearances of those requests that a rule has allowed.

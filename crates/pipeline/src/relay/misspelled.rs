@@ -3,10 +3,10 @@
 use edits::{Advice, Cause};
 use model::decide::misspelled::MissingName;
 use model::decide::render::{BaseFiles, Expelled, Members};
-use model::ids::{OperationId, PartitionKey};
-use model::paths::is_allowed;
+use model::ids::PartitionKey;
+use model::paths::{file_name, is_allowed};
 use shared::StoreError;
-use shared::read::rules::{clearances, rule_sets};
+use shared::read::rules::{clearances, rule_set_of};
 use shared::store::Store;
 
 use super::draft::DraftScope;
@@ -15,6 +15,13 @@ use crate::forge::{At, Depth, ForgeResult};
 
 /// Most rejections of a round that get a search. Each search costs a listing and a look-up on the forge.
 const SEARCHES_MAX: usize = 4;
+
+struct Hint<'e> {
+    rejected: &'e mut Expelled,
+    /// The beginning of the reason, which names the missing file.
+    place: String,
+    meant: String,
+}
 
 /// Calls the forge only for the changes that are rejected because their file does not exist.
 pub(super) async fn add_meant_files(
@@ -27,31 +34,42 @@ pub(super) async fn add_meant_files(
 ) {
     let no_file = Cause::NoFile.to_string();
     let mut searches = 0;
+    let mut hints = Vec::new();
     for rejected in expelled {
-        let Some(place) = rejected.reason.strip_suffix(no_file.as_str()) else { continue };
+        let Some(place) = rejected.reason.strip_suffix(no_file.as_str()).map(str::to_owned) else { continue };
         let Some(path) = refused_path(members, rejected) else { continue };
         if searches == SEARCHES_MAX {
-            return;
+            break;
         }
         searches += 1;
 
         // The rejection is right without the hint, so a failed call must not stop the round.
-        let Ok(Some(meant)) = meant_file(head, scope.allowed_prefixes, base, path).await else { continue };
-        if !may_know(store, scope.partition, &rejected.operation, &meant).await.unwrap_or(false) {
-            continue;
+        if let Ok(Some(meant)) = meant_file(head, scope.allowed_prefixes, base, path).await {
+            hints.push(Hint { rejected, place, meant });
         }
+    }
+
+    for Hint { rejected, place, meant } in allowed_hints(store, scope.partition, hints).await.unwrap_or_default() {
         rejected.reason =
             format!("{place}the file does not exist. Did you mean {meant}? Correct the path; {} only for a new file", Advice::Create);
     }
 }
 
 /// With rules, the sender learns only the name of a file that the rule of its request allows.
-async fn may_know(store: &Store, partition: &PartitionKey, operation: &OperationId, path: &str) -> Result<bool, StoreError> {
-    let sets = rule_sets(store).await?;
-    let Some(set) = sets.iter().find(|set| set.partition == *partition) else { return Ok(true) };
+async fn allowed_hints<'e>(store: &Store, partition: &PartitionKey, mut hints: Vec<Hint<'e>>) -> Result<Vec<Hint<'e>>, StoreError> {
+    if hints.is_empty() {
+        return Ok(hints);
+    }
+    let Some(set) = rule_set_of(store, partition).await? else { return Ok(hints) };
 
-    let Some((_, clearance)) = clearances(store, &[operation]).await?.pop() else { return Ok(false) };
-    Ok(set.rules.named(&clearance.rule).is_some_and(|rule| rule.has_path(path)))
+    let operations: Vec<_> = hints.iter().map(|hint| &hint.rejected.operation).collect();
+    let cleared = clearances(store, &operations).await?;
+    hints.retain(|hint| {
+        let clearance = cleared.iter().find(|(operation, _)| *operation == hint.rejected.operation);
+        let rule = clearance.and_then(|(_, clearance)| set.rules.named(&clearance.rule));
+        rule.is_some_and(|rule| rule.has_path(&hint.meant))
+    });
+    Ok(hints)
 }
 
 /// The file with which the reason begins. `None` for an access, because its caller may not have chosen the path.
@@ -63,7 +81,7 @@ fn refused_path<'m>(members: &'m Members, rejected: &Expelled) -> Option<&'m str
 async fn meant_file(head: At<'_>, allowed: &[String], base: &BaseFiles, path: &str) -> ForgeResult<Option<String>> {
     let Some(missing) = MissingName::of(path, |start| base.contains_key(start)) else { return Ok(None) };
     let entries = head.forge.list_folder(head.project, head.commit, missing.folder(), Depth::Calls(1)).await?;
-    let names: Vec<String> = entries.iter().filter_map(|entry| entry.path.rsplit('/').next()).map(str::to_owned).collect();
+    let names: Vec<String> = entries.iter().map(|entry| file_name(&entry.path).to_owned()).collect();
 
     let Some(meant) = missing.corrected(&names) else { return Ok(None) };
     if !is_allowed(&meant, allowed) {

@@ -113,7 +113,7 @@ async fn was_replaced_before(head: At<'_>, moved: &FileMove, time: Moment) -> Fo
 
 /// The commit that renames a file often corrects the rules, too. The stored rules may not have that yet. `None`: rules are off.
 async fn present_rules(relay: &Relay, at: At<'_>, partition: &PartitionKey) -> Result<Option<Rules>, EffectError> {
-    let Some(stored) = rules::rule_sets(&relay.store).await?.into_iter().find(|set| set.partition == *partition) else {
+    let Some(stored) = rules::rule_set_of(&relay.store, partition).await? else {
         return Ok(None);
     };
     Ok(Some(rules_at(at).await?.unwrap_or(stored.rules)))

@@ -17,7 +17,7 @@ use shared::StoreError;
 use shared::read::operate::doctor::fence::{ADD_FENCE, is_fenced};
 use shared::read::partitions::{Partition, partition, partitions, unknown_partition};
 use shared::read::persons::names_of;
-use shared::read::rules::rule_sets;
+use shared::read::rules::{rule_set_of, rule_sets};
 use shared::read::siblings;
 use shared::read::sweep::obsolete_proposals::{Obsolete, open_proposals};
 use shared::read::sweep::rules_files::rules_files;
@@ -98,7 +98,7 @@ async fn attempt(
 ) -> Result<CommandOutcome<Vec<String>>, StoreError> {
     let store = &relay.store;
     let Some(partition) = partition(store, key).await? else { return Ok(CommandOutcome::Refused(vec![unknown_partition(key)])) };
-    let stored = rule_sets(store).await?.into_iter().find(|set| set.partition == *key);
+    let stored = rule_set_of(store, key).await?;
     let read_version = stored.as_ref().map(|set| set.version);
     let snapshot = match wish {
         Wish::On | Wish::OnOrAwaited => match usable_file(relay, &partition, wish).await? {
