@@ -88,6 +88,9 @@ async fn a_layout_that_was_never_valid_is_named_without_any_known_key() {
 
     shop.expect("olga", "deploys", 0, "Warning: muster-services.yaml, line 3").await;
     assert!(!shop.run("eve", "deploys").await.err.contains("line 3"));
+
+    shop.expect("olga", "rules off -m open", 0, "").await;
+    shop.expect("eve", "deploys", 0, "Warning: muster-services.yaml, line 3").await;
 }
 
 #[tokio::test]

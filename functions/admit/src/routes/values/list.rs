@@ -7,6 +7,7 @@ use adapters::Request;
 use api::deploys::{Environment, FileKey, PresentValue, ValuePage, ValueRow};
 use model::decide::values::stages::without_region;
 use model::decide::values::table::{Cell, Line};
+use model::rules::rights::{About, Act};
 use shared::StoreError;
 use shared::read::values::layouts::Layouts;
 use shared::read::values::{self as read, Branches, KnownKey, Present};
@@ -161,12 +162,13 @@ async fn section(
     Ok(Section { rows, count, ranks, layout_problems: layout_problems(sight, layouts, &branches, &tables) })
 }
 
-/// A broken file can be the reason for which a branch has no table. So a reader of the whole partition needs no table to see its problem.
+/// A broken file can be the reason for which a branch has no table. So a caller who may read all values sees its problem without one.
 fn layout_problems(sight: &Sight<'_>, layouts: &Layouts, branches: &Branches, tables: &[BranchTable<'_>]) -> Vec<String> {
     let mut problems = BTreeMap::new();
     for stored in layouts.iter() {
         let branch = branches.of(&stored.partition_key);
-        if tables.iter().any(|of| of.branch == branch) || sight.reads_all_of(stored.partition_key.as_str()) {
+        let reads_all_values = sight.may(Act::ReadValue, &About::partition(stored.partition_key.as_str()));
+        if reads_all_values || tables.iter().any(|of| of.branch == branch) {
             problems.extend(stored.warning().map(|warning| (branch, warning)));
         }
     }
