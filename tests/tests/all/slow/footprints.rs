@@ -109,12 +109,16 @@ async fn every_transaction_locks_tables_in_the_fixed_order() {
             "forget_rows" => assert_eq!(tables.remove(0), "spelling", "{command:?}"),
             // A split holds the gates of both partitions, and moves the paths after their requests.
             _ if command == Command::SplitPartition => tables.retain(|table| !["request_path", "audit_record"].contains(table)),
-            // Muster records an outage like an operator's command.
-            "note_outage" => assert_eq!(tables.pop(), Some("audit_record"), "{command:?}"),
-            // An operator's command writes its audit record last.
+            // An operator's command writes its audit record last, and so does the note of an outage.
             _ if matches!(
                 command,
-                Command::SetPartition | Command::FinishRemoval | Command::SetTarget | Command::RecoverClosing | Command::RecoverMerging
+                Command::SetPartition
+                    | Command::FinishRemoval
+                    | Command::SetTarget
+                    | Command::RecoverClosing
+                    | Command::RecoverMerging
+                    | Command::BeginOutage
+                    | Command::EndOutage
             ) =>
             {
                 assert_eq!(tables.pop(), Some("audit_record"), "{command:?}");
