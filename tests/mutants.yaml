@@ -2465,7 +2465,7 @@
   file: shared/src/read/sweep/expiry.rs
   text: "failures >= RESTORES_MAX"
   replacement: "false"
-  killers: [places::slow::returning::all_access_ends_if_the_earlier_state_cannot_return]
+  killers: [places::slow::returning::all_access_ends_if_a_person_closes_its_return_twice]
 
 - id: R-chain-by-hand-stays
   what: "the end of a temporary grant leaves an entry that was there"

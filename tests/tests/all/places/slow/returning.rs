@@ -111,6 +111,26 @@ async fn all_access_ends_if_the_earlier_state_cannot_return() {
 }
 
 #[tokio::test]
+async fn all_access_ends_if_a_person_closes_its_return_twice() {
+    let journey = with_places(teams(), &[(CORE, READER)]).await;
+    ended(&journey, admin(Kind::Temporary)).await;
+    journey.world.sql("UPDATE binding SET expires_at = created_at", ()).await;
+
+    journey.forge.set_pipeline(PipelinePlan::Hang);
+    for merge_request in [2, 3] {
+        journey.sweep().await;
+        journey.armed(journey.claimed().await).await;
+        journey.forge.close_as(merge_request, "dora").await.expect("it is open");
+        finish(&journey).await;
+    }
+    assert_eq!(role(&journey).as_deref(), Some("admin"));
+
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    expire(&journey, "ann").await;
+    assert_eq!((file(&journey, CORE), journey.binding_of("ann", "core").await), (NOBODY.into(), "CLOSED".into()));
+}
+
+#[tokio::test]
 async fn a_temporary_grant_that_finds_its_own_entry_still_ends() {
     let journey = with_places(teams(), &[(CORE, NOBODY)]).await;
     journey.forge.set_pipeline(PipelinePlan::Hang);
