@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::{Pattern, Reach, Rules};
 use crate::paths;
-use crate::paths::file_name;
 use crate::state::Action;
 
 /// Sentences for the operator who turns the rules on. `branch` has the open partitions that share the rules.
@@ -41,7 +40,7 @@ fn has_only_accesses(partition: &Reach, prefix: &str) -> bool {
         return places.reads(prefix);
     }
     let is_start = |start: &String| start.strip_prefix(prefix).is_some_and(|rest| !rest.contains('/'));
-    let is_shared = |path: &String| path.starts_with(prefix) && !file_name(path).contains(['{', '*']);
+    let is_shared = |path: &String| path.starts_with(prefix) && !paths::file_name(path).contains(['{', '*']);
     !prefix.is_empty() && places.fixed_starts().iter().any(is_start) && !places.patterns().iter().any(is_shared)
 }
 

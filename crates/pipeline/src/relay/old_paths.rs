@@ -282,9 +282,8 @@ impl OldPaths<'_> {
             return Ok(Some("the change names both paths"));
         }
 
-        let mut rule_sets = rules::rule_sets(&self.relay.store).await?;
-        rule_sets.retain(|set| set.partition == *self.scope.partition);
-        let has_other_rules = rule_sets.iter().any(|set| !set.rules.treat_alike(&mark.path, new));
+        let rule_set = rules::rule_set_of(&self.relay.store, self.scope.partition).await?;
+        let has_other_rules = rule_set.is_some_and(|set| !set.rules.treat_alike(&mark.path, new));
         Ok(has_other_rules.then_some("the new path has other rules"))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::paths::PLACES_FILE;
+use model::paths::{PLACES_FILE, file_name};
 use places::{Entry, FileKind, Places, without_comments};
 
 use super::Names;
@@ -25,7 +25,7 @@ pub struct Mention {
 pub(super) fn of(path: &str, text: &str, places: Option<&Places>, names: &Names) -> Vec<Mention> {
     let Some(places) = places else {
         // The lock-out ends the rights that the rules give, and the file of the places gives none.
-        let is_of_muster = path == model::rules::FILE || path.rsplit('/').next() == Some(PLACES_FILE);
+        let is_of_muster = path == model::rules::FILE || file_name(path) == PLACES_FILE;
         let is_data = FileKind::of(path) == FileKind::Data && !is_of_muster;
         let mut mentions = all(path, text, names);
         mentions.iter_mut().for_each(|mention| mention.may_give_access &= is_data);
