@@ -85,6 +85,12 @@ impl Shop {
         done
     }
 
+    /// Returns the ID of the request.
+    async fn send(&self, person: &str, line: &str) -> String {
+        let sent = self.expect(person, &format!("{line} --json"), 0, "").await;
+        sent.json()["operation_id"].as_str().expect("an ID").to_owned()
+    }
+
     async fn promote(&self, person: &str, words: &str, code: i32, said: &str) -> Done {
         self.expect(person, &format!("promote {words} {DIRECTION}"), code, said).await
     }
@@ -92,7 +98,7 @@ impl Shop {
 
 #[tokio::test]
 async fn a_misspelled_path_names_only_a_file_that_the_rule_allows() {
-    let shop = Shop::new(&[("prod/cart", "tag: v1\n")]).await;
+    let shop = Shop::new(&[("prod/cart", "tag: v1\n"), ("prod/mail", "tag: v1\n")]).await;
     let rules = "rules:
   - {name: on-call, paths: envs/, callers: 'person:olga@x.org'}
   - {name: short, paths: 'envs/prod/*/*.yml', callers: 'person:cy@x.org'}
@@ -100,9 +106,14 @@ async fn a_misspelled_path_names_only_a_file_that_the_rule_allows() {
     shop.commit(&[(FILE, rules)]).await;
     shop.journey.world.set_rules(rules).await;
 
-    let misspelled = "set envs/prod/cart/values.yml tag=v2 --wait";
-    shop.expect("olga", misspelled, 1, "Did you mean envs/prod/cart/values.yaml?").await;
-    let rejected = shop.expect("cy", misspelled, 1, "the file does not exist").await;
+    // The pause puts both requests into one round.
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let of_olga = shop.send("olga", "set envs/prod/cart/values.yml tag=v2").await;
+    let of_cy = shop.send("cy", "set envs/prod/mail/values.yml tag=v2").await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    shop.expect("olga", &format!("watch {of_olga}"), 1, "Did you mean envs/prod/cart/values.yaml?").await;
+    let rejected = shop.expect("cy", &format!("watch {of_cy}"), 1, "the file does not exist").await;
     assert!(!rejected.out.contains("values.yaml") && !rejected.err.contains("values.yaml"), "{rejected:?}");
 }
 
@@ -111,8 +122,7 @@ async fn a_request_from_before_the_rules_learns_no_name_of_a_file() {
     let shop = Shop::new(&[("prod/cart", "tag: v1\n")]).await;
     shop.expect("olga", "pause -m wait", 0, "").await;
     shop.expect("olga", "rules off -m start", 0, "").await;
-    shop.expect("cy", "set envs/prod/cart/values.yml tag=v2", 0, "").await;
-    let request: String = shop.journey.world.rows("SELECT operation_id FROM operation", ()).await.remove(0);
+    let request = shop.send("cy", "set envs/prod/cart/values.yml tag=v2").await;
 
     shop.journey.world.set_rules(RULES).await;
     shop.expect("olga", "resume -m go", 0, "").await;

@@ -100,7 +100,7 @@ async fn the_permanent_role_stays_if_a_person_has_ended_the_temporary_one_by_han
 }
 
 #[tokio::test]
-async fn all_access_ends_if_the_earlier_state_cannot_return() {
+async fn the_earlier_role_does_not_return_if_a_person_removed_the_entry() {
     let journey = with_places(teams(), &[(CORE, READER)]).await;
     ended(&journey, admin(Kind::Temporary)).await;
     push(&journey, &[(CORE, NOBODY)]).await;
