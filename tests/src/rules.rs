@@ -10,7 +10,7 @@ use model::state::OwnerVerdict;
 use shared::transactions::admit::proposals::{Decide, DecideOutcome, EndProposal};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_one};
 use shared::transactions::command::{Command, CommandOutcome};
-use shared::transactions::operate::store_rules::{Snapshot, StoreRules};
+use shared::transactions::operate::store_rules::{ReadIsOld, Snapshot, StoreRules};
 
 use crate::commands::{OPERATOR, admit, partition_key, principal, subject};
 use crate::world::World;
@@ -55,13 +55,18 @@ pub fn storing(yaml: &str, partition_version: u64, read_version: Option<u64>) ->
 }
 
 impl World {
-    /// Gives the partition `default` these rules.
+    /// Gives the partition `default` these rules. The sweep of a running server may store them first, or raise the versions.
     pub async fn set_rules(&self, yaml: &str) {
         let versions = "SELECT gate.version, rule_set.version FROM merge_partition gate LEFT JOIN rule_set USING (partition_key) \
                         WHERE partition_key = 'default'";
-        let (partition_version, read_version) = self.rows(versions, ()).await[0];
-        let stored = self.run(&storing(yaml, partition_version, read_version)).await;
-        assert!(matches!(stored, CommandOutcome::Done { .. }), "{stored:?}");
+        loop {
+            let (partition_version, read_version) = self.rows(versions, ()).await[0];
+            match self.run(&storing(yaml, partition_version, read_version)).await {
+                CommandOutcome::Done { .. } | CommandOutcome::Already { .. } => return,
+                CommandOutcome::Refused(ReadIsOld) => {}
+                other => panic!("{other:?}"),
+            }
+        }
     }
 
     pub async fn ask(&self, caller: &Identity, request: Request) -> AdmitOutcome {
