@@ -58,7 +58,8 @@ impl EditSite<'_> {
             return None;
         }
         let Some(near) = self.keys(last).filter(is_near).find(|other| !self.is_edited(found, other)) else {
-            return self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase())).or_else(|| self.joined_keys(key));
+            let deeper = self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase()));
+            return deeper.or_else(|| self.joined_keys(key)).or_else(|| self.steps_as_key(found, key));
         };
         if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
             return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
@@ -119,6 +120,22 @@ impl EditSite<'_> {
         let way = way_with_letters(self.tree, self.parent?, &letters(key))?;
         let [above @ .., Step::Key(meant)] = &way[..] else { return None };
         self.meant_key(key, above, meant)
+    }
+
+    /// Finds a path in the form of the command line that was sent as one step, such as `image.tag` or `images[0].newTag`.
+    fn steps_as_key(&self, found: &[Step], key: &str) -> Option<String> {
+        if !key.contains(['.', '[']) || matches!(self.edit.action, Action::Unset) {
+            return None;
+        }
+
+        let keys: Vec<&str> = key.split('[').next()?.split('.').collect();
+        keys.iter().try_fold(self.parent?, |map, step| values_of(self.tree, map, step).pop())?;
+        let (meant, above) = keys.split_last()?;
+        let parent: Vec<Step> = found.iter().cloned().chain(above.iter().map(|step| Step::Key((*step).to_owned()))).collect();
+        if self.is_edited(&parent, meant) {
+            return None;
+        }
+        Some(format!("there is no key {key:?}, but there is {keys:?}; give each step on its own, or {} if yours is right", Advice::Create))
     }
 
     /// Names the key `meant`, unless the member changes that one too. `way` leads from the map of the missing `key` to the map of `meant`.
