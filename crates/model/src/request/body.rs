@@ -84,8 +84,15 @@ impl<'j> Body<'j> {
         let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a request: {why}"), str::to_owned);
         let Members(members) = serde_json::from_str(text).map_err(unread)?;
         let mut fields = Fields::new("", &MEMBERS, members, problems);
-        let is_change = fields.given("action").is_some_and(|name| name.get().trim_matches(['"', ' ']).eq_ignore_ascii_case("change"));
+        let action_name = fields.given("action").and_then(|text| serde_json::from_str::<String>(text.get()).ok());
+        let action = action_name.and_then(|name| Action::from_name(&name.trim().to_lowercase()));
+        let is_change = match action {
+            Some(action) => action == Action::Change,
+            // The action gets its own error. An error about a missing subject would mislead the sender of a change.
+            None => fields.given("change").is_some(),
+        };
         let mut body = Self {
+            action,
             idempotency_key: fields.text("idempotency_key"),
             subject_id: if is_change { fields.text("subject_id") } else { fields.needed("subject_id") },
             target_key: if is_change { fields.text("target_key").or(Some(NO_TARGET.into())) } else { fields.needed("target_key") },
@@ -104,11 +111,11 @@ impl<'j> Body<'j> {
                 body.target_key = Some(no_target_in(&key));
             }
         }
-        body.action = fields.needed("action").and_then(|name| {
-            let action = Action::from_name(&name.trim().to_lowercase())
-                .ok_or_else(|| InputError::invalid("action", format!("action is {name:?}; send \"grant\", \"revoke\" or \"change\"")));
-            keep(fields.problems, action)
-        });
+        if let Some(name) = fields.needed("action")
+            && action.is_none()
+        {
+            fields.problems.push(InputError::invalid("action", format!("action is {name:?}; send \"grant\", \"revoke\" or \"change\"")));
+        }
         if let Some(text) = fields.filled("priority") {
             let number = text.get().trim_matches('"').trim().parse();
             let whole = number.map_err(|_| {

@@ -39,7 +39,7 @@ fn numbers_keep_their_digits_and_the_hash_is_stable() {
 #[test]
 fn a_stored_request_reads_its_change_by_its_action() {
     for action in ["grant", "revoke", "change"] {
-        let change = r#"{"edits":[{"path":"a.yaml","at":["tag"],"set":1.10}]}"#;
+        let change = r#"{"edits":[{"path":"a.yaml","at":["ratio"],"set":1.10}]}"#;
         let body = format!(r#"{{"subject_id":"a","target_key":"t","action":"{action}","change":{change}}}"#);
         let request = Request::parse(body.as_bytes()).expect("valid").keeping(None, None);
         let stored = serde_json::to_string(&request).expect("JSON");
@@ -82,6 +82,20 @@ fn an_error_names_the_wrong_field_and_what_to_send() {
         assert!(all.len() == 1 && all[0].contains(said), "{member}: {all:?}");
     }
     assert_eq!(problems_of("{}"), ["subject_id is missing", "target_key is missing", "action is missing"]);
+}
+
+#[test]
+fn a_change_with_a_wrong_action_is_not_asked_for_a_subject() {
+    let change = r#""change":{"edits":[{"path":"a.yaml","at":["tag"],"set":"v2"}]}"#;
+
+    assert_eq!(problems_of(&format!("{{{change}}}")), ["action is missing"]);
+    assert_eq!(
+        problems_of(&format!(r#"{{"action":"set","partition":"prod",{change}}}"#)),
+        [r#"action is "set"; send "grant", "revoke" or "change""#]
+    );
+    for grant in ["grant", r"Grant\n", r"gr\u0061nt"] {
+        assert_eq!(problems_of(&format!(r#"{{"action":"{grant}",{change}}}"#)), ["subject_id is missing", "target_key is missing"]);
+    }
 }
 
 #[test]
