@@ -129,13 +129,21 @@ impl EditSite<'_> {
         }
 
         let keys: Vec<&str> = key.split('[').next()?.split('.').collect();
-        keys.iter().try_fold(self.parent?, |map, step| values_of(self.tree, map, step).pop())?;
-        let (meant, above) = keys.split_last()?;
-        let parent: Vec<Step> = found.iter().cloned().chain(above.iter().map(|step| Step::Key((*step).to_owned()))).collect();
-        if self.is_edited(&parent, meant) {
+        let node = keys.iter().try_fold(self.parent?, |map, step| values_of(self.tree, map, step).pop())?;
+        let mut meant: Vec<Step> = found.iter().cloned().chain(keys.iter().map(|step| Step::Key((*step).to_owned()))).collect();
+        if self.is_edited(&meant[..meant.len() - 1], keys.last()?) {
             return None;
         }
-        Some(format!("there is no key {key:?}, but there is {keys:?}; give each step on its own, or {} if yours is right", Advice::Create))
+
+        let mut advice = "give each step on its own";
+        if key.contains('[') {
+            // `celery[redis]` beside `celery` is a key of its own.
+            let Kind::List(_) = self.tree.nodes[node].kind else { return None };
+            meant.push(Step::Item(Map::from_iter([("KEY".to_owned(), Value::from("VALUE"))])));
+            advice = "select the item in a step of its own";
+        }
+        let steps = Value::from_iter(meant);
+        Some(format!("there is no key {key:?}; {advice}, as in {steps}, or {} if your key is right", Advice::Create))
     }
 
     /// Names the key `meant`, unless the member changes that one too. `way` leads from the map of the missing `key` to the map of `meant`.
