@@ -69,6 +69,14 @@ fn refusal(change: &ValueChange, wrong: &WrongEdit) -> InputError {
 
 fn warning(change: &ValueChange, position: usize) -> Option<String> {
     let edit = &change.writes.edits[position].edit;
+    if is_release_as_inexact_number(edit) {
+        return Some(format!(
+            "change.edits[{position}]: the value of {:.100} is a number whose digits Helm changes, for example 1.10 to 1.1; \
+             put it in quotes",
+            edits::place(&edit.at)
+        ));
+    }
+
     let mistake = text_mistake(edit)?;
     // Many settings can be empty.
     if mistake == TextMistake::Empty && !KeyKind::of_place(&edit.at).selects_release() {
@@ -81,4 +89,15 @@ fn warning(change: &ValueChange, position: usize) -> Option<String> {
         "Muster takes it as it is"
     };
     Some(format!("change.edits[{position}]: {}; {result}; if you mean this value, {}", mistake.in_words(&edit.at), Advice::Insist))
+}
+
+/// Helm reads each number as a float. So it prints `1.10` as `1.1`, `2.0` as `2`, and `20270104` as `2.0270104e+07`.
+/// This is only a warning, because Muster does not know which program reads the file.
+fn is_release_as_inexact_number(edit: &Edit) -> bool {
+    let Action::Set(value) = &edit.action else { return false };
+    let is_inexact = match value {
+        Value::Number(number) => number.to_string().ends_with(".0") || number.as_f64().is_some_and(|number| number >= 1e6),
+        other => edits::written(other).is_some(),
+    };
+    is_inexact && KeyKind::of_place(&edit.at).selects_release()
 }

@@ -37,6 +37,12 @@ async fn a_body_with_a_subject_is_refused_only_for_what_can_never_be_a_tag() {
         ("newTag", json!(["v1"]), "warned", "refused"),
         ("imageTag", json!({ "name": "v1" }), "warned", "refused"),
         ("image.tag", json!(142), "taken", "taken"),
+        ("image.tag", json!(999_999), "taken", "taken"),
+        ("image.tag", json!(1_000_000), "warned", "warned"),
+        ("image.tag", json!(1.9), "taken", "taken"),
+        ("chart.version", json!(2.0), "warned", "warned"),
+        ("chart.version", json!("2.0"), "taken", "taken"),
+        ("maxBytes", json!(1_000_000), "taken", "taken"),
         ("tag", json!(true), "taken", "taken"),
         ("image.tag", json!("$CI_COMMIT_SHA"), "warned", "refused"),
         ("image.tag", json!("{{ .Values.a | default \"a/b\" }}"), "warned", "refused"),
@@ -89,6 +95,21 @@ async fn a_repeated_request_repeats_its_warning_without_the_value() {
     for status in [201, 200] {
         let answer = api.post(ALICE, "k", &body).await;
         assert_eq!((answer.status, &answer.body["warnings"]), (status, &json!([warning])));
+    }
+}
+
+#[test]
+fn a_tag_whose_digits_helm_changes_gets_a_warning_unless_it_is_a_text() {
+    let warnings = |value: &str| {
+        let body = format!(r#"{{"action":"change","change":{{"edits":[{{"path":"a.yaml","at":["image","tag"],"set":{value}}}]}}}}"#);
+        model::request::Request::parse(body.as_bytes()).expect("a request").warnings
+    };
+    let warning =
+        "change.edits[0]: the value of image.tag is a number whose digits Helm changes, for example 1.10 to 1.1; put it in quotes";
+
+    for number in ["1.10", "3.0", "12e3", "20270104"] {
+        assert_eq!(warnings(number), [warning], "{number}");
+        assert!(warnings(&format!("\"{number}\"")).is_empty(), "{number}");
     }
 }
 
