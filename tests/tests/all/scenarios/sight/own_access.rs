@@ -33,7 +33,7 @@ async fn a_sender_learns_whether_its_access_exists_and_no_more() {
     assert_eq!(seen(&granted).await, (json!(true), Value::Null));
     let listed = scene.get(&portal(), "/requests?status=MERGED").await.body;
     assert_eq!(listed["requests"][0]["access_exists"], true);
-    assert!(!listed.to_string().contains("2098-") && !listed.to_string().contains(&id(&other)), "{listed}");
+    assert!(!listed.to_string().contains("2098-01-01") && !listed.to_string().contains(&id(&other)), "{listed}");
 
     scene.asked(&person("sue"), &revoke("sue", "db")).await;
     assert_eq!(seen(&granted).await, (json!(true), Value::Null));

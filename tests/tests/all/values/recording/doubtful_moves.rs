@@ -66,7 +66,7 @@ async fn an_edited_copy_continues_its_original_only_if_that_was_at_rest() {
 
         push(&journey, &[(STORE, &service("image: lark", "v1"))]).await;
         if original == Original::ChangedAndRestored {
-            landed(&journey, job(2, &[("tag", "bad")])).await;
+            landed(&journey, job(2, &[("tag", "wrong")])).await;
             landed(&journey, by_person(&[("tag", "v1")])).await;
         }
         landed(&journey, build(3, STORE)).await;
@@ -75,7 +75,7 @@ async fn an_edited_copy_continues_its_original_only_if_that_was_at_rest() {
         landed(&journey, build(4, STORE)).await;
         let page = get(&journey.world, "/values/history", &format!("path={STORE}&key=tag")).await;
         assert_eq!(page["moves"].is_array(), original == Original::AtRest, "{original:?}: {page}");
-        assert!(!page.to_string().contains("bad"), "{original:?}: {page}");
+        assert!(!page.to_string().contains("wrong"), "{original:?}: {page}");
     }
 }
 
