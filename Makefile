@@ -15,7 +15,7 @@ export RUST_LIB_BACKTRACE ?= 0
 # Additional arguments of the test runner: make test ARGS='admission_is_idempotent'
 ARGS ?=
 
-.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page check-openapi test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories renames new-files plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
+.PHONY: help run demo watch test test-one test-main-cases test-e2e test-slow proof accept accept-guarantees check-page check-openapi test-mariadb test-mariadb-short test-gitea gitea-races review-races storm sweeps crowd soak histories helm-judge renames new-files plans mutants forge-clients crash-matrix close-races bench-admission bench-lambda bench-landing bench-hot-row bench-kernel bench-growth bench-edits bench-day bench-adopt check-template check-python check-without-demo journey deploy-guide stack-install stack-update sam-build sizes cold-start least-privilege api-fuzz fuzz page-test test-sign-in test-tutorial package clean test-oldest-mysql failover test-release check-alerts test-gitlab test-github test-jobs test-local test-fresh-system
 .DEFAULT_GOAL := help
 
 DAILY := run demo watch test test-one test-e2e test-slow test-gitea accept proof package clean
@@ -147,6 +147,12 @@ soak: ## Compare random histories with the model for SOAK_S seconds (300)
 # SEED=7 plays one history, and shortens it if it fails. SEED=200..400 plays other histories. muster/tests/commands/histories/README.md has more settings.
 histories: ## Let a random team use the real program, and judge it by the manual and Git; up to an hour. FORGE=gitea: on a real Gitea
 	@$(MUSTER) with-mysql -- $(if $(filter gitea,$(FORGE)),$(MUSTER) with-gitea --) cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture histories::many_histories_keep_the_promises
+
+# SEEDS=7 plays one story, and SEEDS=0..300 plays 300. ARGS=--verbose also prints the stories that pass.
+SEEDS ?= 0..20
+helm-judge: ## Play random stories of promotions and rollbacks, and let real Helm judge each step; a minute or two
+	@cargo build --quiet --workspace --bin muster --bin local
+	@helm=$$($(MUSTER) helm) && PYTHONPATH=local/python python3 -m helm_judge --muster "$${CARGO_TARGET_DIR:-target}/debug/muster" --helm "$$helm" --seeds $(SEEDS) $(ARGS)
 
 # CELLS='held aftermerge' plays only the cells whose names have these words.
 renames: ## Rename files in each state of an access or a key, and compare with the same stories without a rename; some minutes

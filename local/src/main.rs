@@ -35,6 +35,7 @@ usage: cargo run -q -p local -- COMMAND
                                      its certificate is verified, by the authorities of DATABASE_CA (a PEM file) too
   functions                          build the functions as the local cloud takes them, print their folder
   actionlint                         fetch the linter of the workflows, print its path
+  helm                               fetch Helm, print its path
   glab                               fetch GitLab's own command line, print its path";
 
 #[tokio::main]
@@ -78,6 +79,10 @@ async fn run() -> Result<ExitCode> {
         }
         ["actionlint"] => {
             println!("{}", local::tools::actionlint()?.display());
+            Ok(ExitCode::SUCCESS)
+        }
+        ["helm"] => {
+            println!("{}", local::tools::helm()?.display());
             Ok(ExitCode::SUCCESS)
         }
         ["glab"] => {

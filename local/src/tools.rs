@@ -96,9 +96,16 @@ pub fn actionlint() -> Result<PathBuf> {
 /// If one cannot be fetched.
 pub fn renderers() -> Result<[PathBuf; 2]> {
     let kustomize = conda::Package { name: "Kustomize", spec: "kustomize=5", program: "kustomize" };
-    let helm = conda::Package { name: "Helm", spec: "kubernetes-helm=4", program: "helm" };
-    let find = |package: &conda::Package| environment::program(package.program).map_or_else(|| conda::install(package), Ok);
-    Ok([find(&kustomize)?, find(&helm)?])
+    Ok([environment::program(kustomize.program).map_or_else(|| conda::install(&kustomize), Ok)?, helm()?])
+}
+
+/// The machine's `helm`, or that of conda-forge.
+///
+/// # Errors
+/// If it cannot be fetched.
+pub fn helm() -> Result<PathBuf> {
+    let package = conda::Package { name: "Helm", spec: "kubernetes-helm=4", program: "helm" };
+    environment::program(package.program).map_or_else(|| conda::install(&package), Ok)
 }
 
 fn is_on_path(program: &str) -> bool {
