@@ -1,5 +1,6 @@
 //! Today's functions continue with the database of a released version.
 
+mod failed_work;
 mod history;
 mod open_work;
 mod order;

@@ -37,10 +37,10 @@ async fn upgraded() -> (Journey, Api) {
     (journey, api)
 }
 
-/// Gives the commit of the open batch a merge request on this forge, which needs no review.
+/// Gives the commit of the active batch a merge request on this forge, which needs no review.
 pub(super) async fn open_merge_request(journey: &Journey, partition: &str) {
     let world = &journey.world;
-    let batch = "SELECT id, LOWER(HEX(claim_token)), head_sha FROM merge_batch WHERE status = 1";
+    let batch = "SELECT id, LOWER(HEX(claim_token)), head_sha FROM merge_batch WHERE active_slot = 1";
     let (id, token, head_sha) = world.rows::<(u64, String, String)>(batch, ()).await.remove(0);
     let plan = MergeRequestPlan {
         branch: branch_name(&partition_key(partition), ClaimToken::from_hex(&token).expect("a token")),
