@@ -86,7 +86,7 @@ test-oldest-mysql: ## Run the journeys and the main tests of the database agains
 failover: ## Stop and kill the primary of three MySQL servers behind MySQL Router, under load; needs Debian; some minutes
 	@cargo test --quiet --workspace --test commands -- --ignored --exact --nocapture failover::no_request_is_lost_or_doubled_when_the_primary_fails
 
-RELEASE := a2fe0c84
+RELEASE := af3733bd
 RELEASE_BINARY ?= .muster/muster-$(RELEASE)
 test-release: $(RELEASE_BINARY) ## Run the last release beside today's binary on today's schema; builds it from Git, unless RELEASE_BINARY names it
 	@$(MUSTER) tools nextest

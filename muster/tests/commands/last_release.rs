@@ -1,4 +1,4 @@
-//! `make test-release`: the binary of release 0.5.0 runs on today's schema, beside today's binary. Each version must continue with
+//! `make test-release`: the binary of release 0.6.0 runs on today's schema, beside today's binary. Each version must continue with
 //! what the other one has stored.
 
 mod unread;
@@ -302,7 +302,6 @@ async fn each_version_obeys_and_replaces_the_rules_that_the_other_has_stored() {
         both.run_servers(&[one]).await;
         both.journey.forge.push_as("dora", "main", &[(FILE, Some(&rules))], "Change the rules").await.expect("a push");
         both.expect(one, "ann", "rules on -m short", 0, "").await;
-        assert_eq!(both.journey.world.count("rule_set WHERE full_content IS NULL").await, u64::from(matches!(one, New)));
 
         both.run_servers(&[other]).await;
         both.expect(other, "ann", &format!("set {excepted} admin=ann --create"), 3, "no rule allows").await;
