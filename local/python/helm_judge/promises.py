@@ -67,7 +67,10 @@ def promotion_undoes_nothing(record: Record, promotion: Promotion, after: Render
 
 
 def rollback_returns(record: Record, rollback: Rollback, after: Rendering) -> Iterator[Fault]:
-    if rollback.refusal and rollback.must_land:
+    # A commit wins against each request that waits.
+    commits = [step for step in later_steps(record, rollback) if isinstance(step, Commit)]
+    is_overtaken = any(commit.paths & rollback.paths and commit.images & rollback.images for commit in commits)
+    if rollback.refusal and rollback.must_land and not is_overtaken:
         yield Fault("a rollback of the newest request does not land", rollback.refusal)
     if not rollback.has_landed or rollback.is_released:
         return
