@@ -1881,6 +1881,9 @@ components:
         subject_is_offboarded:
           description: An operator has asked for a grant to a person who is locked out. Omitted if false.
           type: boolean
+        withdraw_requested:
+          description: The request of a repeated key has been withdrawn, although `status` may not show that yet. Omitted if false.
+          type: boolean
         target_is_new:
           description: >-
             No operator has set up the target, and no earlier request named it, so it may be a typing error. Omitted if false.

@@ -559,6 +559,20 @@
   replacement: "version >= ?"
   killers: [admit::approvals::revoke_keys::a_revoke_reads_again_if_the_met_revoke_no_longer_holds_the_access]
 
+- id: R-revoke-withdrawn
+  what: "a new revoke does not meet one that is being withdrawn"
+  file: shared/src/transactions/admit/revoke_keys.rs
+  text: "revoke.admission.withdraw_requested"
+  replacement: "false"
+  killers: [admit::approvals::revoke_keys::a_new_revoke_does_not_meet_one_that_is_being_withdrawn]
+
+- id: S-revoke-withdrawn-after-read
+  what: "the met revoke is still not withdrawn"
+  statement: admit.expect_wanted_revoke
+  text: " AND withdraw_requested_at IS NULL"
+  replacement: ""
+  killers: [admit::approvals::revoke_keys::a_revoke_reads_again_if_the_met_revoke_is_withdrawn_after_the_read]
+
 - id: S-revoke-key-purge
   what: "a key stays until the met revoke has ended"
   statement: purge.find_expired_revoke_keys

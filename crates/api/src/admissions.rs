@@ -63,6 +63,7 @@ pub enum Admitted {
     },
 }
 
+#[allow(clippy::struct_excessive_bools)]
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AdmittedRequest {
     pub operation_id: String,
@@ -73,6 +74,9 @@ pub struct AdmittedRequest {
     /// No operator has set up this target, and no request has named it before. It may be a typing error.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub target_is_new: bool,
+    /// The request of a repeated key has been withdrawn, although its status may not show that yet.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withdraw_requested: bool,
     /// An operator has asked for a grant to a person who is locked out.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub subject_is_offboarded: bool,

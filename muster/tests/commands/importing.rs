@@ -1,6 +1,8 @@
 //! `muster import`.
 
+use model::state::FailCause;
 use muster_tests::journey::Journey;
+use muster_tests::{begin_fail, fail, grant, revoke, succeed};
 use serde_json::Value;
 
 use crate::running::{Done, Server};
@@ -66,5 +68,33 @@ async fn a_repeated_import_requests_only_what_is_missing() {
     assert_eq!(file("cy"), None);
     check(&["--wait"], "unchanged", "merged").await;
     assert!(file("cy").is_some());
+    assert_eq!(server.end().await, Some(0));
+}
+
+#[tokio::test]
+async fn a_revoke_that_has_failed_or_is_withdrawn_is_not_under_way() {
+    let journey = Journey::new().await;
+    let world = &journey.world;
+    for name in ["ann", "ben"] {
+        world.admitted(grant(name, "db")).await;
+    }
+    let _ = world.run(&succeed(world.claimed("grants").await, "settler")).await;
+    world.admitted(revoke("ann", "db")).await;
+    let batch = world.claimed("revoke").await;
+    let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+    let server = Server::start(&journey, &[("SWEEP_EVERY_S", "3600")]).await;
+    assert_eq!(server.run(&["pause", "-m", "keep the requests waiting"]).await.code, Some(0));
+    let sheet = "person,target,action\nann,db,revoke\nben,db,revoke\n";
+
+    let first = import(&server, sheet, &[]).await;
+    assert_eq!((first.code, results(&first).as_str()), (Some(1), "2 failed, 3 requested"), "{first:?}");
+    assert!(first.out.contains("its revoke has failed"), "{first:?}");
+
+    // A real withdrawal would end at the next round, before the import can see it.
+    world.sql("UPDATE operation SET withdraw_requested_at = CURRENT_TIMESTAMP(6) WHERE subject_id = 'ben' AND action = 2", ()).await;
+    let second = import(&server, sheet, &[]).await;
+    assert_eq!(results(&second), "2 failed, 3 failed", "{second:?}");
+    assert!(second.out.contains("is being withdrawn"), "{second:?}");
     assert_eq!(server.end().await, Some(0));
 }

@@ -167,6 +167,7 @@ fn of_request(status: StatusCode, admission: &Admission, notice: Option<&str>) -
         duplicate: status == StatusCode::OK,
         created_at: admission.created_at.clone(),
         target_is_new: admission.target_is_new,
+        withdraw_requested: admission.withdraw_requested,
         subject_is_offboarded: admission.subject_is_offboarded,
         notice: notice.map(str::to_owned),
         warnings: Vec::new(),
@@ -212,7 +213,10 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
              withdraw the revoke"
                 .to_owned()
         }
-        (Action::Revoke, Some(AccessStatus::Failed)) => "its last request, a revoke, is FAILED; Muster tries that revoke again".to_owned(),
+        // A caller's revoke meets any other revoke.
+        (Action::Revoke, Some(AccessStatus::Revoking | AccessStatus::Failed)) => {
+            "an earlier revoke of this access is being withdrawn, so the access may stay; send this revoke again in a minute".to_owned()
+        }
         (_, Some(status)) => format!("the access is {status}: another request for it has not ended; wait for that request, or withdraw it"),
     };
     let access = status.map(|status| HeldAccess { status: status.into(), operation_id: operation.map(OperationId::to_string) });

@@ -51,7 +51,8 @@ const LIST_ACTIVE: &str = sql!(
 /// Accesses of one person that have not ended, each with its last request.
 const LIST_UNENDED_OF_SUBJECT: &str = sql!(
     "/* accesses.list_unended_of_subject */ \
-    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, o.action, o.status, o.version FROM binding b FORCE INDEX (PRIMARY) \
+    SELECT b.subject_id, b.target_key, o.partition_key, o.operation_id, o.action, o.status, o.version, \
+        o.withdraw_requested_at IS NOT NULL AS withdraw_requested FROM binding b FORCE INDEX (PRIMARY) \
     STRAIGHT_JOIN operation o FORCE INDEX (PRIMARY) ON o.operation_id = b.operation_id \
     WHERE b.subject_id = ? AND b.status NOT IN ({AccessStatus::Rejected}, {AccessStatus::Closed}) ORDER BY b.target_key"
 );
@@ -122,6 +123,7 @@ pub struct Unended {
     pub action: Action,
     pub status: OperationStatus,
     pub version: u64,
+    pub withdraw_requested: bool,
 }
 
 /// The accesses of a person that have not ended, under all names and spellings.

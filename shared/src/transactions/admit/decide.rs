@@ -9,6 +9,7 @@ use model::state::{AccessStatus, Action, OperationStatus};
 
 use super::checks::judge;
 use super::marks::Position;
+use super::revoke_keys::is_callers_revoke;
 use super::stored_state::{Access, StoredState};
 use super::{Admission, AdmitOutcome, Member, Terms, proposing};
 use crate::access::Asked;
@@ -96,7 +97,9 @@ pub(super) fn checked<'m>(
     match judge(member, state, terms) {
         Ok(admitted) if is_proposal && is_in_no_file(&admitted, state) => Err(AdmitOutcome::TargetInNoFile),
         // There is no access to revoke, but an approval must not give it later.
-        Err(held @ AdmitOutcome::BindingHeld { .. }) if member.request.action == Action::Revoke && member.caller.is_some() => {
+        Err(held @ AdmitOutcome::BindingHeld { status, .. })
+            if is_callers_revoke(member) && status.is_none_or(AccessStatus::is_reappliable) =>
+        {
             Err(state.proposals.end_open(member).map_or(held, |proposal| AdmitOutcome::RevokedProposal { proposal }))
         }
         judged => judged,

@@ -102,6 +102,9 @@ pub struct Admission {
     /// This admission created the target: no operator has set it up, and no request has named it before.
     #[serde(default)]
     pub target_is_new: bool,
+    /// The request of a repeated key has been withdrawn, although its status may not show that yet.
+    #[serde(default)]
+    pub withdraw_requested: bool,
     /// An operator has sent this grant for a person who is locked out.
     #[serde(skip)]
     pub subject_is_offboarded: bool,
@@ -113,7 +116,15 @@ pub struct Admission {
 impl Admission {
     /// An admission that has created no target, and asks for no round.
     pub(crate) fn new(operation: OperationId, status: OperationStatus, created_at: String) -> Self {
-        Self { operation, status, created_at, target_is_new: false, subject_is_offboarded: false, asks_round: None }
+        Self {
+            operation,
+            status,
+            created_at,
+            target_is_new: false,
+            withdraw_requested: false,
+            subject_is_offboarded: false,
+            asks_round: None,
+        }
     }
 }
 

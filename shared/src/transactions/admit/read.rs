@@ -45,6 +45,7 @@ struct KeyRow {
     status: Option<OperationStatus>,
     #[mysql(deserialize_with = "model::columns::optional_rfc3339")]
     created_at: Option<String>,
+    withdraw_requested: bool,
     proposal_id: Option<ProposalId>,
 }
 
@@ -114,10 +115,14 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         state.siblings = siblings::by_target(typed(READ_OF_TARGETS, next())?)?;
     }
     accesses.add(&mut next, &mut state)?;
-    for KeyRow { position, payload_hash, operation_id, status, created_at, proposal_id } in typed(READ_KNOWN_KEYS, next())? {
+    for KeyRow { position, payload_hash, operation_id, status, created_at, withdraw_requested, proposal_id } in
+        typed(READ_KNOWN_KEYS, next())?
+    {
         let payload_hash = payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
         let answer = match (operation_id, status, created_at, proposal_id) {
-            (Some(operation), Some(status), Some(created_at), _) => FirstAnswer::Request(Admission::new(operation, status, created_at)),
+            (Some(operation), Some(status), Some(created_at), _) => {
+                FirstAnswer::Request(Admission { withdraw_requested, ..Admission::new(operation, status, created_at) })
+            }
             (.., Some(proposal)) => FirstAnswer::EndedProposal(proposal),
             _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
         };

@@ -1,7 +1,7 @@
 //! A caller's revoke that makes no request: it meets another revoke, or it only ends a proposal. Its key is stored with that answer.
 //! Otherwise a repeated call would end a newer access or proposal.
 //!
-//! Guards: the key is new, and the access of a met revoke is as read.
+//! Guards: the key is new, the access of a met revoke is as read, and that revoke is not being withdrawn.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ use crate::tx::Tx;
 /// with its list.
 const READ_MET_REVOKES: &str = sql!(
     "/* admit.read_met_revokes */ \
-    SELECT request.operation_id, request.status, request.created_at, \
+    SELECT request.operation_id, request.status, request.created_at, request.withdraw_requested_at IS NOT NULL AS withdraw_requested, \
         edit.operation_id IS NOT NULL AND heir.operation_id IS NULL AS is_removal_by_hand \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
@@ -40,6 +40,14 @@ const PIN_READ_ACCESS: &str = sql!(
     " FROM binding FORCE INDEX (PRIMARY) WHERE subject_id = ? AND target_key = ? AND version = ? LOCK IN SHARE MODE"
 );
 
+/// The withdrawal of a revoke that is in a batch or FAILED does not change its access. This read takes no lock, so it waits for no claim:
+/// a withdrawal that commits after it counts as later than the admission.
+const EXPECT_WANTED_REVOKE: &str = sql!(
+    "/* admit.expect_wanted_revoke */ SELECT ",
+    require!("COUNT(*) = 1"),
+    " FROM operation FORCE INDEX (PRIMARY) WHERE operation_id = ? AND withdraw_requested_at IS NULL"
+);
+
 const INSERT_NEW_REVOKE_KEYS: &str = "/* admit.insert_new_revoke_keys */ \
     INSERT INTO revoke_key (principal, request_key, payload_hash, subject_id, operation_id, proposal_id, expires_at) \
     VALUES (?, ?, ?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL 7 DAY)";
@@ -50,6 +58,7 @@ struct RevokeRow {
     status: OperationStatus,
     #[mysql(deserialize_with = "model::columns::rfc3339")]
     created_at: String,
+    withdraw_requested: bool,
     is_removal_by_hand: bool,
 }
 
@@ -67,7 +76,8 @@ pub(super) struct RevokeKeys {
     last_revokes: BTreeMap<OperationId, LastRevoke>,
     /// The revokes whose ids the members get.
     pub met: BTreeSet<OperationId>,
-    read_versions: BTreeMap<(SubjectId, TargetKey), u64>,
+    /// The accesses of the met revokes that were read, each with its version and its revoke.
+    read_accesses: BTreeMap<(SubjectId, TargetKey), (u64, OperationId)>,
     new_keys: BTreeMap<(Principal, RequestKey), Params>,
 }
 
@@ -81,7 +91,7 @@ impl RevokeKeys {
     }
 
     /// The outcome of a member that makes no request. A revoke gets the state of the revoke that it meets, even if that one has failed,
-    /// because Muster tries it again.
+    /// because Muster tries it again. It does not meet one that is being withdrawn, because the access would stay.
     pub fn answer(&mut self, member: &Member, refusal: AdmitOutcome, terms: Terms) -> AdmitOutcome {
         if !is_callers_revoke(member) {
             return refusal;
@@ -93,6 +103,10 @@ impl RevokeKeys {
 
         let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &refusal else { return refusal };
         let Some(revoke) = self.last_revokes.get(holder) else { return refusal };
+        if revoke.admission.withdraw_requested {
+            return refusal;
+        }
+
         let is_underway = matches!(status, Some(AccessStatus::Revoking | AccessStatus::Failed));
         // An unread commit may have brought the entry back.
         let is_removed = revoke.is_removal_by_hand && !terms.doubts_stored_names;
@@ -102,7 +116,7 @@ impl RevokeKeys {
 
         let admission = revoke.admission.clone();
         if let Some(version) = revoke.read_version {
-            self.read_versions.insert((member.request.subject.clone(), member.request.target.clone()), version);
+            self.read_accesses.insert((member.request.subject.clone(), member.request.target.clone()), (version, holder.clone()));
         }
         self.met.insert(holder.clone());
         self.add_key(member, Some(holder), None);
@@ -122,8 +136,9 @@ impl RevokeKeys {
     /// They come before the writes of accesses, because a later member may change the same access.
     pub fn guards(&self) -> Vec<Statement> {
         let mut guards: Vec<Statement> = Vec::new();
-        for ((subject, target), version) in &self.read_versions {
+        for ((subject, target), (version, revoke)) in &self.read_accesses {
             guards.push((PIN_READ_ACCESS, (subject, target, *version).into()));
+            guards.push((EXPECT_WANTED_REVOKE, (revoke,).into()));
         }
         guards
     }
@@ -134,7 +149,7 @@ impl RevokeKeys {
 }
 
 /// Muster's own revokes are decided from the present state each time, so they need no first answer.
-fn is_callers_revoke(member: &Member) -> bool {
+pub(super) fn is_callers_revoke(member: &Member) -> bool {
     member.request.action == Action::Revoke && member.caller.is_some()
 }
 
@@ -159,9 +174,9 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], state: &StoredStat
     let holders: Vec<&OperationId> = versions.keys().copied().collect();
     let holders = json!(holders).to_string();
     let rows = tx.look_one::<RevokeRow>(READ_MET_REVOKES, (holders, HandChange::Removed)).await?;
-    for RevokeRow { operation_id, status, created_at, is_removal_by_hand } in rows {
+    for RevokeRow { operation_id, status, created_at, withdraw_requested, is_removal_by_hand } in rows {
         let read_version = versions.get(&operation_id).copied();
-        let admission = Admission::new(operation_id.clone(), status, created_at);
+        let admission = Admission { withdraw_requested, ..Admission::new(operation_id.clone(), status, created_at) };
         keys.last_revokes.insert(operation_id, LastRevoke { admission, is_removal_by_hand, read_version });
     }
     Ok(keys)

@@ -54,6 +54,28 @@ async fn offboard_removes_recorded_and_unrecorded_entries_in_one_commit() {
 }
 
 #[tokio::test]
+async fn offboard_does_not_count_a_revoke_that_is_being_withdrawn() {
+    let journey = with_places(organization(), &[("org.yaml", "members: [ben]\n")]).await;
+    assert_eq!(ended(&journey, grant("kim", "org")).await, "MERGED");
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::from_secs(3_600)));
+    let first = journey.world.admitted(revoke("kim", "org")).await;
+    journey.claimed().await;
+    let _ = journey.world.run(&muster_tests::withdraw(&first)).await;
+
+    let answer = order(&journey, "offboard", json!({ "subject_id": "kim" })).await;
+
+    let why = format!("org: its revoke {first} is being withdrawn; run `muster offboard` again in a minute");
+    assert_eq!((&answer["requests"], &answer["transient"]), (&json!([]), &json!([why])), "{answer}");
+
+    journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    journey.round().await;
+    finish(&journey).await;
+    order(&journey, "offboard", json!({ "subject_id": "kim" })).await;
+    finish(&journey).await;
+    assert_eq!(file(&journey, "org.yaml"), "members: [ben]\n");
+}
+
+#[tokio::test]
 async fn offboard_removes_the_rest_if_a_file_or_a_partition_cannot_be_read() {
     let mut places = organization();
     places.as_array_mut().expect("a list").push(json!({ "path": "more/*.yaml", "at": ["{target_key}"] }));

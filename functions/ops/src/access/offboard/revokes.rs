@@ -109,6 +109,11 @@ async fn try_revokes(
     for access in &revoked {
         // Without this, an earlier role could return after `unlock`.
         relay.store.run_or_rehearse(&EndDueReturn { revoke: access.operation.clone() }, command.dry_run).await?;
+        if access.withdraw_requested {
+            let why = format!("its revoke {} is being withdrawn; run `muster offboard` again in a minute", access.operation);
+            lost.push(LostRace { access: access.clone(), why, is_transient: true });
+            continue;
+        }
         if access.status == OperationStatus::Failed {
             let again = Recover {
                 operation: access.operation.clone(),

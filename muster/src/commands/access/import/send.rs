@@ -2,6 +2,7 @@
 //!
 //! The idempotency key of a row comes from its content, so a second import finds the request of the first one. If that request has
 //! ended, it says nothing about the access today. The row is then sent with a key that comes from that request, and the server decides.
+//! A revoke can meet that same request again. Then only a random key gets the present state.
 
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tokio::time::{Instant, sleep};
+use uuid::Uuid;
 
 use super::rows::{Action, Outcome, Row};
 use crate::client::failure::{Failure, Kind};
@@ -27,11 +29,13 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// Time without any progress after which the import stops: if Muster cannot answer, and if the caller has too many waiting requests.
 const PATIENCE: Duration = Duration::from_secs(30);
 const PATIENCE_FOR_ROUNDS: Duration = Duration::from_secs(900);
+/// Marks the part of a key that is random, and comes from no request.
+const RANDOM: &str = "random-";
 
 /// What follows from the answer for one row.
 enum Next {
     Done,
-    /// The key belongs to this request or proposal, which has ended.
+    /// The key belongs to this request or proposal, which has ended or is being withdrawn.
     KeyAfter(String),
     /// The row can be sent again, for at most this time.
     Later(Duration),
@@ -60,7 +64,7 @@ pub async fn all(client: &Client, rows: &mut [Row], dry_run: bool, screen: &Scre
         let steps: Vec<Next> = open
             .iter_mut()
             .zip(&results)
-            .map(|((row, _), result)| if dry_run { foresee(row, result) } else { judge(row, result) })
+            .map(|((row, after), result)| if dry_run { foresee(row, after, result) } else { judge(row, after, result) })
             .collect();
         // Nothing of a dry run is stored. So its rows are sent together again, and compete for the seats in the real order.
         let repeats = steps.iter().any(|next| matches!(next, Next::KeyAfter(_)));
@@ -69,6 +73,7 @@ pub async fn all(client: &Client, rows: &mut [Row], dry_run: bool, screen: &Scre
             match next {
                 Next::Done if repeats && row.result == Outcome::WouldRequest => seated.push((row, after)),
                 Next::Done => {}
+                Next::KeyAfter(ended) if ended == after => again.push((row, format!("{RANDOM}{}", Uuid::now_v7()))),
                 Next::KeyAfter(ended) => again.push((row, ended)),
                 Next::Later(limit) => {
                     patience = patience.max(Some((limit, detail(result))));
@@ -122,8 +127,8 @@ fn detail(result: &RowAnswer) -> String {
 }
 
 /// As [`judge`], for a dry run. A new request or proposal was not stored, so it has no id.
-fn foresee(row: &mut Row, result: &RowAnswer) -> Next {
-    let next = judge(row, result);
+fn foresee(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
+    let next = judge(row, after, result);
     let is_new_proposal = matches!(&result.request, Some(Admitted::Proposal(proposal)) if !proposal.duplicate);
     if matches!(next, Next::Later(limit) if limit == PATIENCE_FOR_ROUNDS) {
         row.ends(Outcome::WouldRequest, "it is sent when rounds have made room");
@@ -137,11 +142,17 @@ fn foresee(row: &mut Row, result: &RowAnswer) -> Next {
     next
 }
 
-fn judge(row: &mut Row, result: &RowAnswer) -> Next {
+fn judge(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
+    let is_present_state = after.starts_with(RANDOM);
     match &result.request {
+        Some(Admitted::Request(revoke)) if is_present_state && revoke.status == OperationStatus::Merged => row.result = Outcome::Unchanged,
+        Some(Admitted::Request(revoke)) if is_present_state && revoke.status == OperationStatus::Failed => {
+            row.operation_id = Some(revoke.operation_id.clone());
+            row.ends(Outcome::Failed, "its revoke has failed, so the access still exists; Muster tries the revoke again");
+        }
         Some(Admitted::Request(request)) => {
             let has_ended = !matches!(request.status.known(), Some(OperationStatus::Waiting | OperationStatus::InBatch));
-            if request.duplicate && has_ended {
+            if request.duplicate && (has_ended || request.withdraw_requested) {
                 return Next::KeyAfter(request.operation_id.clone());
             }
             row.result = if request.duplicate { Outcome::UnderWay } else { Outcome::Requested };
@@ -183,10 +194,6 @@ fn judge_refusal(row: &mut Row, result: &RowAnswer) -> Next {
         ("binding-held", Some(Action::Grant), Some(AccessStatus::Active)) => row.result = Outcome::Unchanged,
         ("binding-held", Some(Action::Revoke), Some(AccessStatus::Closed | AccessStatus::Rejected)) => row.result = Outcome::Unchanged,
         ("binding-held", Some(Action::Revoke), None) if access.is_none() && row.follows_grant => row.result = Outcome::Unchanged,
-        ("binding-held", Some(Action::Revoke), Some(AccessStatus::Revoking)) => {
-            row.result = Outcome::UnderWay;
-            row.operation_id = access.and_then(|access| access.operation_id);
-        }
         _ => row.ends(Outcome::Failed, detail(result)),
     }
     Next::Done

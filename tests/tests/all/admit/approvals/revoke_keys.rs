@@ -1,9 +1,11 @@
 //! The key of a revoke that makes no request keeps its first answer.
 
 use model::ids::OperationId;
+use model::state::{AccessStatus, FailCause};
 use muster_tests::rules::{asking, person};
-use muster_tests::{AdmitGroup, World, grant, revoke};
+use muster_tests::{AdmitGroup, World, begin_fail, fail, grant, principal, revoke, withdraw};
 use shared::transactions::admit::{AdmitOutcome, Member, Terms, admit_all, admit_or_rehearse};
+use shared::transactions::settle::close_failed::CloseFailed;
 use shared::transactions::sweep::purge::PurgeDated;
 
 use super::guards::around;
@@ -15,6 +17,17 @@ async fn with_waiting_revoke() -> (World, OperationId) {
     world.admitted(grant(ANN, "db")).await;
     merge(&world).await;
     let first = world.admitted(revoke(ANN, "db")).await;
+    (world, first)
+}
+
+/// As [`with_waiting_revoke`], but the revoke is in a batch (REVOKING), or has failed (FAILED).
+async fn with_claimed_revoke(status: AccessStatus) -> (World, OperationId) {
+    let (world, first) = with_waiting_revoke().await;
+    let batch = world.claimed("revoke").await;
+    if status == AccessStatus::Failed {
+        let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
+        let _ = world.run(&fail(batch, "settler")).await;
+    }
     (world, first)
 }
 
@@ -99,6 +112,72 @@ async fn a_revoke_reads_again_if_the_met_revoke_no_longer_holds_the_access() {
     let outcomes = around(&world, &revoking, "admit.pin_read_access", revoke_and_grant_again(&world)).await;
 
     assert_eq!((outcomes[0].name(), world.count("revoke_key").await), ("admitted", 0));
+}
+
+#[tokio::test]
+async fn a_new_revoke_does_not_meet_one_that_is_being_withdrawn() {
+    for status in [AccessStatus::Revoking, AccessStatus::Failed] {
+        let (world, first) = with_claimed_revoke(status).await;
+        assert_eq!(replayed(&world.ask_as(bobs_revoke()).await), &first);
+        let _ = world.run(&withdraw(&first)).await;
+        let before = world.snapshot().await;
+
+        let outcome = world.ask_as(bobs_revoke()).await;
+
+        assert_eq!(outcome, AdmitOutcome::BindingHeld { status: Some(status), operation: Some(first) });
+        assert_eq!(world.snapshot().await, before);
+    }
+}
+
+#[tokio::test]
+async fn the_key_of_a_refused_revoke_works_when_the_withdrawal_has_ended() {
+    let (world, first) = with_claimed_revoke(AccessStatus::Failed).await;
+    let _ = world.run(&withdraw(&first)).await;
+    let member = bobs_revoke();
+    assert_eq!(world.ask_as(member.clone()).await.name(), "binding_held");
+
+    let _ = world.run(&CloseFailed { operation: first, actor: principal("sweep") }).await;
+
+    assert_eq!(world.ask_as(again(&member)).await.name(), "admitted");
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_revoke_reads_again_if_the_met_revoke_is_withdrawn_after_the_read() {
+    for status in [AccessStatus::Revoking, AccessStatus::Failed] {
+        let (world, first) = with_claimed_revoke(status).await;
+        let revoking = AdmitGroup { members: vec![bobs_revoke()], strict_targets: false };
+
+        let outcomes = around(&world, &revoking, "admit.pin_read_access", world.run(&withdraw(&first))).await;
+
+        assert_eq!(outcomes, [AdmitOutcome::BindingHeld { status: Some(status), operation: Some(first) }]);
+        assert_eq!(world.count("revoke_key").await, 0);
+    }
+}
+
+#[tokio::test]
+async fn a_repeated_key_tells_that_its_revoke_is_being_withdrawn() {
+    let (world, first) = with_claimed_revoke(AccessStatus::Revoking).await;
+    let member = bobs_revoke();
+    let is_told = async || matches!(world.ask_as(again(&member)).await, AdmitOutcome::Replayed(met) if met.withdraw_requested);
+    assert_eq!((is_told().await, is_told().await), (false, false));
+
+    let _ = world.run(&withdraw(&first)).await;
+
+    assert!(is_told().await);
+}
+
+#[tokio::test]
+async fn an_open_proposal_does_not_hide_an_access_from_a_revoke() {
+    let world = with_rules().await;
+    world.admitted(grant(ANN, "db")).await;
+    merge(&world).await;
+    let proposing = AdmitGroup { members: vec![asking(&person(ANN), role(ANN, "reader", 24))], strict_targets: false };
+    let outcomes = around(&world, &proposing, "admit.insert_new_proposals", world.admitted(revoke(ANN, "db"))).await;
+    assert_eq!(outcomes[0].name(), "proposed");
+    let first: OperationId = world.scalar("SELECT operation_id FROM binding", ()).await;
+
+    assert_eq!(replayed(&world.ask_as(bobs_revoke()).await), &first);
 }
 
 #[tokio::test]
