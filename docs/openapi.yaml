@@ -2746,6 +2746,7 @@ components:
       required: [type, title, status, detail]
       properties:
         type: { type: string, format: uri-reference, pattern: "^/problems/" }
+        unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
@@ -2800,6 +2801,11 @@ components:
         request can then succeed. `refused`: the same request gets the same answer, unless an operator acts.
       type: string
       enum: [already_so, try_later, refused]
+    UnknownSubject:
+      description: >-
+        In each `binding-held` of a revoke. True if Muster has never had a request, an access or a link with this name, for any target.
+        The name may be misspelt.
+      type: boolean
     BindingHeld:
       description: >-
         The state of the access does not allow this action. You can grant REJECTED and CLOSED accesses again. You can change the
@@ -2809,6 +2815,7 @@ components:
         - required: [binding]
           properties:
             type: { type: string, enum: [/problems/binding-held] }
+            unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
             conflict: { $ref: "#/components/schemas/Conflict" }
             binding:
               description: >-

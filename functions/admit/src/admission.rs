@@ -5,4 +5,5 @@ pub(crate) mod offboarded;
 pub(crate) mod outcomes;
 pub(crate) mod post_batch;
 pub(crate) mod post_request;
+mod unknown_subject;
 pub(crate) mod unseen_entry;

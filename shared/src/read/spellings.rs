@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::decide::typed_name::meant;
 use model::ids::{SubjectId, TargetKey};
 use serde_json::json;
 
 use crate::error::StoreError;
+use crate::read::persons::{AskedNames, persons};
 use crate::sql::sql;
 pub use crate::sql::{SUBJECT, TARGET};
 use crate::store::Store;
@@ -110,6 +112,23 @@ pub async fn subjects(store: &Store, subject: &SubjectId) -> Result<Vec<SubjectI
 /// Whether Muster has stored a request or an access for this name.
 pub async fn is_stored(store: &Store, subject: &SubjectId) -> Result<bool, StoreError> {
     Ok(!stored_subjects(store, subject).await?.is_empty())
+}
+
+/// Those of these subjects for which Muster has stored no request, no access and no link. `@login` is known if its login is.
+pub async fn unknown_subjects<'s>(store: &Store, subjects: &[&'s SubjectId]) -> Result<BTreeSet<&'s SubjectId>, StoreError> {
+    let readings = |subject: &SubjectId| [vec![subject.clone()], meant(subject.as_str())].concat();
+    let asked: Vec<SubjectId> = subjects.iter().flat_map(|subject| readings(subject)).collect();
+    if asked.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let list: Vec<_> = asked.iter().map(|name| json!({ "kind": SUBJECT, "folded": name.folded() })).collect();
+    let rows = store.rows::<SpellingRow>(READ_STORED, (json!(list).to_string(),)).await?;
+    let stored: BTreeSet<String> = rows.into_iter().map(|(_, folded, ..)| folded).collect();
+    let links = persons(store, &AskedNames::of(asked.iter().map(SubjectId::as_str))).await?;
+
+    let is_known = |name: &SubjectId| stored.contains(&name.folded()) || links.is_linked(name.as_str());
+    Ok(subjects.iter().copied().filter(|subject| !readings(subject).iter().any(is_known)).collect())
 }
 
 /// The other stored names of persons that contain this name.

@@ -17,7 +17,7 @@ use shared::transactions::admit::{Member, MemberAnswer, Terms, admit_or_rehearse
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, post_request, unseen_entry};
+use crate::admission::{offboarded, post_request, unknown_subject, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -107,6 +107,12 @@ async fn admit_part(
         .filter_map(|(member, answer)| Some((member.request.action, &member.request.subject, &mut answer.as_mut().ok()?.body)))
         .collect();
     offboarded::mark(state, caller, accepted).await;
+    let refused = members
+        .iter()
+        .zip(&mut decided)
+        .filter_map(|(member, answer)| Some((member.request.action, &member.request.subject, answer.as_mut().err()?)))
+        .collect();
+    unknown_subject::mark(state, refused).await;
     for (at, answer) in positions.into_iter().zip(decided) {
         answers[at] = Some(answer);
     }

@@ -43,6 +43,45 @@ async fn a_sender_learns_whether_its_access_exists_and_no_more() {
 }
 
 #[tokio::test]
+async fn a_refused_revoke_tells_whether_muster_has_seen_the_name() {
+    let scene = Scene::new().await;
+    scene.asked(&person("olga"), &grant("gina", "db-other")).await;
+    let link = "INSERT INTO person_name (name, spelled, person) VALUES (?, ?, 'lee@example.com')";
+    for name in ["lee@example.com", "lee"] {
+        scene.world.sql(link, (name, name)).await;
+    }
+
+    let mut items = Vec::new();
+    let mut problems = Vec::new();
+    for (name, is_unknown) in [("gnia", true), ("gina", false), ("GINA", false), ("lee", false)] {
+        let mut request = revoke(name, "db");
+        let answer = scene.post(&portal(), &request).await;
+        assert_eq!((&answer.body["conflict"], &answer.body["unknown_subject"]), (&json!("already_so"), &json!(is_unknown)), "{name}");
+
+        request["idempotency_key"] = json!(name);
+        items.push(request);
+        problems.push(answer.body);
+    }
+
+    let batch = scene.api.call(&portal(), "POST", "/requests/batch", Some(&json!({ "requests": items }))).await;
+    let results = batch.body["results"].as_array().expect("results");
+    assert_eq!(results.iter().map(|result| result["problem"].clone()).collect::<Vec<_>>(), problems);
+}
+
+#[tokio::test]
+async fn a_caller_who_may_not_revoke_learns_nothing_about_the_name() {
+    let scene = Scene::new().await;
+    scene.asked(&portal(), &grant("gina", "db")).await;
+
+    for name in ["gina", "gnia"] {
+        let answer = scene.post(&person("sue"), &revoke(name, "db")).await;
+        assert_eq!((answer.status, answer.body.get("unknown_subject")), (403, None), "{answer:?}");
+    }
+    let of_grant = scene.post(&portal(), &grant("gina", "db")).await;
+    assert_eq!((of_grant.status, of_grant.body.get("unknown_subject")), (409, None), "{of_grant:?}");
+}
+
+#[tokio::test]
 async fn a_grant_is_not_called_already_so_if_the_content_of_the_access_is_unknown() {
     let scene = Scene::new().await;
     scene.asked(&portal(), &grant("sue", "db")).await;
