@@ -2221,6 +2221,7 @@ components:
               name: { type: string, description: "Their service and environment for people, such as `cart · prod`." }
               target_key: { type: string }
               may_release: { type: boolean }
+              has_failed: { type: boolean, description: "Its request is FAILED, so its values are not merged. Otherwise omitted." }
               holder: { type: string }
               reason: { $ref: "#/components/schemas/TextOrNull" }
               created_at: { $ref: "#/components/schemas/Time" }
@@ -2409,6 +2410,9 @@ components:
               $ref: "#/components/schemas/OperationId"
             may_return:
               description: The request is superseded, and Muster sends its value again if no later change of its places lands. Otherwise omitted.
+              type: boolean
+            keeps_hold:
+              description: The request is FAILED, and its hold is still in force. Otherwise omitted.
               type: boolean
             changes_access:
               description: True for a grant that changes an existing access. Otherwise omitted.

@@ -472,6 +472,11 @@
       by: [admit, record_render]
       tests: ["values::parts::a_late_job_lands_on_the_places_that_have_no_later_value", "values::returning::no_sweep_tries_a_failed_change_or_hold_again"]
       mutants: [R-order-free-places, S-order-no-retry, R-order-no-retry-after-pause]
+    - says: "A FAILED hold stays until a person releases, withdraws or replaces it."
+      how: "its mark stays in force, follows its file, and is not deleted"
+      by: [admit]
+      tests: ["values::failed_holds::a_failed_hold_stops_jobs_until_a_person_ends_it", "values::failed_holds::a_failed_hold_has_no_time_limit"]
+      mutants: [R-hold-failed-stays, R-hold-failed-kept, R-hold-failed-moves]
     - says: "A hold lands before other changes."
       how: "its admission ends the proposals of its place; Muster withdraws a running batch, and a claim takes holds first"
       by: [admit, claim]

@@ -2269,6 +2269,48 @@
   replacement: "false"
   killers: [values::returning::a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed]
 
+- id: R-hold-failed-stays
+  what: "a FAILED hold stays in force"
+  file: crates/model/src/decide/order/holds.rs
+  text: "self.failed_hold_ended_by(all).is_none()"
+  replacement: "false"
+  killers: [values::failed_holds::a_failed_hold_stops_jobs_until_a_person_ends_it]
+
+- id: R-hold-failed-kept
+  what: "no admission deletes an old FAILED hold"
+  file: crates/model/src/decide/order/retention.rs
+  text: "mark.is_hold_in_force(all)"
+  replacement: "false"
+  killers: [values::failed_holds::a_failed_hold_has_no_time_limit]
+
+- id: R-hold-failed-listed
+  what: "the list has no FAILED hold that has ended"
+  file: shared/src/read/marks.rs
+  text: "failed.is_empty()"
+  replacement: "true"
+  killers: [values::failed_holds::a_failed_hold_that_a_job_has_passed_does_not_begin_again]
+
+- id: R-hold-failed-moves
+  what: "a FAILED hold follows its file"
+  file: shared/src/transactions/values/move_files.rs
+  text: "mark.is_failed_hold()"
+  replacement: "false"
+  killers: [values::recording::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
+
+- id: R-hold-failed-old-path
+  what: "a FAILED hold that has moved does not wait again"
+  file: shared/src/transactions/settle/recover/order.rs
+  text: "marks.iter().any(has_moved)"
+  replacement: "false"
+  killers: [values::recording::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
+
+- id: R-hold-failed-left
+  what: "a FAILED hold that has ended stays on its branch"
+  file: shared/src/transactions/operate/set_partition/left.rs
+  text: "hold.failed_hold_ended_by(&all).is_some()"
+  replacement: "false"
+  killers: [values::failed_holds::only_a_failed_hold_in_force_goes_with_its_partition]
+
 - id: R-order-hold-first
   what: "a round takes holds first"
   file: shared/src/read/claim/waiting.rs

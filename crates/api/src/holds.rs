@@ -23,6 +23,9 @@ pub struct Hold {
     pub created_at: String,
     pub target_key: String,
     pub may_release: bool,
+    /// Its request is FAILED, so its values are not merged.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_failed: bool,
 }
 
 /// The state before and after the action `reset_sequence`.

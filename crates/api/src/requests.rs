@@ -52,6 +52,8 @@ pub struct RequestAnswer {
     pub superseded_by: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub may_return: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_hold: bool,
     pub merge_request: Option<MergeRequestView>,
     pub binding: Option<Binding>,
     /// Of a grant or a revoke: whether its subject has the access now, also if another request has changed it.

@@ -41,7 +41,7 @@ export function reasonOf(one) {
 }
 
 /** @param {Request} request @returns {string | null} */
-export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw }) {
+export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw, keeps_hold }) {
   const withdrawal = (/** @type {string} */ purpose) => (may_withdraw ? ` To ${purpose}, press Withdraw.` : "");
   if (status === "REJECTED") return "Correct this, and send the request again.";
   if (status === "CLOSED" && may_return) {
@@ -49,6 +49,10 @@ export function nextStep({ status, action, withdraw_requested, may_return, may_w
   }
   if (status !== "FAILED") return null;
   if (withdraw_requested) return "Muster closes the request when it has confirmed that its change is not on the branch.";
+  if (keeps_hold) {
+    return "Its hold stays, so jobs cannot change its keys. When the problem is gone, roll back or hold again. "
+      + `To let jobs pass, end the hold.${withdrawal("give up both the change and its hold")}`;
+  }
   if (action === "revoke") return `The access still exists, and Muster tries again to remove it.${withdrawal("keep the access")}`;
   const remedy = action === "grant" ? "ask for the access again" : "send a new value";
   return `Correct this and ${remedy}, which closes this request.${withdrawal("give it up")}`;

@@ -107,7 +107,7 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
     if (isChecked) await tried({ target_key, change });
     const answer = await postRequest(request, change);
     if (!answer.operation_id) return "The request waits for approval.";
-    return "The change waits for its merge. If it does not land, its hold ends too.";
+    return "The change waits for its merge. Its hold stays if its pipeline fails, but ends if it is rejected.";
   });
 }
 

@@ -231,6 +231,22 @@ async fn a_version_that_the_source_is_rolling_back_is_not_promoted() {
 }
 
 #[tokio::test]
+async fn a_failed_rollback_of_the_source_stops_a_promotion_until_its_release() {
+    let shop = Shop::new(&[("staging/cart", "imageTag: v1\n"), ("prod/cart", "imageTag: v1\n")]).await;
+    let staging = path("staging/cart");
+    shop.expect("olga", &format!("set {staging} imageTag=v2 --wait"), 0, "").await;
+    shop.journey.forge.set_pipeline(local::gitlab::PipelinePlan::fail(std::time::Duration::ZERO));
+    shop.expect("olga", &format!("rollback {staging} imageTag --yes --wait"), 1, "Its hold stays").await;
+    let hold = shop.expect("olga", "holds --json", 0, "").await.json();
+    shop.expect("olga", &format!("why {}", hold[0]["operation_id"].as_str().expect("an id")), 0, "Its hold stays").await;
+
+    shop.expect("olga", "deploys", 0, "held, v1 failed").await;
+    shop.promote("olga", "cart --yes", 1, "envs/staging/cart/values.yaml has FAILED").await;
+    shop.expect("olga", &format!("release {staging}"), 0, "").await;
+    shop.promote("olga", "cart --dry-run", 0, "v1 → v2").await;
+}
+
+#[tokio::test]
 async fn a_rollback_of_the_source_stops_a_promotion_while_it_waits_for_an_approval() {
     let shop = Shop::new(&[("staging/cart", "imageTag: v1\nlevel: info\n"), ("prod/cart", "imageTag: v1\n")]).await;
     let staging = path("staging/cart");

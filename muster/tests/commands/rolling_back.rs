@@ -1,7 +1,9 @@
 //! `muster history` and `muster rollback`, and the values that other commands and the chat show.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use local::gitlab::PipelinePlan;
 use model::rules::FILE;
 use muster_tests::deadline::until;
 use muster_tests::journey::Journey;
@@ -101,6 +103,39 @@ async fn a_rollback_exits_5_while_the_forge_does_not_list_a_commit_and_then_read
 
     shop.journey.forge.clear_faults();
     shop.expect("olga", "rollback FILE --dry-run", 0, "v3 → v2").await;
+}
+
+#[tokio::test]
+async fn a_failed_rollback_stops_jobs_and_the_next_one_sends_the_same_value() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.deploy("tag=v2 --sequence 2").await;
+    shop.journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    let failed = shop.expect("olga", "rollback FILE --yes --wait", 1, "run `muster rollback` again").await;
+    let id = failed.err.split_once("To end the hold: muster release ").expect("a command").1.trim();
+    for command in ["why", "show"] {
+        shop.expect("olga", &format!("{command} {id}"), 0, "Its hold stays").await;
+    }
+    assert_eq!(shop.expect("olga", "holds --json", 0, "").await.json()[0]["has_failed"], true);
+
+    shop.journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+    shop.expect("job", "set FILE tag=v3 --sequence 3 --wait", 8, "is held by olga@x.org").await;
+    shop.expect("olga", "rollback FILE --yes --wait", 0, "FILE tag v2 → v1").await;
+    assert_eq!(shop.text(), "tag: v1");
+    shop.expect("olga", &format!("why {id}"), 0, "CLOSED").await;
+    assert_eq!(shop.expect("olga", "holds", 0, "").await.out.lines().count(), 1);
+}
+
+#[tokio::test]
+async fn the_command_in_the_message_of_a_failed_hold_lets_the_next_job_land() {
+    let shop = Shop::new("tag: v1\n").await;
+    shop.journey.forge.set_pipeline(PipelinePlan::fail(Duration::ZERO));
+    let failed = shop.expect("olga", "set FILE tag=fix --hold --wait", 1, "send the change again with --hold").await;
+    shop.journey.forge.set_pipeline(PipelinePlan::pass(Duration::ZERO));
+
+    let release = failed.err.split_once("To end the hold: muster ").expect("a command").1.trim();
+    shop.expect("olga", release, 0, "Released FILE: tag").await;
+    shop.deploy("tag=v3 --sequence 3").await;
+    assert_eq!(shop.text(), "tag: v3");
 }
 
 #[tokio::test]

@@ -22,6 +22,7 @@ macro_rules! select_marks {
             " */ SELECT mark.operation_id, mark.path, COALESCE(mark.partition_key, proposal.partition_key) AS partition_key, mark.position, \
                 mark.places, COALESCE(mark.terms, '{\"files\":0,\"digest\":0,\"places\":[]}') AS terms, mark.sequence, mark.is_inherited, \
                 mark.is_of_place, mark.holds, mark.passes_freeze, mark.overwrites, mark.may_return, mark.base, mark.blob_id, mark.head_sha, \
+                mark.began_as_hold OR mark.holds AS began_as_hold, \
                 COALESCE(mark.old_values, '[]') AS old_values, COALESCE(mark.new_values, '[]') AS new_values, \
                 IF(mark.terms IS NULL AND proposal.status = {ProposalStatus::Open}, proposal.content, stored_change.content) AS content, \
                 COALESCE(mark.asked_at, request.created_at, proposal.created_at) AS asked_at, \
@@ -133,7 +134,12 @@ async fn without_secrets(store: &Store, mut marks: Vec<Mark>) -> Result<Vec<Mark
 /// The holds in force, the oldest first.
 pub async fn holds(store: &Store) -> Result<Vec<Mark>, StoreError> {
     let mut holds: Vec<Mark> = store.rows(READ_HOLDS, ()).await?;
-    holds.retain(Mark::is_hold_in_force);
+
+    // Only a FAILED hold depends on the other marks of its file.
+    let failed: Vec<&OperationId> = holds.iter().filter(|hold| hold.is_failed_hold()).map(|hold| &hold.operation_id).collect();
+    let others = if failed.is_empty() { Vec::new() } else { beside(store, &failed).await? };
+    holds.retain(|hold| hold.is_hold_in_force(&others));
+
     holds.sort_by(|a, b| (a.created_at, &a.path).cmp(&(b.created_at, &b.path)));
     Ok(holds)
 }

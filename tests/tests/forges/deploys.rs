@@ -93,9 +93,10 @@ async fn a_failed_deploy_stays_failed() {
 }
 
 #[tokio::test]
-async fn a_failed_hold_does_not_return() {
+async fn a_failed_hold_stops_jobs_until_its_release() {
     let company = after_a_failure(ON_CALL, HOLD).await;
-    assert_eq!(company.run(ON_CALL, "holds", &[0]).await, "");
+    company.run(CI, &format!("set {SHOP} tag=v3 --sequence 3"), &[8]).await;
+    company.run(ON_CALL, &format!("release {SHOP} --reason repaired"), &[0]).await;
     company.deploy(CI, SHOP, "v3", " --sequence 3").await;
 }
 

@@ -252,7 +252,7 @@ impl OldPaths<'_> {
         }
 
         // A new file at the old path would look like a deploy past the hold.
-        for hold in self.marks.iter().filter(|hold| hold.path == file.last.to && hold.is_hold_in_force()) {
+        for hold in self.marks.iter().filter(|hold| hold.path == file.last.to && hold.is_hold_in_force(&self.marks)) {
             let there = Mark { path: hold.path.clone(), partition_key: hold.partition_key.clone(), ..mark.clone() };
             if held_by(&[&there], std::slice::from_ref(hold)).is_some() {
                 return Ok(Fate::Refused { code: HELD, reason: format!("{moved}, and {}", held_in_words(&[&there], hold)) });

@@ -140,7 +140,10 @@ fn explain(refusal: RecoverOutcome, operation: &OperationId, wish: OperationStat
             )
         }
         RecoverOutcome::TooLate => {
-            format!("request {operation} has expired, or ended too long ago, or newer changes have followed it; send a new request")
+            format!(
+                "request {operation} has expired, or ended too long ago, or newer changes have followed it, or its file has moved; send a \
+                 new request"
+            )
         }
         RecoverOutcome::Outdated { by } => {
             format!("the newer request {by} sets a key of request {operation}, and an older value must not replace it; send a new request")

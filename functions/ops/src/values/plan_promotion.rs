@@ -148,17 +148,19 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths
         return Ok(Attempt::HasOtherLayout);
     }
 
-    marks.retain(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch));
     marks.retain(|mark| reach.partition_of(&mark.path).is_some_and(|owner| owner.key == mark.partition_key));
     marks.sort_by_key(|mark| mark.created_at);
-    let open: Vec<&Mark> = marks.iter().collect();
+    let open: Vec<&Mark> = marks.iter().filter(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch)).collect();
     let planned = plans(order, reach, known, paths, &read.texts, &open).map_err(|name| unclear(&name, layout_problem.as_deref()))?;
     let plans = match planned {
         Planned::Plans(plans) => plans,
         Planned::NeedsFiles(more) => return Ok(Attempt::NeedsFiles(more)),
     };
 
-    let doubts = Doubts { store, reach: &*reach, present: &present, open: &open, direction: order.direction(), allowed: order.allowed };
+    let mut holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
+    holds.extend(marks.iter().filter(|mark| mark.is_failed_hold() && mark.is_hold_in_force(&marks)));
+    let doubts =
+        Doubts { store, reach: &*reach, present: &present, unmerged_holds: &holds, direction: order.direction(), allowed: order.allowed };
     let mut services = Vec::new();
     for (service, mut plan) in plans {
         let is_only_elsewhere = plan.state == State::Missing && plan.presence == [false; 2];

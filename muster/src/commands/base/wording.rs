@@ -103,6 +103,10 @@ pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
         (OperationStatus::Failed, _) if request.withdraw_requested => {
             "Muster closes it when Git confirms that its change is not on the target branch.".to_owned()
         }
+        (OperationStatus::Failed, _) if request.keeps_hold => {
+            let again = if request.is_rollback { "run `muster rollback` again" } else { "send the change again with --hold" };
+            format!("When the problem is gone, {again}. If you gave a --key, use a new one.\n{}", kept_hold(request, screen))
+        }
         (OperationStatus::Failed, Action::Grant) => {
             format!("Correct the problem, and run `muster grant` again. To give it up: {withdraw}")
         }
@@ -116,6 +120,11 @@ pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
         (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),
         _ => return None,
     })
+}
+
+/// For a FAILED request that keeps its hold.
+pub fn kept_hold(request: &RequestAnswer, screen: &Screen) -> String {
+    format!("Its hold stays, so jobs cannot change its keys. To end the hold: muster release {}", screen.id(&request.operation_id))
 }
 
 /// Who has paused the partition, and why.

@@ -23,6 +23,9 @@ pub async fn holds(client: &Client, screen: &Screen) -> Result<(), Failure> {
     screen.answer(&Answer::array(&holds), |screen| {
         screen.table(&["FILE", "KEYS", "HOLDER", "REASON", "SINCE", "PARTITION", "ID"], holds.iter().map(row));
         if screen.is_terminal() {
+            for hold in holds.iter().filter(|hold| hold.has_failed) {
+                screen.say(&format!("Request {} is FAILED, so its value is not in {}.", screen.id(&hold.operation_id), hold.path));
+            }
             screen.say(if holds.is_empty() { "Nothing is held." } else { "\nEnd a hold: muster release FILE" });
         }
     });

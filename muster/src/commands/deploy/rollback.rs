@@ -209,7 +209,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
     screen.say(match (plan.was_sent, options.sending.wait) {
         (true, _) => "List the holds: muster holds",
         (false, true) => held.as_str(),
-        (false, false) => "The rollback is not done yet. If it does not land, its hold ends too.",
+        (false, false) => "The rollback is not done yet. Its hold stays if its pipeline fails, but ends if it is rejected.",
     });
     Ok(())
 }

@@ -11,6 +11,7 @@ use serde::Deserialize;
 use crate::access::{Facts, State, has_open_grant, in_force, state_of};
 use crate::error::StoreError;
 use crate::read::admit::rewritten;
+use crate::read::marks;
 use crate::read::origin::Origin;
 use crate::read::scope::{self, Scope};
 use crate::read::secrets::hide_in_messages;
@@ -20,6 +21,7 @@ use crate::sql::sql;
 use crate::store::Store;
 
 /// One request in its current state. Times are RFC 3339, in UTC, with microseconds.
+#[allow(clippy::struct_excessive_bools)]
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 pub struct RequestView {
     pub operation_id: OperationId,
@@ -58,6 +60,9 @@ pub struct RequestView {
     /// It was replaced. If no later change of its places lands, Muster sends its value again, and `superseded_by` names that request.
     #[serde(default, deserialize_with = "truth")]
     pub may_return: bool,
+    /// It is FAILED, and its hold is still in force.
+    #[serde(skip)]
+    pub keeps_hold: bool,
     /// The merge request of `batch_id`.
     #[serde(default)]
     pub merge_request: Option<MergeRequestView>,
@@ -103,6 +108,10 @@ impl RequestView {
             (OperationStatus::Failed, _) if self.withdraw_requested => {
                 Some("nothing: Muster closes the request when Git confirms that its change is not on the target branch")
             }
+            (OperationStatus::Failed, _) if self.keeps_hold => Some(
+                "its hold stays, and still stops other changes of its places; when the problem in message is gone, send the change again \
+                 with hold and a new Idempotency-Key; to end the hold, send DELETE /holds/{operation_id}, or withdraw this request",
+            ),
             (OperationStatus::Failed, Action::Grant) => Some(
                 "correct the problem in message and send the grant again with a new Idempotency-Key, which closes this request; or \
                  withdraw this request with DELETE",
@@ -307,6 +316,14 @@ async fn views_from(store: &Store, rows: Vec<Columns>) -> Result<Vec<RequestView
     let mut views = rows.into_iter().map(view_from).collect::<Result<Vec<_>, _>>()?;
     let messages = views.iter_mut().filter_map(|view| Some((view.partition.as_str(), view.message.as_mut()?))).collect();
     hide_in_messages(store, messages).await?;
+
+    let is_failed_change = |view: &RequestView| view.status == OperationStatus::Failed && view.action == Action::Change;
+    if views.iter().any(is_failed_change) {
+        let holds = marks::holds(store).await?;
+        for view in views.iter_mut().filter(|view| is_failed_change(view)) {
+            view.keeps_hold = holds.iter().any(|hold| hold.operation_id == view.operation_id);
+        }
+    }
     Ok(views)
 }
 

@@ -115,6 +115,7 @@ impl Marks {
                 is_inherited: false,
                 is_of_place: request.order.sequence_of_place,
                 holds: request.order.hold,
+                began_as_hold: request.order.hold,
                 passes_freeze: request.order.hold && request.reason.is_some() && (member.is_operator || has_rules),
                 overwrites: request.order.overwrite,
                 may_return: false,

@@ -43,7 +43,7 @@ pub struct MoveFiles {
 
 #[derive(Debug, Clone)]
 pub enum Carrying {
-    /// All that has landed. The moves are carried after that.
+    /// All that has landed, and the FAILED holds. The moves are carried after that.
     All {
         /// The batches that the branch has, although they are not settled.
         merged: BTreeSet<BatchId>,
@@ -228,7 +228,7 @@ impl MoveFiles {
         let follows = |mark: &Mark| match (&self.carrying, mark.stage()) {
             (Carrying::Batch { batch, .. }, Stage::InBatch | Stage::Landed) => mark.batch_id == Some(*batch),
             (Carrying::All { merged, .. }, Stage::InBatch) => mark.batch_id.is_some_and(|batch| merged.contains(&batch)),
-            (_, stage) => stage == Stage::Landed || ended.contains(&mark.operation_id),
+            (_, stage) => stage == Stage::Landed || mark.is_failed_hold() || ended.contains(&mark.operation_id),
         };
         let mut taken: BTreeSet<(&OperationId, &String)> = all.iter().map(|mark| (&mark.operation_id, &mark.path)).collect();
         let mut next_positions = BTreeMap::new();

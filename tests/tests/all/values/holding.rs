@@ -50,7 +50,8 @@ async fn a_request_that_does_not_land_gives_its_number_and_its_hold_back() {
         let landed = world.admitted(build(40)).await;
         merged(&world).await;
         let mut lost = build(4_200);
-        lost.order.hold = true;
+        // A FAILED hold stays.
+        lost.order.hold = cause != Some(FailCause::Content);
         match cause {
             Some(cause) => drop(failed(&world, lost, cause).await),
             None => drop(world.run(&withdraw(&world.admitted(lost).await)).await),

@@ -2,6 +2,7 @@
 
 mod admitting;
 mod apply;
+mod failed_holds;
 mod holding;
 pub mod incidents;
 mod landing;

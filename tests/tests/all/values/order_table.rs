@@ -39,12 +39,17 @@ fn name(ruling: Ruling) -> &'static str {
 fn table() -> String {
     let mut table =
         "| if the other change | and it is | then a new change | a new hold | a new proposal |\n|---|---|---|---|---|\n".to_owned();
-    let held = |kind| name(judge(Facts { kind, stage: Stage::Landed, order: Order::Earlier, is_held: true }));
+    let held = |kind| name(judge(Facts { kind, stage: Stage::Landed, order: Order::Earlier, is_held: true, repeats_hold: false }));
     writeln!(table, "| holds the key | any | {} | see the other rows | {} |", held(Kind::Change), held(Kind::Proposal)).expect("a text");
+    let repeats = |kind| {
+        let is_hold = kind == Kind::Hold;
+        name(judge(Facts { kind, stage: Stage::Failed, order: Order::Earlier, is_held: !is_hold, repeats_hold: is_hold }))
+    };
+    writeln!(table, "| is a FAILED hold with the same values | earlier | {} |", KINDS.map(repeats).join(" | ")).expect("a text");
     for (stage, state) in STAGES {
         let mut rows: Vec<(Vec<&str>, String)> = Vec::new();
         for (order, position) in ORDERS {
-            let cells = KINDS.map(|kind| name(judge(Facts { kind, stage, order, is_held: false }))).join(" | ");
+            let cells = KINDS.map(|kind| name(judge(Facts { kind, stage, order, is_held: false, repeats_hold: false }))).join(" | ");
             match rows.iter_mut().find(|(_, known)| *known == cells) {
                 Some((positions, _)) => positions.push(position),
                 None => rows.push((vec![position], cells)),

@@ -38,7 +38,9 @@ pub struct Mark {
     /// The change was sent without a number. If it has replaced the waiting build 5, its `sequence` is 5.
     pub is_inherited: bool,
     pub is_of_place: bool,
+    /// It was sent as a hold, and is not released. [`Self::is_hold_in_force`] says whether it stops other changes.
     pub holds: bool,
+    pub began_as_hold: bool,
     pub passes_freeze: bool,
     pub overwrites: bool,
     pub may_return: bool,
@@ -95,11 +97,6 @@ impl Mark {
             Some(OperationStatus::Closed) if self.may_return && !self.is_withdrawn => Stage::Replaced,
             None | Some(OperationStatus::Closed | OperationStatus::Rejected | OperationStatus::Withdrawn) => Stage::Ended,
         }
-    }
-
-    /// A hold is in force from its admission until it is released, unless its request does not land.
-    pub fn is_hold_in_force(&self) -> bool {
-        self.holds && matches!(self.stage(), Stage::Waiting | Stage::InBatch | Stage::Landed)
     }
 
     fn kind(&self) -> Kind {
@@ -209,8 +206,9 @@ impl Mark {
         let has_landed = others.iter().any(|run| run.stage() == Stage::Landed && self.is_same_job(run));
         let meet = |other: &'m Self| {
             let order = if has_landed { self.order_after_landing(other) } else { self.order_of(other) };
-            let is_held = other.is_hold_in_force() && !self.holds;
-            Meeting { other, order, ruling: judge(Facts { kind: self.kind(), stage: other.stage(), order, is_held }) }
+            let is_held = other.is_hold_in_force(all) && !self.holds;
+            let repeats_hold = self.holds && other.began_as_hold && self.terms.digest == other.terms.digest;
+            Meeting { other, order, ruling: judge(Facts { kind: self.kind(), stage: other.stage(), order, is_held, repeats_hold }) }
         };
         others.into_iter().map(meet).collect()
     }

@@ -11,6 +11,7 @@
 //! Each change has a [`Mark`] for each of its files. The other modules apply [`judge`] to all places of a change: [`verdict`] says whether
 //! it may land, [`replacing`] which changes it replaces, and [`retention`] which marks no rule needs any more.
 
+mod holds;
 mod last_release;
 mod mark;
 mod places;
@@ -79,6 +80,8 @@ pub struct Facts {
     pub order: Order,
     /// The other change holds the place, and the judged one asks for no hold.
     pub is_held: bool,
+    /// Both changes were sent as holds, with the same places and values.
+    pub repeats_hold: bool,
 }
 
 /// What the other change means for the judged one, on one place.
@@ -129,6 +132,8 @@ pub fn judge(facts: Facts) -> Ruling {
         // A hold does not replace a waiting build. That build would take the hold for its successor, and report success.
         (Hold, Waiting, Earlier | AfterLanding) | (Hold, InBatch, Earlier | SameJob | AfterLanding) => Ruling::Overtakes,
 
+        // Any other FAILED hold stays in force until the new one has landed, because the new one may still be rejected.
+        (Hold, Failed, Earlier) if facts.repeats_hold => Ruling::Closes,
         (Change, Failed, Earlier | SameJob) | (Hold, Failed, SameJob) => Ruling::Closes,
         (Change, Failed, Later | AfterLanding) | (Hold, Failed, Earlier | Later | AfterLanding) | (Proposal, Failed, _) => Ruling::NoEffect,
 

@@ -11,9 +11,9 @@ pub fn is_obsolete(mark: &Mark, all: &[Mark]) -> bool {
     match mark.stage() {
         Stage::Proposed | Stage::Waiting | Stage::InBatch => false,
         Stage::Replaced => has_too_many_successors(mark, all),
-        Stage::Landed if mark.holds => false,
+        Stage::Landed if mark.holds || has_ended_failed_hold(mark, all) => false,
         Stage::Landed => is_overwritten(mark, all) || mark.sequence.is_none() && !has_older_unlanded(mark, all),
-        Stage::Failed => mark.is_old,
+        Stage::Failed => mark.is_old && !mark.is_hold_in_force(all),
         // An operator can let it wait again, until a later change has landed.
         Stage::Ended if mark.status == Some(OperationStatus::Rejected) => {
             mark.is_old || is_overwritten(mark, all) || has_too_many_successors(mark, all)
@@ -27,6 +27,12 @@ pub fn is_obsolete(mark: &Mark, all: &[Mark]) -> bool {
                 || has_too_many_successors(mark, all)
         }
     }
+}
+
+/// Without this mark, that hold would be in force again.
+fn has_ended_failed_hold(mark: &Mark, all: &[Mark]) -> bool {
+    let mut ends = all.iter().filter(|hold| !hold.is_old && hold.is_in_file_of(mark)).filter_map(|hold| hold.failed_hold_ended_by(all));
+    ends.any(|landed| landed.operation_id == mark.operation_id)
 }
 
 fn successors<'m>(mark: &'m Mark, all: &'m [Mark]) -> impl Iterator<Item = &'m Mark> {

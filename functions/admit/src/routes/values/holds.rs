@@ -37,6 +37,7 @@ async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Resp
         created_at: hold.created_at.to_rfc3339(),
         target_key: hold.target_key.to_string(),
         may_release: may_release(sight, hold, holds),
+        has_failed: hold.is_failed_hold(),
     };
     let readable = holds.iter().filter(|hold| sight.may(Act::ReadHold, &About::hold(hold)));
     answer::json(StatusCode::OK, &Holds::<Hold> { holds: readable.map(shown).collect() })

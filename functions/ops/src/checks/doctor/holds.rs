@@ -21,7 +21,8 @@ pub(super) async fn examine(relay: &Relay, partition: &Partition, stop_at: Insta
     let name = format!("holds.{}", partition.key);
     let all = marks::holds(&relay.store).await?;
     let mut holds = all.clone();
-    holds.retain(|hold| hold.partition_key == partition.key && hold.stage() == Stage::Landed && !only_removes(hold));
+    holds
+        .retain(|hold| hold.partition_key == partition.key && matches!(hold.stage(), Stage::Landed | Stage::Failed) && !only_removes(hold));
     if holds.is_empty() {
         return Ok(Vec::new());
     }

@@ -67,6 +67,7 @@ fn failed(request: &RequestView) -> Why {
     let close = match request.action {
         Action::Revoke => "`closed` leaves the access as it was",
         Action::Grant => "`closed` frees its seat",
+        Action::Change if request.keeps_hold => "`closed` ends it and its hold, which is still in force",
         Action::Change => "`closed` ends it",
     };
     let doubt = if request.action == Action::Grant && request.code.as_deref() == Some(PIPELINE_FAILED) {

@@ -23,8 +23,8 @@ pub(super) struct Doubts<'d> {
     pub reach: &'d Reach<'d>,
     /// The newest change of each key.
     pub present: &'d [Landed],
-    /// The marks of the changes that have not ended.
-    pub open: &'d [&'d Mark],
+    /// The holds that wait, also for an approval, and the FAILED ones that are in force.
+    pub unmerged_holds: &'d [&'d Mark],
     pub direction: Direction<'d>,
     pub allowed: Allowed,
 }
@@ -98,11 +98,15 @@ impl Doubts<'_> {
         let is_in_the_way = |mark: &Mark, copied: &Copied| {
             replaces(mark, &copied.pair.from) || mark.stage() == Stage::Proposed && replaces(mark, copied.place())
         };
-        let mut holds = self.open.iter().filter(|mark| mark.holds);
+        let mut holds = self.unmerged_holds.iter();
         let Some(hold) = holds.find(|mark| plan.values.iter().any(|copied| is_in_the_way(mark, copied))) else { return };
 
-        let state = if hold.stage() == Stage::Proposed { "waits for an approval" } else { "has not merged yet" };
-        plan.reason = Some(format!("a rollback or a hold of {} {state}; wait for its result, and promote again", hold.path));
+        let state = match hold.stage() {
+            Stage::Proposed => "waits for an approval; wait for its result",
+            Stage::Failed => "has FAILED; send it again or release it",
+            _ => "has not merged yet; wait for its result",
+        };
+        plan.reason = Some(format!("a rollback or a hold of {} {state}, and promote again", hold.path));
         plan.state = State::Refused;
     }
 }

@@ -110,7 +110,7 @@ fn report(outcomes: &[Outcome<'_>], options: &Options, screen: &Screen) -> Resul
             screen.say(&format!("\nRolled back {counted}. Holds stop other changes of their keys. List them: muster holds"));
         } else {
             good.iter().for_each(|outcome| outcome.tell_admission(screen));
-            screen.say("The rollbacks are not done yet. If one does not land, its hold ends too.");
+            screen.say("The rollbacks are not done yet. The hold of each stays if its pipeline fails, but ends if it is rejected.");
         }
     });
     outcome::result(outcomes, "the rollback", "request")

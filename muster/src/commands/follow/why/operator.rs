@@ -35,6 +35,9 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
     if why.code != "ended" {
         screen.say(&format!("Next: {}", next(why, id, request).unwrap_or_else(|| plain(&why.next, screen))));
     }
+    if let Some(request) = request.filter(|request| request.keeps_hold) {
+        screen.say(&wording::kept_hold(request, screen));
+    }
     why.pending.iter().for_each(|effect| screen.say(&still_to_do(effect)));
 }
 

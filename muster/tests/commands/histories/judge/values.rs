@@ -1,5 +1,7 @@
 //! Judges changes, holds and rollbacks by the four promises of `docs/reference/ORDER.md`.
 
+use model::state::OperationStatus;
+
 use super::{AMBIGUOUS, DONE, FAILED, HELD, LATE, NOT_FOUND, Verdict, fault};
 use crate::histories::branch::Time;
 use crate::histories::files::Place;
@@ -64,6 +66,11 @@ fn may_land(seen: &Seen, run: &Run, place: Place) -> Verdict {
         return fault("an older change has replaced a commit", details);
     }
     let last_change = seen.branch.after(0).filter(|state| state.changed.contains(&place)).last().map(|state| state.at);
+    if !run.is_hold()
+        && let Some(hold) = runs_for(seen, place).find(|other| is_failed_hold(seen, other, place))
+    {
+        return fault("a change has passed a FAILED hold", format!("{details} after `{}`", hold.line));
+    }
     for other in runs_for(seen, place) {
         let Some(landed) = other.landed.get(&place) else { continue };
         let details = format!("{details} after `{}`", other.line);
@@ -79,6 +86,12 @@ fn may_land(seen: &Seen, run: &Run, place: Place) -> Verdict {
         }
     }
     Ok(())
+}
+
+/// Whether the run is FAILED, and surely holds the place. A hold can fail at the old path of a file that has just moved.
+fn is_failed_hold(seen: &Seen, run: &Run, place: Place) -> bool {
+    let is_failed = seen.request_of(run).is_some_and(|request| request.status == OperationStatus::Failed);
+    is_failed && run.is_hold() && run.lifted.is_none() && !run.is_withdrawn && !seen.branch.has_moved(place.file, run.sent)
 }
 
 /// The command of this run has ended.
@@ -133,8 +146,10 @@ fn may_fail(seen: &Seen, run: &Run) -> bool {
 /// Whether another hold of one of its places may have been in force since this run began.
 fn has_met_hold(seen: &Seen, run: &Run) -> bool {
     run.places().flat_map(|place| runs_for(seen, place)).any(|hold| {
-        let has_failed = hold.exit.is_some_and(|(code, at)| code != DONE && at < run.sent) && !seen.branch.was_rewritten(hold.sent);
-        hold.is_hold() && hold.sent != run.sent && !has_failed && hold.lifted.is_none_or(|at| at > run.sent)
+        let was_given_up = hold.exit.is_some_and(|(code, at)| code != DONE && at < run.sent) && !seen.branch.was_rewritten(hold.sent);
+        let is_rejected = seen.request_of(hold).is_none_or(|request| request.status == OperationStatus::Rejected);
+        let has_ended = was_given_up && (is_rejected || hold.is_withdrawn);
+        hold.is_hold() && hold.sent != run.sent && !has_ended && hold.lifted.is_none_or(|at| at > run.sent)
     })
 }
 

@@ -105,6 +105,6 @@ fn row(mark: &Mark) -> Params {
         mark.asked_at.into(),
         (&mark.head_sha).into(),
         json!(mark.new_values).to_string().into(),
-        mark.holds.into(),
+        mark.began_as_hold.into(),
     ])
 }

@@ -48,6 +48,8 @@ pub(super) async fn leave(tx: &mut Tx<'_>, own: &Partition, branch: &[Partition]
         all.iter().filter(|mark| mark.stage() == Stage::Landed).map(|mark| &mark.operation_id).collect();
     // Without the mark of its landed successor, a replaced value would return on the new branch.
     staying.extend(returns(&ids, &all).ended.into_iter().map(|(replaced, _)| &replaced.operation_id));
+    // For the same reason, a FAILED hold that has ended would begin again there.
+    staying.extend(all.iter().filter(|hold| hold.failed_hold_ended_by(&all).is_some()).map(|hold| &hold.operation_id));
     marks.retain(|(id, ..)| staying.contains(id));
     move_marks(tx, marks, &name).await?;
 

@@ -43,7 +43,7 @@ const READ_NEWER_PLACES: &str = sql!(
 pub(super) enum Obstacle {
     Merged(OperationId),
     InBatch(OperationId),
-    /// The places of newer requests may have been purged.
+    /// The places of newer requests may have been purged, or are at another path.
     Unknown,
 }
 
@@ -73,6 +73,11 @@ pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &K
         }
         // No round can judge a request without its marks. An admission has deleted one, or may do so at any moment.
         if marks.first().is_none_or(|first| marks.len() < first.terms.files) || marks.iter().any(|mark| is_obsolete(mark, &all)) {
+            return Ok(Some(Obstacle::Unknown));
+        }
+        // The mark of a FAILED hold follows a moved file, but its request still names the old path.
+        let has_moved = |mark: &&Mark| own.iter().all(|touched| touched.path != mark.path);
+        if marks.iter().any(has_moved) {
             return Ok(Some(Obstacle::Unknown));
         }
     }

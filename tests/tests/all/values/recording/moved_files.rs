@@ -96,6 +96,26 @@ async fn holds_numbers_and_history_go_to_another_partition_and_back() {
 }
 
 #[tokio::test]
+async fn a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path() {
+    let journey = named_shop().await;
+    landed(&journey, job(41, &[("tag", "v41")])).await;
+    let operation = sent(&journey, hold(&[("tag", "v40")])).await;
+    end_by(&journey.world, journey.claimed().await, model::state::FailCause::Content).await;
+
+    move_named(&journey, SHOP, STORE, "v41").await;
+    assert_eq!(held(&journey).await, format!("default {STORE}"));
+    assert!(matches!(journey.world.run(&admit(build(42, STORE))).await, AdmitOutcome::PlaceHeld { .. }));
+    let recovery = crate::values::recovery(&journey.world, &operation, RecoverTo::Waiting).await;
+    assert_eq!(journey.world.run(&recovery).await, RecoverOutcome::TooLate);
+
+    commit(&journey, &[(STORE, None)]).await;
+    follow_all(&journey.relay).await;
+    let checks = order(&journey, "doctor", json!({})).await.to_string();
+    assert!(checks.contains(&format!("muster release {STORE}")), "{checks}");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
 async fn a_move_can_take_two_reads_and_doctor_names_a_hold_without_its_file() {
     let journey = shop().await;
     landed(&journey, hold(&[("tag", "v41")])).await;
