@@ -2385,6 +2385,9 @@ components:
             apply:
               description: Whether a MERGED request has taken effect. Not in lists. Omitted if no check of its partition applies its files.
               $ref: "#/components/schemas/Apply"
+            failed_in_a_row:
+              description: The request has failed in a row of this many failed pipelines, and some of them did not have it. So the CI itself may be the cause. Not in lists.
+              type: integer
             failed_job:
               description: The job that failed when the request was tried alone. Not in lists. Omitted if the forge named no job.
               type: object
@@ -2673,8 +2676,15 @@ components:
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { type: string, enum: [revokes], description: Rounds still claim revokes. }
                       cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges`, `pipeline_fails` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
-                      next_trial_at: { type: string, format: date-time, description: "Only with `pipeline_fails`: from this time on, a round tries one request. If it passes, the pause ends." }
+                      next_trial_at: { type: string, format: date-time, description: "Only with `pipeline_fails`: from this time on, a round repeats a request that has failed alone. Other requests do not wait for it. If one passes, the pause ends." }
                   - type: "null"
+              failed_pipelines:
+                description: The pipelines that have failed or did not finish since the last one that passed, among the last 200 batches. Omitted if there are none.
+                type: object
+                required: [count, since]
+                properties:
+                  count: { type: integer, description: "One for each batch, also if its jobs ran again." }
+                  since: { $ref: "#/components/schemas/Time" }
               frozen:
                 description: The freeze that is in force, during which rounds claim only revokes, returns to an earlier role and the holds of an incident. Otherwise omitted.
                 type: object

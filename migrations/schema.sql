@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 62
+-- Newest migration: 63
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -69,6 +69,10 @@ CREATE TABLE merge_batch (
   fits_sha          VARCHAR(64) COLLATE ascii_bin NULL,         -- the last head of the target branch that the batch was found to fit
   last_look_at      DATETIME(6) NULL,                           -- when a timer or a webhook last began a look at its merge request
   has_pipeline_hint TINYINT NOT NULL DEFAULT 0,                 -- 1: a webhook has reported its pipeline
+  without_pass      TINYINT NOT NULL DEFAULT 0,                 -- 1: it succeeded, but no pipeline has passed it
+  is_unfinished     TINYINT NOT NULL DEFAULT 0,                 -- 1: its pipeline hung, was cancelled or lost its runner
+  has_passed        TINYINT                                     -- 1: it shows that the pipeline works. 0.6.0 stores only the code
+    GENERATED ALWAYS AS (CASE WHEN status = 2 AND without_pass = 0 AND (code IS NULL OR code <> 'already_applied') THEN 1 ELSE 0 END) VIRTUAL,
 
   PRIMARY KEY (id),
   -- I1: a partition has at most one active batch. active_slot is NULL after the end, and a unique key allows many NULLs.
@@ -108,10 +112,11 @@ CREATE TABLE merge_batch_request (
   turn             BIGINT UNSIGNED NOT NULL DEFAULT 0,         -- one more than the last that its caller has waiting
   admitted_at      DATETIME(6) NULL,                           -- created_at of a change; NULL for a grant or a revoke
   cleared          TINYINT NOT NULL DEFAULT 1,                 -- for the fence
-  lone_failures    INT UNSIGNED NOT NULL DEFAULT 0,            -- batches in which it failed alone, and whose jobs could not run again
+  lone_failures    INT UNSIGNED NOT NULL DEFAULT 0,            -- batches in which it failed alone, and that did not make it FAILED
   failed_on_red    TINYINT NOT NULL DEFAULT 0,                 -- 1: it failed while the target branch was red
   passes_fence     TINYINT NOT NULL DEFAULT 0,                 -- for the fence
   unread_work_id   BIGINT UNSIGNED NULL,                       -- no round takes the request while this row of unread_work exists
+  unfinished_fails TINYINT NOT NULL DEFAULT 0,                 -- 1: each further pipeline that does not finish counts as failed
 
   PRIMARY KEY (id),
   -- I2 and I4: a request has one row here, so it waits once and is in at most one batch.

@@ -477,6 +477,11 @@
       by: [admit]
       tests: ["values::failed_holds::a_failed_hold_stops_jobs_until_a_person_ends_it", "values::failed_holds::a_failed_hold_has_no_time_limit"]
       mutants: [R-hold-failed-stays, R-hold-failed-kept, R-hold-failed-moves]
+    - says: "In an outage of the pipeline, only a request that has failed alone waits for the pause."
+      how: "the waiting row counts its lone failures, and the claim reads them under the gate"
+      by: [claim, fail, note_outage]
+      tests: ["scenarios::every_outage::no_good_request_waits_for_a_clock_behind_three_bad_ones", "settle::outages::no_scheduled_round_repeats_a_request_before_the_pause_ends"]
+      mutants: [S-outage-claim, S-outage-own-run]
     - says: "A hold lands before other changes."
       how: "its admission ends the proposals of its place; Muster withdraws a running batch, and a claim takes holds first"
       by: [admit, claim]

@@ -2083,7 +2083,7 @@
 - id: R-position-revoke-paused
   what: "no hold counts before a revoke in a pause"
   file: shared/src/read/operate/waits.rs
-  text: "situation.paused.is_none()"
+  text: "situation.pause().is_none()"
   replacement: "true"
   killers: [values::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
 
@@ -2426,11 +2426,67 @@
   killers: [scenarios::stale_reads::actions::a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile]
 
 - id: S-outage-claim
-  what: "no round claims before the next trial"
+  what: "no scheduled round repeats a request before the pause ends"
   statement: claim.lock_free_gate
   text: "outage_trial_at > CURRENT_TIMESTAMP(6)"
   replacement: "FALSE"
-  killers: [settle::outages::no_round_claims_before_the_next_trial]
+  killers: [settle::outages::no_scheduled_round_repeats_a_request_before_the_pause_ends]
+
+- id: S-outage-own-run
+  what: "a request that has never failed alone does not wait for the pause"
+  statement: claim.read_last_tries
+  text: "lone_failures > 0"
+  replacement: "TRUE"
+  killers: [scenarios::every_outage::no_good_request_waits_for_a_clock_behind_three_bad_ones]
+
+- id: S-outage-repetition
+  what: "only a repetition doubles the pause"
+  statement: note_outage.find_active_batch
+  text: "lone_failures > 0"
+  replacement: "TRUE"
+  killers: [settle::outages::only_a_repetition_doubles_the_pause_and_no_other_trial_shortens_it]
+
+- id: S-outage-keeps-pause
+  what: "the failed trial of a new request does not shorten the pause"
+  statement: note_outage.prolong_outage_of_locked_partition
+  text: "COALESCE(outage_trial_at, CURRENT_TIMESTAMP(6))"
+  replacement: "CURRENT_TIMESTAMP(6)"
+  killers: [settle::outages::only_a_repetition_doubles_the_pause_and_no_other_trial_shortens_it]
+
+- id: S-outage-clears-failures
+  what: "after an outage, no request has failed alone"
+  statement: note_outage.list_blamed_rows
+  text: " OR lone_failures > 0"
+  replacement: ""
+  killers: [settle::outages::a_passed_trial_clears_all_suspects_and_failures]
+
+- id: S-unfinished-counts
+  what: "after the last attempt, each pipeline that does not finish counts as failed"
+  statement: fail.note_unfinished
+  text: "claimed.unfinished_fails = 1, "
+  replacement: ""
+  killers: [e2e::broken_pipeline::hangs::a_request_that_hangs_each_pipeline_fails_alone_and_the_others_land]
+
+- id: S-unfinished-attempts
+  what: "pipelines that did not finish leave the attempts for other causes"
+  statement: fail.note_unfinished
+  text: "claimed.infra_attempts = 0, "
+  replacement: ""
+  killers: [e2e::broken_pipeline::hangs::one_conflict_after_the_last_attempt_of_a_hanging_pipeline_blocks_no_batch]
+
+- id: S-revoke-first-pass
+  what: "only a pass after its failure makes a revoke due"
+  statement: expiry.list_failed_revokes
+  text: " AND passed.created_at > last_failure.created_at"
+  replacement: ""
+  killers: [e2e::broken_pipeline::own_runs::a_failed_revoke_is_due_at_the_first_pass]
+
+- id: S-revoke-bad
+  what: "a revoke that fails while others pass keeps its pauses"
+  statement: expiry.list_failed_revokes
+  text: "between_failures.has_passed = 1"
+  replacement: "FALSE"
+  killers: [e2e::broken_pipeline::own_runs::a_bad_revoke_keeps_its_long_pause_while_other_requests_pass]
 
 - id: S-outage-active-batch
   what: "only the batch in the slot changes an outage"
@@ -2444,7 +2500,7 @@
   statement: note_outage.clear_waiting_rows
   text: "waiting.suspect_of = NULL, waiting.peer_limit = NULL, "
   replacement: ""
-  killers: [settle::outages::no_round_claims_before_the_next_trial]
+  killers: [settle::outages::a_passed_trial_clears_all_suspects_and_failures]
 
 - id: S-outage-once
   what: "the failure of a batch counts once"
@@ -2463,8 +2519,8 @@
 - id: S-return-pipeline
   what: "a batch without a pipeline does not count against a return"
   statement: returns.find_next_pass
-  text: "COALESCE(code, '') <> ?"
-  replacement: "? IS NOT NULL"
+  text: "has_passed = 1"
+  replacement: "status = 2"
   killers: [places::e2e::failed_returns::a_batch_without_a_pipeline_does_not_count_against_a_return]
 
 - id: S-return-newest
@@ -3711,8 +3767,9 @@
 - id: R-claim-empty
   what: "an empty round gives the slot back"
   file: shared/src/transactions/claim.rs
-  text: "refuse(ClaimOutcome::NothingToClaim)"
-  replacement: "commit(ClaimOutcome::NothingToClaim)"
+  within: "return refuse(nothing_taken); // The rollback"
+  text: "refuse(nothing_taken)"
+  replacement: "commit(nothing_taken)"
   killers: [claim::a_round_without_requests_creates_no_batch]
 
 - id: R-claim-held-back
@@ -3754,23 +3811,24 @@
 
 - id: R-claim-paused
   what: "a paused partition is not claimed"
-  file: shared/src/transactions/claim.rs
-  text: "!gate.spares_revokes"
-  replacement: "false"
+  file: shared/src/read/claim/gate.rs
+  within: "(Some(pause), _, _) => (None, Some"
+  text: "None"
+  replacement: "Some(Claimable::Revokes)"
   killers: [access::revokes::a_pause_except_for_revokes_claims_only_revokes]
 
 - id: R-claim-spared
   what: "of a paused partition only revokes are claimed"
-  file: shared/src/transactions/claim.rs
+  file: shared/src/read/claim/gate.rs
   text: "Claimable::Revokes"
   replacement: "Claimable::All"
   killers: [access::revokes::a_pause_except_for_revokes_claims_only_revokes]
 
 - id: R-claim-frozen
   what: "of a frozen partition only revokes are claimed"
-  file: shared/src/transactions/claim.rs
-  text: "frozen.map(|frozen| frozen.reason())"
-  replacement: "frozen.and(None)"
+  file: shared/src/read/claim/gate.rs
+  text: "Claimable::DuringFreeze"
+  replacement: "Claimable::All"
   killers: [claim::freezes::a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_window]
 
 - id: S-revoke-urgent

@@ -74,6 +74,8 @@ pub const NAMES: &[(&str, &str)] = names! {
     // Release 0.3.0 replaces a pause and leaves its cause, so a cause counts only with the right checksum. An UPDATE assigns from left to
     // right: it sets the checksum after the two columns.
     ("{PAUSE_CHECKSUM}", "CRC32(CONCAT(pause_reason, ' ', pause_by))"),
+    // Of a row of `merge_batch_request`. The sweep tries a request again only after it was FAILED.
+    ("{HAS_FAILED_ALONE}", "(lone_failures > 0 OR retries > 0)"),
     // For DATE_FORMAT inside JSON: the text of `Moment::to_rfc3339`. A time in a column of its own is read as a `Moment`.
     ("{RFC_3339}", "'%Y-%m-%dT%H:%i:%s.%fZ'"),
     ("{Limits::COLUMNS}", Limits::COLUMNS),

@@ -209,7 +209,7 @@ pub fn record_apply(request: &OperationId, status: ApplyStatus) -> RecordApply {
 }
 
 pub fn succeed(batch: BatchId, by: &str) -> Succeed {
-    Succeed { batch, by: by.to_owned(), merge_sha: Some("a".repeat(40)), code: None, missing: Missing::default() }
+    Succeed { batch, by: by.to_owned(), merge_sha: Some("a".repeat(40)), code: None, missing: Missing::default(), has_passed: true }
 }
 
 pub fn begin_fail(batch: BatchId, cause: FailCause) -> BeginFail {
@@ -225,6 +225,7 @@ pub fn begin_fail(batch: BatchId, cause: FailCause) -> BeginFail {
         code: code.to_owned(),
         message: message.to_owned(),
         findings: Findings::default(),
+        is_unfinished: false,
         awaited_work: Vec::new(),
     }
 }

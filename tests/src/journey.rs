@@ -106,9 +106,18 @@ impl Journey {
         Relay { store: self.world.store_in(seconds).await, ..self.runner(|_| {}) }
     }
 
-    /// Invokes claim-round and returns its only round.
+    /// Invokes claim-round as a person does, and returns its only round.
     pub async fn round(&self) -> Value {
-        let answer = claim_round::handle(&self.relay, json!({}), stop_at()).await.expect("a round always answers");
+        self.round_by(json!({})).await
+    }
+
+    /// As [`Self::round`], but it waits for `min_requests` and for the pause of an outage.
+    pub async fn scheduled_round(&self) -> Value {
+        self.round_by(json!({ "source": "aws.scheduler", "detail-type": "Scheduled Event" })).await
+    }
+
+    async fn round_by(&self, event: Value) -> Value {
+        let answer = claim_round::handle(&self.relay, event, stop_at()).await.expect("a round always answers");
         let answer = serde_json::to_value(answer).expect("an answer is JSON");
         answer["rounds"][0].clone()
     }

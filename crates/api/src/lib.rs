@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 pub use behind::Behind;
 pub use model::decide::job_output::FailedJob;
 pub use older::pauses::{AUDIT_REASON, reports_fault};
-pub use pauses::{FailedChange, PIPELINE_FAILS, PauseCause};
+pub use pauses::{FailedChange, FailedPipelines, PIPELINE_FAILS, PauseCause, series_in_words};
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};
 
 /// Answer of `GET /status`.
@@ -75,6 +75,9 @@ pub struct PartitionStatus {
     pub paused: Option<Paused>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub frozen: Option<Frozen>,
+    /// `None`: no pipeline has failed since the last one that passed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_pipelines: Option<FailedPipelines>,
     pub closed_at: Option<String>,
     /// The longest wait in seconds that no freeze explains, for alarms. During a freeze only revokes count.
     #[serde(skip)]
@@ -139,7 +142,7 @@ pub struct Paused {
     /// `None`: the pause or the answer is from 0.3.0 or earlier, or the caller may not read the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<PauseCause>,
-    /// Only while the pipeline fails for everybody: from this time on, a round tries one request.
+    /// Only while the pipeline fails for everybody: from this time on, a round repeats a request that has failed alone.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_trial_at: Option<String>,
 }
@@ -147,6 +150,11 @@ pub struct Paused {
 impl Paused {
     /// The value of `by` for a caller who may not read the reason in the status.
     pub const UNNAMED: &str = "an operator";
+
+    /// An outage of the pipeline stops only the requests that have failed alone.
+    pub fn is_outage(&self) -> bool {
+        self.next_trial_at.is_some()
+    }
 
     pub fn reports_fault(&self) -> bool {
         self.cause.map_or_else(|| reports_fault(&self.by, &self.reason), PauseCause::is_fault)
@@ -214,7 +222,7 @@ impl Waits {
     #[must_use]
     pub fn with_pause(self, pause: &Paused) -> Self {
         let paused = Self { paused_until: pause.until.clone(), ..self };
-        if pause.next_trial_at.is_some() {
+        if pause.is_outage() {
             // Commands read `paused_by` without an end as a wait for an operator.
             return paused;
         }

@@ -6,6 +6,27 @@ use serde::{Deserialize, Serialize};
 /// The reason of a pause with [`PauseCause::PipelineFails`] begins with these words. Every caller may read them.
 pub const PIPELINE_FAILS: &str = "the pipeline fails for everybody";
 
+/// The pipelines of a partition that have failed since the last one that passed. One that did not finish counts too.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedPipelines {
+    /// One for each batch, also if its jobs ran again.
+    pub count: u64,
+    /// The claim of the first of these batches.
+    pub since: String,
+}
+
+impl FailedPipelines {
+    /// One failure is usual, and its request shows it. The page has the same limit.
+    pub fn is_series(&self) -> bool {
+        self.count >= 2
+    }
+}
+
+/// For a request that has failed in a row of this many pipelines, some of which did not have it.
+pub fn series_in_words(count: u64) -> String {
+    format!("{count} pipelines have failed in a row, some without this request, so the CI itself may be the cause")
+}
+
 /// A change that became FAILED before Muster knew that the pipeline fails for everybody. It stays so, because its job has reported that.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedChange {

@@ -115,6 +115,9 @@ pub struct Details {
     pub waits: Option<Waits>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed_job: Option<FailedJob>,
+    /// It has failed in a row of this many failed pipelines, and some of them did not have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_in_a_row: Option<u64>,
     /// Whether it has taken effect, if it is MERGED and a check applies its files.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub apply: Option<Apply>,

@@ -15,6 +15,9 @@ use crate::{ActiveBatch, PIPELINE_FAILS, Paused, Waits};
 /// The stored state of a partition and of one of its requests. Times are RFC 3339, in UTC.
 #[derive(Debug, Clone, Default, Deserialize)]
 pub struct Situation {
+    /// The time of the read.
+    pub now: String,
+    /// A pause, or else an outage of the pipeline.
     pub paused: Option<Paused>,
     /// Seconds until the pause ends; `None`: an operator ends it.
     pub pause_s: Option<i64>,
@@ -41,6 +44,9 @@ pub struct Situation {
     /// A batch with the request has failed, and smaller batches find out which request is the cause.
     #[serde(deserialize_with = "truth")]
     pub is_suspect: bool,
+    /// In an outage, its next trial is a repetition, and waits for the pause.
+    #[serde(deserialize_with = "truth")]
+    pub has_failed_alone: bool,
     /// The request was admitted at this very moment, so a round does not see it yet.
     #[serde(deserialize_with = "truth")]
     pub is_too_new: bool,
@@ -50,6 +56,18 @@ pub struct Situation {
     pub unread_file: Option<String>,
     /// The end of the request, if it has passed.
     pub expired_at: Option<String>,
+}
+
+impl Situation {
+    /// The pause, unless it is only an outage of the pipeline.
+    pub fn pause(&self) -> Option<&Paused> {
+        self.paused.as_ref().filter(|pause| !pause.is_outage())
+    }
+
+    /// Whether this time of the database is not in the future.
+    pub fn has_passed(&self, time: &str) -> bool {
+        time <= self.now.as_str()
+    }
 }
 
 /// What operators are told about an active batch.
@@ -97,7 +115,7 @@ impl<'s> Wait<'s> {
     /// A request waits for the same as the batch in the slot, unless a pause, a freeze or an unread commit keeps it out of the next batch.
     pub fn of_request(situation: &'s Situation, revokes: bool) -> Self {
         if !situation.is_member {
-            if let Some(paused) = &situation.paused
+            if let Some(paused) = situation.pause()
                 && !(revokes && paused.except.is_some())
             {
                 return Self::Pause(paused);
@@ -111,7 +129,13 @@ impl<'s> Wait<'s> {
                 return Self::Reader(commit);
             }
         }
-        situation.batch.as_ref().map_or(Self::Round, |(batch, _)| Self::of_batch(batch))
+
+        let wait = situation.batch.as_ref().map_or(Self::Round, |(batch, _)| Self::of_batch(batch));
+        let ends_by_itself = matches!(wait, Self::Round | Self::Withdrawal | Self::Opening { has_failed: false } | Self::Pipeline);
+        match &situation.paused {
+            Some(outage) if outage.is_outage() && ends_by_itself && !situation.is_member => Self::Pause(outage),
+            _ => wait,
+        }
     }
 
     pub fn of_batch(batch: &ActiveBatch) -> Self {
@@ -196,8 +220,13 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
     let left_s = batch.zip(usual_s).map(|(batch, usual_s)| usual_s.saturating_sub(batch.age_s));
     let note = if situation.is_member { situation.batch.as_ref().and_then(|(_, details)| details.wait_note.as_deref()) } else { None };
     match wait {
-        Wait::Pause(Paused { next_trial_at: Some(_), .. }) => {
-            say(format!("{PIPELINE_FAILS}; Muster tries one request at a time, and continues by itself when one passes"), None)
+        Wait::Pause(outage) if outage.is_outage() => {
+            let own_turn = if situation.has_failed_alone {
+                "this request has failed alone, so Muster tries it again after a pause, or when another request has passed"
+            } else {
+                "Muster tries one request at a time, and continues by itself when one passes"
+            };
+            say(format!("{PIPELINE_FAILS}; {own_turn}"), None)
         }
         Wait::Pause(pause) => {
             let pause_s = situation.pause_s.and_then(|seconds| u64::try_from(seconds).ok());

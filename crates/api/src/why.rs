@@ -56,7 +56,7 @@ pub struct WhyFacts {
     /// The partition of a waiting request or an active batch.
     pub partition: Option<String>,
     pub paused: Option<Paused>,
-    /// When a round starts at the latest.
+    /// When a round starts at the latest, or when the pause of an outage ends. `None` if that time has passed.
     pub until: Option<String>,
     pub batch_id: Option<BatchId>,
     /// The code that `why` has for this batch.
@@ -71,6 +71,9 @@ pub struct WhyFacts {
     /// Why Muster expects to reject a waiting change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warning: Option<String>,
+    /// Why `recover` would refuse to let this FAILED request wait again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cannot_wait_again: Option<String>,
     /// What an operator can do about a batch that the forge has merged or is merging, line by line.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub cures: Vec<String>,

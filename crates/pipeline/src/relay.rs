@@ -253,6 +253,7 @@ pub(crate) fn begin_fail(batch: BatchId, cause: FailCause, code: &str, message: 
         code: code.to_owned(),
         message,
         findings: Findings::default(),
+        is_unfinished: false,
         awaited_work: Vec::new(),
     }
 }

@@ -3,7 +3,7 @@
 //! The caller's reason (an event, a sweep, an operator) changes nothing: state comes from the database, the
 //! forge and Git, never from a message.
 
-mod convictions;
+pub mod convictions;
 mod deciding;
 pub mod due;
 mod head;
@@ -21,8 +21,9 @@ mod waiting;
 use std::time::{Duration, Instant};
 
 use model::batch_step::BatchStep;
+use model::codes;
 use model::decide::settlement::{
-    FAILED_ALONE, FAILS_EVERYBODY, MergeRequestState, Next, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
+    FAILED_ALONE, FAILS_EVERYBODY, MergeRequestState, Next, PIPELINE_FAILED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
 };
 use model::ids::{BatchId, Principal};
 use model::state::{BatchStatus, FailCause};
@@ -120,8 +121,15 @@ enum Step {
 
 async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided) -> Result<Step, StoreError> {
     let store = &relay.store;
-    let message = |code: &str| clip(&explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref()));
-    let failing = |cause, code: &str| begin_fail(batch.id, cause, code, message(code));
+    let message = |code: &str| {
+        let mut text = explain(relay.forge.words(), code, observed.facts.as_ref(), decided.said.as_deref());
+        if let (PIPELINE_FAILED | FAILED_ALONE | FAILS_EVERYBODY, Some(cause)) = (code, codes::sentence(decided.unfinished)) {
+            text += &format!(", the pipeline counts as failed because it did not finish again: {cause}");
+        }
+        clip(&text)
+    };
+    let is_unfinished = decided.unfinished.is_some();
+    let failing = |cause, code: &str| BeginFail { is_unfinished, ..begin_fail(batch.id, cause, code, message(code)) };
     let (outcome, progress) = match decided.next {
         Next::AskTarget
         | Next::AskHead
@@ -172,9 +180,13 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
                 tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, members = members.len());
             }
             implied::record(store, batch, &members).await?;
-            convictions::end_outage(store, batch, observed.facts.as_ref()).await?;
+            let has_passed = observed.has_passed(batch);
+            if has_passed {
+                convictions::end_outage(store, batch).await?;
+            }
             let missing = Missing { members, is_accepted: false };
-            let transaction = Succeed { batch: batch.id, by: signature("settlement"), merge_sha: decided.merge_sha, code: None, missing };
+            let merge_sha = decided.merge_sha;
+            let transaction = Succeed { batch: batch.id, by: signature("settlement"), merge_sha, code: None, missing, has_passed };
             (store.run(&transaction).await?, Some(Progress::Succeeded))
         }
         Next::Fail => {
@@ -188,10 +200,10 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             (store.run(&Block { batch: batch.id, code: code.into(), message: message(code) }).await?, Some(Progress::Blocked))
         }
         Next::HoldPartition => {
-            convictions::hold(store, batch, observed.facts.as_ref()).await?;
+            convictions::hold(store, batch, observed.facts.as_ref().and_then(|facts| facts.pipeline_url.clone())).await?;
             (store.run(&failing(FailCause::Infrastructure, FAILS_EVERYBODY)).await?, None)
         }
-        Next::BeginFail { cause: cause @ FailCause::Content, code } => {
+        Next::BeginFail { cause: cause @ FailCause::Content, code } if !is_unfinished => {
             let findings = job_output::read(relay, batch, observed).await?;
             (store.run(&BeginFail { findings, ..failing(cause, code) }).await?, None)
         }

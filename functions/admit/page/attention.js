@@ -1,12 +1,12 @@
-// Requests that have not landed, for "Needs attention" in Queue and Deploys.
+// What needs attention in Queue and Deploys: a pipeline that keeps failing, and requests that have not landed.
 
 import { read } from "muster/api.js";
-import { ago, element, link } from "muster/elements.js";
+import { ago, element, link, linked, time } from "muster/elements.js";
 import { reasonOf } from "muster/reasons.js";
 import { requestLink } from "muster/titles.js";
-import { label, REQUEST_STATES } from "muster/words.js";
+import { capitalized, label, REQUEST_STATES } from "muster/words.js";
 
-/** @import { Request } from "muster/answers.js" */
+/** @import { Partition, Request } from "muster/answers.js" */
 
 /** Lines of each kind. */
 export const ATTENTION_MAX = 5;
@@ -14,6 +14,20 @@ export const ATTENTION_MAX = 5;
 const REJECTED_FOR_MS = 86_400_000;
 /** The normal end of a late or repeated job. The newer value is there, so nobody must act. */
 const HARMLESS = ["late_sequence", "landed_before"];
+
+/** One failure is usual, and its request shows it. The command has the same limit. */
+const SERIES_MIN = 2;
+
+/** For the top of a view. @param {Partition[]} partitions */
+export function pipelineNotices(partitions) {
+  return partitions.map(({ partition, paused, failed_pipelines: failed }) => {
+    const series = failed && failed.count >= SERIES_MIN
+      && [`${failed.count} pipelines of ${partition} have failed since `, time(failed.since), ", and none has passed. "];
+    if (!paused?.next_trial_at) return series && element("p", { class: "notice" }, series);
+    return element("p", { class: "notice bad" }, element("strong", {}, `A developer must repair the pipeline of ${partition}.`), " ", series,
+      linked(capitalized(paused.reason)), ". Muster tries one request at a time, and continues when one passes.");
+  });
+}
 
 /** The recent rejected changes that nobody has sent again. */
 async function readRejected() {

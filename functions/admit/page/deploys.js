@@ -3,7 +3,7 @@
 import { nextPage, withQuery } from "muster/address.js";
 import { read, readSeldom } from "muster/api.js";
 import { applyInWords } from "muster/apply.js";
-import { ATTENTION_MAX, readUnlanded, unlandedLines } from "muster/attention.js";
+import { ATTENTION_MAX, pipelineNotices, readUnlanded, unlandedLines } from "muster/attention.js";
 import { behindNotices } from "muster/behind.js";
 import { code } from "muster/changes.js";
 import { ago, command, element, empty, link, panel, screenOf, table } from "muster/elements.js";
@@ -188,7 +188,7 @@ function attention({ troubles, others }, rejected) {
 /** @param {URLSearchParams} query */
 async function servicesView(query) {
   const [search, cursor, only] = ["search", "cursor", "only"].map((name) => query.get(name));
-  const [{ found, environments, more, problems }, { failed, rejected }, { behind }] = await Promise.all([
+  const [{ found, environments, more, problems }, { failed, rejected }, { behind, partitions }] = await Promise.all([
     readValues([{ search, cursor }], READS_MAX), search ? { failed: [], rejected: [] } : readUnlanded(), readSeldom("status", {}),
   ]);
   const trouble = troublesOf(found, failed);
@@ -208,7 +208,7 @@ async function servicesView(query) {
     : empty("Muster knows no value that you may read. A deploy job sets one: ", command("muster set FILE KEY=VALUE --wait"));
   const text = textInput("search", search, { type: "search", maxlength: "128", placeholder: "Service, file or key" });
   const view = screenOf("Deploys", promoteAllButtons(chosen.rows.flatMap(promotionsOf)),
-    element("p", { class: "lead" }, "The version of each service, as Git has it."), behindNotices(behind),
+    element("p", { class: "lead" }, "The version of each service, as Git has it."), pipelineNotices(partitions), behindNotices(behind),
     problems.map((sentence) => element("p", { class: "notice" }, sentence)),
     (!only || only === "trouble") && attention(trouble, rejected),
     (found.length > 0 || search) && element("div", { class: "tools" }, element("div", { class: "choices" }, filters),

@@ -128,8 +128,6 @@ function stops({ paused, frozen, active_batch: batch, revokes, target_branch }, 
   const notice = (colour, action, ...parts) => element("p", { class: `notice ${colour}` }, element("strong", {}, action), " ", ...parts);
   const isBlocked = batch?.status === "BLOCKED" && !batch.fail_code;
   return [
-    paused?.next_trial_at && notice("bad", "A developer must repair the pipeline.", linked(paused.reason),
-      ". Muster continues when one request passes. The next trial is due at ", time(paused.next_trial_at), "."),
     paused && !paused.next_trial_at && notice("",
       paused.until ? "The pause ends by itself, or an operator resumes earlier." : "An operator must resume the rounds.",
       `Paused by ${paused.by}`, paused.until && [" until ", time(paused.until)], paused.except && ", except for revokes",

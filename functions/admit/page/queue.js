@@ -1,7 +1,7 @@
 // The view Queue: what needs attention, a lane for each partition, and the last week.
 
 import { read, readSeldom, Refusal } from "muster/api.js";
-import { readUnlanded, unlandedLines } from "muster/attention.js";
+import { pipelineNotices, readUnlanded, unlandedLines } from "muster/attention.js";
 import { behindNotices } from "muster/behind.js";
 import { lastWeek } from "muster/charts.js";
 import { burstButton } from "muster/demo.js";
@@ -21,6 +21,7 @@ const WHILE_BUSY_MS = 2_000;
 function troubles(status) {
   const forges = status.forges.filter((forge) => forge.state !== "CLOSED");
   return [
+    ...pipelineNotices(status.partitions),
     ...forges.map(({ forge, state: circuit, until, detail }) => element("p", { class: "notice bad" },
       `${forge} ${circuit === "LIMITED" ? "asked Muster to wait" : "does not answer"}`, until && [" until ", time(until)], ". ", detail)),
     ...behindNotices(status.behind),

@@ -41,8 +41,11 @@ export function reasonOf(one) {
 }
 
 /** @param {Request} request @returns {string | null} */
-export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw, keeps_hold }) {
+export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw, keeps_hold, failed_in_a_row }) {
   const withdrawal = (/** @type {string} */ purpose) => (may_withdraw ? ` To ${purpose}, press Withdraw.` : "");
+  const series = failed_in_a_row
+    && `${failed_in_a_row} pipelines have failed in a row, some without this request, so the CI itself may be the cause. When it works,`;
+  if (status === "REJECTED" && series) return `${series} send the request again.`;
   if (status === "REJECTED") return "Correct this, and send the request again.";
   if (status === "CLOSED" && may_return) {
     return `If the newer request does not land, Muster sends this value again.${withdrawal("prevent that")}`;
@@ -50,12 +53,12 @@ export function nextStep({ status, action, withdraw_requested, may_return, may_w
   if (status !== "FAILED") return null;
   if (withdraw_requested) return "Muster closes the request when it has confirmed that its change is not on the branch.";
   if (keeps_hold) {
-    return "Its hold stays, so jobs cannot change its keys. When the problem is gone, roll back or hold again. "
+    return `Its hold stays, so jobs cannot change its keys. ${series || "When the problem is gone,"} roll back or hold again. `
       + `To let jobs pass, end the hold.${withdrawal("give up both the change and its hold")}`;
   }
   if (action === "revoke") return `The access still exists, and Muster tries again to remove it.${withdrawal("keep the access")}`;
   const remedy = action === "grant" ? "ask for the access again" : "send a new value";
-  return `Correct this and ${remedy}, which closes this request.${withdrawal("give it up")}`;
+  return `${series || "Correct this and"} ${remedy}, which closes this request.${withdrawal("give it up")}`;
 }
 
 /** @param {Waits} waits @returns {HTMLElement | null} nothing if no pause stops the request */

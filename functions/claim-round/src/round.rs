@@ -10,9 +10,8 @@ use pipeline::settlement::due::{Timer, take_look};
 use pipeline::settlement::resting::settle_if_changed;
 use pipeline::settlement::{Progress, settle};
 use shared::StoreError;
-use shared::read::claim::freeze::prospect;
 use shared::read::claim::turns;
-use shared::read::claim::waiting::Prospect;
+use shared::read::claim::waiting::{Prospect, prospect};
 use shared::read::installation::token_suffix;
 use shared::read::settle::batch;
 use shared::transactions::claim::{Claim, ClaimOutcome};
@@ -26,12 +25,13 @@ const ARMING_PATIENCE: Duration = Duration::from_secs(10);
 
 pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, stop_at: Instant) -> Result<Round, StoreError> {
     // The first read takes no lock. An idle round ends here, so it does not take the slot only to free it again.
-    let mut met = prospect(&relay.store, partition, order.manual.max_requests).await?;
+    let look = || prospect(&relay.store, partition, order.manual.max_requests, order.trigger);
+    let mut met = look().await?;
     if let Prospect::SlotOccupied { batch, others_wait: true } = met
         && !order.manual.dry_run
         && has_ended(relay, batch, order.trigger, stop_at).await?
     {
-        met = prospect(&relay.store, partition, order.manual.max_requests).await?;
+        met = look().await?;
     }
     // Each admission starts a follow-up round, and these must not repeat a failing call.
     if let Prospect::WaitsForReader { requests } = &met
@@ -39,7 +39,7 @@ pub(super) async fn run(relay: &Relay, partition: &PartitionKey, order: &Order, 
         && order.trigger != Trigger::FollowUp
     {
         Box::pin(relay.read_files_of(partition, requests)).await?;
-        met = prospect(&relay.store, partition, order.manual.max_requests).await?;
+        met = look().await?;
     }
     let members = match met {
         Prospect::UnknownPartition => return Ok(Round::new(partition, "unknown_partition")),

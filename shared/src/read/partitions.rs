@@ -2,15 +2,17 @@
 
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::texts;
-use api::{PauseCause, older};
-use model::freeze::Freeze;
-use model::ids::PartitionKey;
+use api::{PauseCause, Paused, older};
+use model::decide::outage::Trials;
+use model::freeze::{Freeze, Frozen};
+use model::ids::{PartitionKey, Principal};
 use model::layout::{Form, Layout, NO_ACCESSES};
 use model::moment::Moment;
 use model::rows::FromRow;
 use model::secrets::Patterns;
 use model::settings::Settings;
 use model::settings::limits::Limits;
+use model::state::Trigger;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;
@@ -18,7 +20,7 @@ use crate::sql::sql;
 use crate::store::Store;
 
 /// One partition. Times are RFC 3339, in UTC.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub struct Partition {
     pub key: PartitionKey,
     pub settings: Settings,
@@ -33,6 +35,8 @@ pub struct Partition {
     pub is_removed: bool,
     /// The paths that its project had before it was renamed.
     pub former_projects: Vec<String>,
+    /// The time of the read, in seconds since 1970 by the database's clock.
+    pub read_at_s: i64,
 }
 
 /// Its place among the partitions of its branch.
@@ -73,9 +77,17 @@ pub struct Outage {
     /// The claim of the first batch that failed.
     pub since: Moment,
     pub reason: String,
-    /// The batch that has begun the outage, and the failed trials.
+    /// The batch that has begun the outage, and the failed repetitions.
     pub failures: u64,
+    /// Until this time, a request that has failed alone waits.
+    pub trial_at: Moment,
     pub is_trial_due: bool,
+}
+
+impl Outage {
+    pub fn trials(&self, trigger: Trigger) -> Trials {
+        Trials { may_repeat: self.is_trial_due || trigger == Trigger::Manual, repetitions: self.failures.saturating_sub(1) }
+    }
 }
 
 macro_rules! select_partition {
@@ -91,7 +103,8 @@ macro_rules! select_partition {
              pause_reason, pause_by, pause_until, pause_spares_revokes, \
              IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL) AS pause_cause, \
              pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) AS pause_holds, \
-             outage_since, outage_reason, outage_failures, (outage_trial_at <= CURRENT_TIMESTAMP(6)) IS TRUE AS is_trial_due, \
+             outage_since, outage_reason, outage_failures, outage_trial_at, \
+             (outage_trial_at > CURRENT_TIMESTAMP(6)) IS NOT TRUE AS is_trial_due, UNIX_TIMESTAMP() AS read_at_s, \
              closed_at, created_at, updated_at, version, branch_position, split_from, is_removed, \
              COALESCE(former_projects, '[]') AS former_projects \
              FROM merge_partition ",
@@ -101,7 +114,7 @@ macro_rules! select_partition {
 }
 pub(crate) use select_partition;
 
-const READ_PARTITION: &str = select_partition!("partitions.read", "WHERE partition_key = ? AND is_removed = 0");
+const READ_PARTITION: &str = select_partition!("partitions.read", "WHERE partition_key = ?");
 
 const LIST_PARTITIONS: &str = select_partition!("partitions.list", "ORDER BY partition_key");
 
@@ -143,7 +156,9 @@ pub(crate) struct Row {
     outage_since: Option<Moment>,
     outage_reason: Option<String>,
     outage_failures: u64,
+    outage_trial_at: Option<Moment>,
     is_trial_due: bool,
+    read_at_s: i64,
     closed_at: Option<Moment>,
     created_at: Moment,
     updated_at: Moment,
@@ -161,6 +176,10 @@ pub fn unknown_partition(key: &PartitionKey) -> String {
 }
 
 pub async fn partition(store: &Store, key: &PartitionKey) -> Result<Option<Partition>, StoreError> {
+    Ok(also_if_removed(store, key.as_str()).await?.filter(|partition| !partition.is_removed))
+}
+
+pub(crate) async fn also_if_removed(store: &Store, key: &str) -> Result<Option<Partition>, StoreError> {
     store.first::<Row>(READ_PARTITION, (key,)).await?.map(partition_from).transpose()
 }
 
@@ -201,6 +220,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
             since,
             reason,
             failures: row.outage_failures,
+            trial_at: row.outage_trial_at.unwrap_or(since),
             is_trial_due: row.is_trial_due,
         }),
         settings: Settings {
@@ -229,6 +249,7 @@ pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
         version: row.version,
         is_removed: row.is_removed,
         former_projects: row.former_projects,
+        read_at_s: row.read_at_s,
         position: Position { number: row.branch_position, split_from: row.split_from },
     })
 }
@@ -270,18 +291,40 @@ impl Partition {
         }
     }
 
-    /// An outage is shown as a pause, unless another pause holds.
+    /// The stored pause, unless it has ended by itself.
+    pub fn pause_in_force(&self) -> Option<&Pause> {
+        self.pause.as_ref().filter(|pause| pause.holds)
+    }
+
+    /// The pause that users see. An outage is shown as a pause, unless another pause holds.
+    pub fn paused(&self) -> Option<Paused> {
+        if let Some(pause) = self.pause_in_force() {
+            let PauseView { reason, by, until, except, cause, .. } = pause.view();
+            return Some(Paused { reason, by, until, except, cause, next_trial_at: None });
+        }
+
+        let outage = self.outage.as_ref()?;
+        Some(Paused {
+            reason: outage.reason.clone(),
+            by: Principal::muster().to_string(),
+            until: None,
+            except: None,
+            cause: Some(PauseCause::PipelineFails),
+            next_trial_at: Some(outage.trial_at.to_rfc3339()),
+        })
+    }
+
+    /// # Errors
+    /// Corruption if the freeze settings cannot be read.
+    pub fn frozen(&self) -> Result<Option<Frozen>, StoreError> {
+        Ok(self.settings.freeze.at(self.read_at_s)?)
+    }
+
+    /// As [`Self::paused`], but it also shows a pause that has ended by itself.
     fn shown_pause(&self) -> Option<PauseView> {
-        let pause = self.pause.as_ref().map(Pause::view);
-        match &self.outage {
-            Some(outage) if pause.as_ref().is_none_or(|pause| !pause.holds) => Some(PauseView {
-                reason: outage.reason.clone(),
-                by: model::ids::Principal::muster().to_string(),
-                holds: true,
-                cause: Some(PauseCause::PipelineFails),
-                ..PauseView::default()
-            }),
-            Some(_) | None => pause,
+        match self.paused() {
+            Some(Paused { reason, by, until, except, cause, .. }) => Some(PauseView { reason, by, until, holds: true, except, cause }),
+            None => self.pause.as_ref().map(Pause::view),
         }
     }
 

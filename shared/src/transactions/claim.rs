@@ -7,17 +7,17 @@
 //! Refusals: `Contended`, `UnknownPartition`, `Paused`, `SlotOccupied`, `NothingToClaim`, `HeldBack`, `Preempted`.
 //! Locks, in house order: gate, batch, waiting rows, operations, histories, outbox.
 
-use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, Turn, choose};
-use model::freeze::Freeze;
+use model::decide::claim_set::{Candidate, Chosen};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
-use model::rows::FromRow;
 use model::state::{BatchStatus, Trigger};
 use serde_json::json;
 
 use crate::error::StoreError;
 use crate::outbox::{self, CausingBatch, Effect, kind};
 use crate::packet::{EXPECT_CHANGED, Statement, guarded, in_chunks};
-use crate::read::claim::waiting::{Claimable, Seen, look};
+use crate::read::claim::gate::gate;
+use crate::read::claim::waiting::{claim_limits, look};
+use crate::read::partitions::{self, partition_from, select_partition};
 use crate::sql::sql;
 use crate::tx::{Begin, Ended, Guarded, Inserted, Tx, TxResult, commit, outcomes, refuse, rerun};
 
@@ -41,7 +41,7 @@ outcomes! {
         NothingToClaim = "nothing_to_claim",
         /// Fewer than min_requests wait, and none of them longer than max_wait_s.
         HeldBack = "held_back",
-        /// The partition is paused or frozen, or its pipeline fails for everybody.
+        /// The partition is paused or frozen, or each request waits for the pause of an outage.
         Paused { reason: String } = "paused",
         /// Another claim or settlement holds the gate.
         Contended = "contended",
@@ -50,35 +50,11 @@ outcomes! {
     }
 }
 
-const LOCK_FREE_GATE: &str = "/* claim.lock_free_gate */ \
-    SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
-           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes, \
-           IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) AS outage \
-    FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE SKIP LOCKED";
+const LOCK_FREE_GATE: &str =
+    select_partition!("claim.lock_free_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE SKIP LOCKED");
 
 /// After an unanswered COMMIT the claim waits for the gate: its own earlier transaction may still hold it.
-const LOCK_GATE: &str = "/* claim.lock_gate */ \
-    SELECT max_requests, max_bytes, min_requests, max_wait_s, freeze_windows, freeze_time_zone, UNIX_TIMESTAMP() AS now_s, \
-           IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL) AS pause, pause_spares_revokes = 1 AS spares_revokes, \
-           IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) AS outage \
-    FROM merge_partition FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE";
-
-/// The settings of the partition that a claim needs.
-#[derive(FromRow)]
-struct Gate {
-    max_requests: u64,
-    max_bytes: u64,
-    min_requests: u64,
-    max_wait_s: i64,
-    freeze_windows: Option<String>,
-    freeze_time_zone: Option<String>,
-    now_s: i64,
-    /// Reason of the pause; `None`: the partition is not paused.
-    pause: Option<String>,
-    spares_revokes: bool,
-    /// The pipeline fails for everybody, and the next trial is not due yet.
-    outage: Option<String>,
-}
+const LOCK_GATE: &str = select_partition!("claim.lock_gate", "FORCE INDEX (PRIMARY) WHERE partition_key = ? FOR UPDATE");
 
 const READ_PARTITION: &str = "/* claim.read_partition */ SELECT 1 FROM merge_partition WHERE partition_key = ?";
 
@@ -123,7 +99,7 @@ impl Guarded for Claim {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<ClaimOutcome> {
         let lock = if tx.is_resumed() { LOCK_GATE } else { LOCK_FREE_GATE };
-        let Some(gate) = tx.first::<Gate>(lock, (&self.partition,)).await? else {
+        let Some(row) = tx.first::<partitions::Row>(lock, (&self.partition,)).await? else {
             let exists = tx.exists(READ_PARTITION, (&self.partition,)).await?;
             return refuse(if exists { ClaimOutcome::Contended } else { ClaimOutcome::UnknownPartition });
         };
@@ -132,37 +108,27 @@ impl Guarded for Claim {
         {
             return refuse(mine);
         }
-        if !gate.spares_revokes
-            && let Some(reason) = gate.pause.clone()
-        {
-            return refuse(ClaimOutcome::Paused { reason });
-        }
-        if let Some(reason) = gate.outage.clone() {
-            return refuse(ClaimOutcome::Paused { reason });
-        }
-        // From here on, a freeze is a pause that excepts revokes and some holds.
-        let frozen = Freeze { windows: gate.freeze_windows.clone(), time_zone: gate.freeze_time_zone.clone() }.at(gate.now_s)?;
-        let pause = gate.pause.clone().or(frozen.map(|frozen| frozen.reason()));
+
+        let partition = partition_from(row)?;
+        let gate = gate(&partition, self.trigger)?;
+        let nothing_taken = gate.reason.map_or(ClaimOutcome::NothingToClaim, |reason| ClaimOutcome::Paused { reason });
+        let Some(takes) = gate.takes else { return refuse(nothing_taken) };
+
         let batch = match tx.insert_new(TAKE_FREE_SLOT, (&self.partition, self.token, self.trigger, &self.requested_by)).await? {
             Inserted::New(id) => BatchId(id),
             // Looks for the token first, because the batch may be ours, from a COMMIT without an answer.
             Inserted::Duplicate(_) => return refuse(self.mine_or_occupied(tx).await?),
         };
-        let claimable = match (&gate.pause, &pause) {
-            (Some(_), _) => Claimable::Revokes,
-            (None, Some(_)) => Claimable::DuringFreeze,
-            (None, None) => Claimable::All,
-        };
-        let seen = self.choose_waiting(tx, &gate, batch, claimable).await?;
+
+        let mut seen = look(tx, &self.partition, batch, claim_limits(&partition, self.max_requests), takes).await?;
         if seen.chosen.members.is_empty() {
-            if let Some(reason) = pause {
-                return refuse(ClaimOutcome::Paused { reason });
-            }
-            return refuse(ClaimOutcome::NothingToClaim); // The rollback also frees the slot.
+            return refuse(nothing_taken); // The rollback also frees the slot.
         }
-        if self.is_held_back(&gate, &seen) {
+        // A round that a person has started does not wait for more requests.
+        if self.trigger != Trigger::Manual && seen.hold_back(&partition.settings.limits) {
             return refuse(ClaimOutcome::HeldBack);
         }
+
         let Chosen { members, suspect_of, .. } = seen.chosen;
         match tx.end(self.writes(batch, suspect_of, &members)).await? {
             Ended::Committed => commit(ClaimOutcome::Claimed { batch, members: members.into_iter().map(|one| one.operation).collect() }),
@@ -185,23 +151,6 @@ impl Claim {
         // The batch in the slot may have ended between our INSERT and this read. Then the slot is free again.
         let holder = tx.first::<BatchId>(READ_SLOT_HOLDER, (&self.partition,)).await?;
         Ok(holder.map_or(ClaimOutcome::Contended, |batch| ClaimOutcome::SlotOccupied { batch }))
-    }
-
-    /// Whether a round of new requests waits for more requests. A round that a person started does not, nor a round of holds.
-    fn is_held_back(&self, gate: &Gate, seen: &Seen) -> bool {
-        let members = &seen.chosen.members;
-        let is_early = (members.len() as u64) < gate.min_requests && members.iter().all(|one| one.waited_s < gate.max_wait_s);
-        is_early && seen.may_gather() && self.trigger != Trigger::Manual
-    }
-
-    async fn choose_waiting(&self, tx: &mut Tx<'_>, gate: &Gate, batch: BatchId, claimable: Claimable) -> Result<Seen, StoreError> {
-        let max_requests = gate.max_requests.min(self.max_requests.map_or(u64::MAX, u64::from)) as usize;
-        let mut seen = look(tx, &self.partition, batch, ClaimLimits { max_requests, max_bytes: gate.max_bytes }, claimable).await?;
-        if self.is_held_back(gate, &seen) {
-            // It is the turn of the new requests, but they are held back. A bisection does not wait for them.
-            seen.chosen = choose(&seen.candidates, &seen.touched, seen.limits, Turn::Suspects);
-        }
-        Ok(seen)
     }
 
     /// The writes of a new batch for its members.

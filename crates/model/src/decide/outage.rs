@@ -1,6 +1,5 @@
 //! Decides what to try while the pipeline may fail for everybody, for example because a secret of the CI has expired.
 
-use crate::ids::BatchId;
 use crate::moment::Moment;
 
 const FIRST_PAUSE_S: u64 = 60;
@@ -20,27 +19,61 @@ pub fn is_in_doubt(searches: usize, convictions: usize) -> bool {
     searches >= 2 && convictions >= 1
 }
 
+/// The state of an outage, as a round needs it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Trials {
+    /// A request that has failed alone may run again: the pause is over, or a person has started the round.
+    pub may_repeat: bool,
+    /// The repetitions that have failed in this outage.
+    pub repetitions: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    Hold,
+    Revoke,
+    Other,
+}
+
 /// A waiting request that a trial may take.
 #[derive(Debug, Clone, Copy)]
 pub struct ForTrial {
-    /// A revoke or a hold.
-    pub is_pressing: bool,
-    /// `None`: it was never claimed.
-    pub last_batch: Option<BatchId>,
+    pub kind: Kind,
+    pub was_in_batch: bool,
+    /// Its trial would be a repetition.
+    pub has_failed_alone: bool,
+    /// It has failed on the red target branch, which any other request may repair.
+    pub waits_for_target: bool,
     /// Its admission, or the end of its last batch.
     pub waits_since: Moment,
 }
 
-/// The position of the request for the next trial.
-///
-/// Revokes and holds go first. But after one of them has failed, the request that has waited longest goes, unless a new revoke or hold
-/// has arrived. So a bad request cannot take each trial.
-pub fn choose_trial(waiting: &[ForTrial]) -> Option<usize> {
-    let last_tried = waiting.iter().filter(|request| request.last_batch.is_some()).max_by_key(|request| request.last_batch);
-    let pressing_has_failed = last_tried.is_some_and(|request| request.is_pressing);
-    let goes_first = |request: &ForTrial| request.is_pressing && (request.last_batch.is_none() || !pressing_has_failed);
+/// The order of the trials.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    UntriedHold,
+    UntriedRevoke,
+    UrgentRepetition,
+    Untried,
+    Repetition,
+}
 
-    (0..waiting.len()).min_by_key(|at| (!goes_first(&waiting[*at]), waiting[*at].waits_since))
+/// The position of the request for the next trial. `None`: each request has failed alone, and waits for the pause.
+///
+/// Holds and revokes go first, but they get only each second repetition for that reason. So a bad one cannot take all trials.
+pub fn choose_trial(waiting: &[ForTrial], trials: Trials) -> Option<usize> {
+    let urgent_ones_repeat = trials.repetitions.is_multiple_of(2);
+    let rank = |request: &ForTrial| match (request.has_failed_alone, request.kind) {
+        (false, Kind::Hold) => Rank::UntriedHold,
+        (false, Kind::Revoke) => Rank::UntriedRevoke,
+        (false, Kind::Other) => Rank::Untried,
+        (true, Kind::Hold | Kind::Revoke) if urgent_ones_repeat => Rank::UrgentRepetition,
+        (true, _) => Rank::Repetition,
+    };
+
+    let may_run = waiting.iter().enumerate().filter(|(_, request)| trials.may_repeat || !request.has_failed_alone);
+    let first = may_run.min_by_key(|(_, request)| (request.waits_for_target, rank(request), request.was_in_batch, request.waits_since));
+    first.map(|(at, _)| at)
 }
 
 /// A temporary role that is overdue for this long ends by a revoke, even if the pipeline may be to blame.
@@ -91,25 +124,42 @@ mod tests {
         assert_eq!([1, 2, 3, 4, 5, 6, u64::MAX].map(pause_s), [60, 120, 240, 480, 900, 900, 900]);
     }
 
-    /// The positions that six failing trials take.
-    fn trials(pressing: &[bool]) -> Vec<usize> {
-        let new = |is_pressing: &bool| ForTrial { is_pressing: *is_pressing, last_batch: None, waits_since: Moment::EPOCH };
-        let mut waiting: Vec<ForTrial> = pressing.iter().map(new).collect();
+    const NEW: ForTrial =
+        ForTrial { kind: Kind::Other, was_in_batch: false, has_failed_alone: false, waits_for_target: false, waits_since: Moment::EPOCH };
+    const SUSPECT: ForTrial = ForTrial { was_in_batch: true, ..NEW };
+    const TRIED: ForTrial = ForTrial { has_failed_alone: true, ..SUSPECT };
+
+    /// The positions that up to six failing trials take.
+    fn trials(requests: &[ForTrial], may_repeat: bool) -> Vec<usize> {
+        let mut waiting = requests.to_vec();
+        let mut trials = Trials { may_repeat, repetitions: 0 };
         let mut taken = Vec::new();
-        for batch in 1..=6 {
-            let at = choose_trial(&waiting).expect("a request waits");
-            waiting[at].last_batch = Some(BatchId(batch));
-            waiting[at].waits_since = Moment::EPOCH.plus_us(batch as i64);
+        for time in 1..=6 {
+            let Some(at) = choose_trial(&waiting, trials) else { break };
+            trials.repetitions += u64::from(waiting[at].has_failed_alone);
+            waiting[at] = ForTrial { kind: waiting[at].kind, waits_since: Moment::EPOCH.plus_us(time), ..TRIED };
             taken.push(at);
         }
         taken
     }
 
     #[test]
-    fn revokes_get_the_first_trials_and_each_second_one() {
-        assert_eq!(trials(&[false, false, false]), [0, 1, 2, 0, 1, 2]);
-        assert_eq!(trials(&[false, false, true]), [2, 0, 2, 1, 2, 0]);
-        assert_eq!(trials(&[false, true, true]), [1, 2, 0, 1, 2, 0]);
+    fn in_a_pause_each_request_that_has_not_failed_alone_gets_one_trial() {
+        let revoke = ForTrial { kind: Kind::Revoke, ..NEW };
+        let hold = ForTrial { kind: Kind::Hold, ..SUSPECT };
+        let tried_hold = ForTrial { kind: Kind::Hold, ..TRIED };
+        let on_red = ForTrial { waits_for_target: true, ..hold };
+
+        assert_eq!(trials(&[TRIED, on_red, SUSPECT, NEW, tried_hold, revoke, hold], false), [6, 5, 3, 2, 1]);
+    }
+
+    #[test]
+    fn revokes_get_the_first_repetition_and_each_second_one() {
+        let revoke = ForTrial { kind: Kind::Revoke, ..TRIED };
+
+        assert_eq!(trials(&[TRIED, TRIED, TRIED], true), [0, 1, 2, 0, 1, 2]);
+        assert_eq!(trials(&[TRIED, TRIED, revoke], true), [2, 0, 2, 1, 2, 0]);
+        assert_eq!(trials(&[revoke, NEW, NEW], true)[..3], [0, 1, 2]);
     }
 
     #[test]

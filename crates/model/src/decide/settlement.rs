@@ -4,11 +4,13 @@
 //! calls of the forge. It is asked only if its answer can change the decision.
 
 mod facts;
+mod unfinished;
 
 use crate::state::{BatchStatus, FailCause};
 pub use facts::{
     BatchState, FetchedFacts, Head, Jobs, MERGE_UNCERTAIN_S, MergeRequestState, OnTarget, Overdue, Pipeline, Start, Stuck, Target,
 };
+pub use unfinished::cause as unfinished_cause;
 
 /// Code of a batch that is on the target branch with other content than was rendered: its partition is paused.
 pub const MERGED_OTHER_CONTENT: &str = "merged_other_content";
@@ -25,7 +27,7 @@ pub const PIPELINE_FAILED: &str = "pipeline_failed";
 /// Code of a batch that has shown that the pipeline fails for everybody, or still does. It blames no request.
 pub const FAILS_EVERYBODY: &str = "pipeline_fails_everybody";
 
-/// Code of a batch whose only request is tried again in a new batch, because the forge cannot run its jobs again.
+/// Code of a batch whose only request is tried again in a new batch, because its jobs cannot run again.
 pub const FAILED_ALONE: &str = "failed_alone";
 
 /// Code of a batch that failed on a red target branch, and has given its slot to other requests.
@@ -232,7 +234,7 @@ fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: F
         _ if asked.start.is_none() => Next::AskStart,
         _ if asked.start == Some(Start::Removed) => infrastructure(batch, TARGET_REWRITTEN),
         // A new batch would reject the members, and the file may be repaired before the review ends.
-        (Pipeline::Open, Some(Stuck::Person)) if asked.start == Some(Start::Unreadable) => Next::WaitForPeople,
+        (Pipeline::Underway | Pipeline::Open, Some(Stuck::Person)) if asked.start == Some(Start::Unreadable) => Next::WaitForPeople,
         _ if asked.start != Some(Start::Fits) => infrastructure(batch, "conflict"),
         (Pipeline::Failed | Pipeline::Canceled, _) if batch.unblocked => within_limits(batch, Next::RunAgain),
         (Pipeline::Failed, _) => failed(batch, asked),
@@ -241,11 +243,14 @@ fn opened(batch: &BatchState, pipeline: Pipeline, stuck: Option<Stuck>, asked: F
         // The new batch gets its turn before the other partitions. No approval is lost.
         (_, Some(Stuck::NeedsRebase)) if batch.sibling_merged => infrastructure(batch, "needs_rebase"),
         (_, Some(Stuck::NeedsRebase | Stuck::ReviewedNeedsRebase)) => within_limits(batch, Next::UpdateBranch),
-        (Pipeline::Canceled, _) => infrastructure(batch, "pipeline_canceled"),
+        (Pipeline::Canceled, _) => unfinished::next(batch, pipeline, asked),
         (Pipeline::Skipped, _) => infrastructure(batch, "pipeline_skipped"),
-        (Pipeline::Open, Some(Stuck::Person)) => Next::WaitForPeople,
+        (Pipeline::Underway | Pipeline::Open, Some(Stuck::Person)) => Next::WaitForPeople,
         // A new merge request would lose what blocks this one, such as an open thread. So an operator decides.
-        (Pipeline::Open, Some(Stuck::Unexplained)) if batch.overdue.is_some() => Next::Block { code: "held_past_deadline" },
+        (Pipeline::Underway | Pipeline::Open, Some(Stuck::Unexplained)) if batch.overdue.is_some() => {
+            Next::Block { code: "held_past_deadline" }
+        }
+        (Pipeline::Underway, None | Some(Stuck::Unexplained)) => unfinished::next(batch, pipeline, asked),
         (Pipeline::Open, None | Some(Stuck::Unexplained)) => within_limits(batch, Next::Wait),
     }
 }
@@ -273,7 +278,7 @@ fn hold(merge_request: &MergeRequestState) -> Next {
 pub fn infrastructure(batch: &BatchState, code: &'static str) -> Next {
     if code == "needs_rebase" && batch.sibling_merged {
         Next::BeginFail { cause: FailCause::Infrastructure, code: SIBLING_MERGED }
-    } else if batch.infra_attempts + 1 >= batch.infra_attempts_max {
+    } else if batch.is_last_attempt() {
         Next::Block { code: "infra_attempts_exhausted" }
     } else {
         Next::BeginFail { cause: FailCause::Infrastructure, code }
@@ -282,13 +287,11 @@ pub fn infrastructure(batch: &BatchState, code: &'static str) -> Next {
 
 /// The content is the cause only if a script failed and the target branch's own pipeline passes. `fail` then halves the batch.
 fn failed(batch: &BatchState, asked: FetchedFacts) -> Next {
-    let script_runs = match asked.jobs {
-        None => return Next::AskJobs,
-        Some(Jobs::Running) => return within_limits(batch, Next::Wait),
-        Some(Jobs::Infrastructure) => return infrastructure(batch, "jobs_not_run"),
-        Some(Jobs::Script { runs }) => runs,
-    };
-    script_failed(batch, asked, script_runs)
+    match asked.jobs {
+        None => Next::AskJobs,
+        Some(Jobs::Running | Jobs::Infrastructure) => unfinished::next(batch, Pipeline::Failed, asked),
+        Some(Jobs::Script { runs }) => script_failed(batch, asked, runs),
+    }
 }
 
 /// On a train, the changes of others can be the cause. So the content is blamed only if a script fails there after an earlier drop.
@@ -298,7 +301,8 @@ fn failed_on_train(batch: &BatchState, asked: FetchedFacts) -> Next {
         (Some(true), None) => Next::AskJobs,
         // The jobs of a train cannot run again. The earlier batch was their first run.
         (Some(true), Some(Jobs::Script { .. })) => script_failed(batch, asked, u64::MAX),
-        (Some(false), _) | (_, Some(Jobs::Infrastructure | Jobs::Running)) => infrastructure(batch, DROPPED_FROM_TRAIN),
+        (Some(true), Some(Jobs::Infrastructure)) => unfinished::next(batch, Pipeline::FailedOnTrain, asked),
+        (Some(false), _) | (_, Some(Jobs::Running)) => infrastructure(batch, DROPPED_FROM_TRAIN),
     }
 }
 
@@ -308,20 +312,24 @@ fn script_failed(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> N
         Some(Target::Red) => Next::WaitForTarget,
         // Allowed even after the last attempt: a new batch starts from the present head of the branch.
         Some(Target::Recovered) => Next::BeginFail { cause: FailCause::Infrastructure, code: "target_was_red" },
-        Some(Target::Green) if batch.is_trial => Next::HoldPartition,
-        Some(Target::Green) if batch.members > 1 => Next::BeginFail { cause: FailCause::Content, code: PIPELINE_FAILED },
-        Some(Target::Green) => convict(batch, asked, script_runs),
+        Some(Target::Green) => {
+            let second_run = (script_runs <= batch.job_retries).then(|| within_limits(batch, Next::RunAgain));
+            blame(batch, asked, second_run)
+        }
     }
 }
 
-/// Decides about a request that failed alone. A job may fail once by chance, and a pipeline that fails for every request is broken.
-fn convict(batch: &BatchState, asked: FetchedFacts, script_runs: u64) -> Next {
+/// Decides about a pipeline that counts as failed. A job may fail once by chance, and a pipeline that fails for every request is broken.
+/// `second_run`: how a single request is tried again, if it has a try left.
+fn blame(batch: &BatchState, asked: FetchedFacts, second_run: Option<Next>) -> Next {
+    let by_content = Next::BeginFail { cause: FailCause::Content, code: PIPELINE_FAILED };
     match asked.convicted_in_a_row {
+        _ if batch.is_trial => Next::HoldPartition,
+        _ if batch.members > 1 => by_content,
         None => Next::AskConvictions,
         // This blames no request, so the jobs need no second run.
         Some(before) if before + 1 >= batch.convictions => Next::HoldPartition,
-        Some(_) if script_runs <= batch.job_retries => within_limits(batch, Next::RunAgain),
-        Some(_) => Next::BeginFail { cause: FailCause::Content, code: PIPELINE_FAILED },
+        Some(_) => second_run.unwrap_or(by_content),
     }
 }
 

@@ -134,10 +134,10 @@ impl Relay {
         let is_of_holds = members.iter().any(|member| member.holds);
         for hold in self.waiting_holds(partition).await?.iter().filter(|hold| hold.batch_id.is_none()) {
             let situation = situation(&self.store, partition.as_str(), Some(&hold.operation_id)).await?;
-            let claimed_at = situation.batch.and_then(|(_, details)| Moment::parse(&details.created_at).ok());
+            let claimed_at = situation.batch.as_ref().and_then(|(_, details)| Moment::parse(&details.created_at).ok());
             let is_newer = claimed_at.is_some_and(|claimed_at| claimed_at < hold.created_at);
             let shares_place = members.iter().any(|member| member.touches(hold));
-            if situation.paused.is_none() && situation.frozen.is_none() && (is_newer && shares_place || !is_of_holds) {
+            if situation.pause().is_none() && situation.frozen.is_none() && (is_newer && shares_place || !is_of_holds) {
                 return Ok(true);
             }
         }

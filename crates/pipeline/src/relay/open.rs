@@ -72,6 +72,7 @@ impl Relay {
                 merge_sha: None,
                 code: Some(ALREADY_APPLIED),
                 missing: Missing { members: rendered.expelled, is_accepted: false },
+                has_passed: false,
             };
             let _ = self.store.run(&transaction).await?;
             return Ok(Performed::Done);

@@ -13,17 +13,14 @@ use shared::transactions::command::CommandOutcome;
 use shared::transactions::operate::note_outage::{NoteOutage, PipelineResult};
 use shared::transactions::settle::recover::{Recover, RecoverTo};
 
-use crate::forge::{MrFacts, PipelineState};
-
 /// Consecutive convictions before this batch.
-pub(super) async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreError> {
+pub async fn before(store: &Store, batch: &Batch) -> Result<u64, StoreError> {
     Ok(since_last_pass(store, &batch.partition, batch.convictions).await?.convicted.len() as u64)
 }
 
 /// Begins or prolongs the outage. If the runner dies halfway, the batch is a trial, so the next runner comes here again.
-pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
+pub async fn hold(store: &Store, batch: &Batch, url: Option<String>) -> Result<(), StoreError> {
     let failures = since_last_pass(store, &batch.partition, batch.convictions).await?;
-    let url = facts.and_then(|facts| facts.pipeline_url.clone());
     if note(store, batch, PipelineResult::Failed { url: url.clone(), since: failures.since }).await? {
         tracing::error!(event = "alarm", alarm = "pipeline_fails_everybody", batch = %batch.id, partition = %batch.partition, url);
     }
@@ -32,17 +29,16 @@ pub(super) async fn hold(store: &Store, batch: &Batch, facts: Option<&MrFacts>) 
         if action == Action::Change {
             continue;
         }
-        let transaction = Recover { operation: operation.clone(), version, to: RecoverTo::Waiting, actor: Principal::muster() };
+        let transaction = Recover { operation: operation.clone(), version, to: RecoverTo::WaitingInOutage, actor: Principal::muster() };
         let outcome = store.run(&transaction).await?;
         tracing::info!(event = "conviction_taken_back", %operation, ?outcome);
     }
     Ok(())
 }
 
-/// Ends the outage after a trial has merged. A person can merge it although its pipeline has failed, and that shows nothing.
-pub(super) async fn end_outage(store: &Store, batch: &Batch, facts: Option<&MrFacts>) -> Result<(), StoreError> {
-    let has_failed = facts.is_some_and(|facts| facts.pipeline == PipelineState::Failed);
-    if batch.is_trial && !has_failed && note(store, batch, PipelineResult::Passed).await? {
+/// Ends the outage, if there is one, after the pipeline has passed this batch.
+pub async fn end_outage(store: &Store, batch: &Batch) -> Result<(), StoreError> {
+    if batch.is_trial && note(store, batch, PipelineResult::Passed).await? {
         tracing::info!(event = "pipeline_works_again", batch = %batch.id, partition = %batch.partition);
     }
     Ok(())

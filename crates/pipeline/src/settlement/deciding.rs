@@ -1,7 +1,9 @@
 //! Reads the facts that the decision asks for, until it can act.
 
 use model::decide::landed::Judged;
-use model::decide::settlement::{FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided};
+use model::decide::settlement::{
+    FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided, unfinished_cause,
+};
 use model::state::{FailCause, TARGET_MOVED};
 use shared::StoreError;
 use shared::read::settle::batch::Batch;
@@ -26,6 +28,8 @@ pub(super) struct Decided {
     pub said: Option<String>,
     /// The base of a new head of its branch.
     pub start_sha: Option<String>,
+    /// The code that says why its pipeline has not finished.
+    pub unfinished: Option<&'static str>,
 }
 
 pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observed) -> Result<Decided, StoreError> {
@@ -120,7 +124,13 @@ pub(super) async fn decide_fully(relay: &Relay, batch: &Batch, observed: &Observ
                 });
             }
             next if next.is_question() => return Ok(unknown(batch)),
-            next => return Ok(Decided { next, merge_sha, missing, moves, said, start_sha }),
+            next => {
+                let unfinished = match observed.merge_request {
+                    MergeRequestState::Opened { pipeline, .. } => unfinished_cause(&batch.state(), pipeline, asked.jobs),
+                    _ => None,
+                };
+                return Ok(Decided { next, merge_sha, missing, moves, said, start_sha, unfinished });
+            }
         }
     }
 }
@@ -132,5 +142,13 @@ fn unanswered(error: &ForgeError, batch: &Batch) -> Decided {
 
 /// The batch waits, because facts for the decision are missing.
 fn unknown(batch: &Batch) -> Decided {
-    Decided { next: undecided(&batch.state()), merge_sha: None, missing: Vec::new(), moves: Moves::default(), said: None, start_sha: None }
+    Decided {
+        next: undecided(&batch.state()),
+        merge_sha: None,
+        missing: Vec::new(),
+        moves: Moves::default(),
+        said: None,
+        start_sha: None,
+        unfinished: None,
+    }
 }

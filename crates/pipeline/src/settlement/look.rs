@@ -29,6 +29,16 @@ impl Observed {
         self.facts.as_ref()?.target_head.as_deref()
     }
 
+    /// Whether the pipeline has passed this merged batch. A person can merge it while its pipeline fails or hangs. Muster merges only
+    /// after a pass, but the checks can then run again for the same commit on the target branch.
+    pub fn has_passed(&self, batch: &Batch) -> bool {
+        match self.facts.as_ref().map(|facts| facts.pipeline) {
+            Some(PipelineState::Underway) => batch.merge_attempt_age_s.is_some(),
+            Some(pipeline) => !pipeline.has_ended_badly(),
+            None => true,
+        }
+    }
+
     /// Whether the merge request needs an approval, and no reviewer has given one.
     pub fn has_no_approval(&self) -> bool {
         let is_unapproved = |facts: &MrFacts| facts.approvals.as_ref().is_none_or(|approvals| approvals.given == 0);
@@ -71,7 +81,8 @@ fn state_of(batch: &Batch, facts: &MrFacts) -> MergeRequestState {
                 PipelineState::FailedOnTrain => Pipeline::FailedOnTrain,
                 PipelineState::Canceled => Pipeline::Canceled,
                 PipelineState::Skipped => Pipeline::Skipped,
-                PipelineState::Absent | PipelineState::Underway | PipelineState::Passed | PipelineState::Manual => Pipeline::Open,
+                PipelineState::Absent | PipelineState::Underway => Pipeline::Underway,
+                PipelineState::Passed | PipelineState::Manual => Pipeline::Open,
             },
             stuck: match facts.mergeability {
                 _ if facts.target_branch != batch.target_branch => Some(Stuck::OtherTarget),

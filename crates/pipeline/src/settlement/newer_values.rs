@@ -21,8 +21,7 @@ pub(crate) async fn are_due(store: &Store, batch: &Batch) -> Result<bool, StoreE
         return Ok(false);
     }
     let situation = situation(store, batch.partition.as_str(), None).await?;
-    let is_paused = situation.paused.is_some_and(|pause| pause.next_trial_at.is_none());
-    Ok(!is_paused && situation.frozen.is_none())
+    Ok(situation.pause().is_none() && situation.frozen.is_none())
 }
 
 /// Closes the replaced members of a batch that has just failed. If this is lost, they go into the next batch. The newer values

@@ -89,6 +89,7 @@ pub async fn of_settings(
         version: 0,
         is_removed: false,
         former_projects: Vec::new(),
+        read_at_s: 0,
         position: Position::after(&[], None),
     });
     let mut found = BTreeMap::new();

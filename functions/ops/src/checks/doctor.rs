@@ -13,12 +13,14 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use adapters::config::{OpsConfig, Provider};
+use api::FailedPipelines;
 use api::ops::checks::{Check, DoctorAnswer, Findings};
 use model::ids::branch_prefix;
 use model::settings::apply_checks::unreliable;
 use pipeline::forge::{Forge, ForgeError, ProjectRef};
 use pipeline::relay::Relay;
 use serde_json::Value;
+use shared::read::claim::failures::failed_pipelines;
 use shared::read::claim::turns;
 use shared::read::operate::doctor;
 use shared::read::partitions::{Partition, partitions};
@@ -134,8 +136,9 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
         checks.extend(accesses::examine(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         checks.extend(persons::examine(&relay.store).await?);
         checks.extend(rules::examine(&relay.store, has_sign_in).await?);
+        let failed = failed_pipelines(&relay.store).await?;
         for partition in partitions(&relay.store).await?.iter().filter(|one| one.closed_at.is_none()) {
-            checks.extend(outage(partition));
+            checks.extend(failing_pipeline(partition, failed.get(&partition.key)));
             checks.extend(holds::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
@@ -156,14 +159,24 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
     Ok(OpsAnswer::done(&DoctorAnswer { doctor: Findings::of(checks) }))
 }
 
-fn outage(partition: &Partition) -> Option<Check> {
-    let outage = partition.outage.as_ref()?;
+/// An outage is a fault. A row of failures before it is only a warning, because bad requests can be its cause.
+fn failing_pipeline(partition: &Partition, failed: Option<&FailedPipelines>) -> Option<Check> {
     let key = &partition.key;
-    let problem = format!("since {}, {}", outage.since.to_rfc3339(), outage.reason);
+    let name = format!("pipeline.{key}");
+    let series = failed.filter(|failed| failed.is_series());
+    let series = series.map(|failed| format!("{} pipelines have failed since {}, and none has passed", failed.count, failed.since));
+
+    let Some(outage) = &partition.outage else {
+        return Some(Check::warning(name, series?, "read the last failed job; if no request is its cause, repair the pipeline"));
+    };
+    let problem = match series {
+        Some(series) => format!("{series}; {}", outage.reason),
+        None => format!("since {}, {}", outage.since.to_rfc3339(), outage.reason),
+    };
     let todo = format!(
-        "repair the pipeline; Muster then continues within 15 minutes, or at once after `muster resume --partition {key} -m REASON`"
+        "repair the pipeline; Muster then continues with the next new request, within 15 minutes, or after `muster round --partition {key}`"
     );
-    Some(Check::failed(format!("pipeline.{key}"), problem, todo))
+    Some(Check::failed(name, problem, todo))
 }
 
 /// A log may contain `problem`, but not `todo`. So the name is in `todo`.

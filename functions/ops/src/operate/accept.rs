@@ -54,7 +54,7 @@ pub async fn accept(relay: &Relay, fields: Fields, stop_at: Instant) -> Answered
     let Held { head_sha, missing } = held;
     let missing = Missing { members: missing, is_accepted: true };
     let merge_sha = seen.commit.or(Some(head_sha));
-    let transaction = Succeed { batch, by: signature("accept"), merge_sha, code: Some(ACCEPTED), missing };
+    let transaction = Succeed { batch, by: signature("accept"), merge_sha, code: Some(ACCEPTED), missing, has_passed: false };
     let answer = run(relay, transaction, batch, command, |now| has_code(now, ACCEPTED)).await?;
     Ok(drive(relay, batch, answer, stop_at).await)
 }

@@ -66,6 +66,7 @@ pub async fn end(relay: &Relay, mut fields: Fields, ending: Ending, stop_at: Ins
         code: ending.code.to_owned(),
         message: ending.message(&command),
         findings: Findings::default(),
+        is_unfinished: false,
         awaited_work: Vec::new(),
     };
     let answer = run(relay, transaction, batch, command, |now| has_code(now, ending.code)).await?;

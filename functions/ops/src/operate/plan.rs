@@ -70,16 +70,15 @@ fn shown(plan: &Plan, waiting: usize, members: &Members, changes: Option<Planned
 
 /// The outcome that a scheduled round would return now.
 fn outcome(plan: &Plan) -> &'static str {
-    let waits_for_trial = plan.partition.outage.as_ref().is_some_and(|outage| !outage.is_trial_due);
-    if waits_for_trial || plan.partition.pause.as_ref().is_some_and(|pause| pause.holds && !(pause.spares_revokes && plan.passes)) {
+    if plan.partition.pause_in_force().is_some() && !plan.passes {
         "paused"
     } else if plan.holder.is_some() {
         "slot_occupied"
     } else if plan.seen.chosen.members.is_empty() {
         "nothing_to_claim"
-    } else if plan.frozen.is_some() && !plan.passes {
+    } else if !plan.passes {
         "paused"
-    } else if plan.is_held_back() {
+    } else if plan.is_held_back {
         "held_back"
     } else {
         "would_claim"

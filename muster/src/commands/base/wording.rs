@@ -98,25 +98,30 @@ pub fn reason_of_batch(batch: &BatchAnswer) -> Option<String> {
 
 /// What a requester can do after a request has ended without a merge.
 pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
-    let withdraw = format!("muster withdraw {}", screen.id(&request.operation_id));
+    let withdraw = |purpose: &str| {
+        if request.may_withdraw { format!(" To {purpose}: muster withdraw {}", screen.id(&request.operation_id)) } else { String::new() }
+    };
+    let series = request.details.failed_in_a_row.map(|count| format!("{}. When the pipeline works,", api::series_in_words(count)));
+    let first = series.as_deref().unwrap_or("Correct the problem, and");
+
     Some(match (request.status.known()?, request.action.known()?) {
         (OperationStatus::Failed, _) if request.withdraw_requested => {
             "Muster closes it when Git confirms that its change is not on the target branch.".to_owned()
         }
         (OperationStatus::Failed, _) if request.keeps_hold => {
+            let when = series.as_deref().unwrap_or("When the problem is gone,");
             let again = if request.is_rollback { "run `muster rollback` again" } else { "send the change again with --hold" };
-            format!("When the problem is gone, {again}. If you gave a --key, use a new one.\n{}", kept_hold(request, screen))
+            format!("{when} {again}. If you gave a --key, use a new one.\n{}", kept_hold(request, screen))
         }
-        (OperationStatus::Failed, Action::Grant) => {
-            format!("Correct the problem, and run `muster grant` again. To give it up: {withdraw}")
-        }
-        (OperationStatus::Failed, Action::Change) => format!("Correct the problem, and send the change again. To give it up: {withdraw}"),
+        (OperationStatus::Failed, Action::Grant) => format!("{first} run `muster grant` again.{}", withdraw("give it up")),
+        (OperationStatus::Failed, Action::Change) => format!("{first} send the change again.{}", withdraw("give it up")),
         (OperationStatus::Failed, Action::Revoke) => {
-            format!("The access still exists, and Muster tries the revoke again. To keep the access: {withdraw}")
+            format!("The access still exists, and Muster tries the revoke again.{}", withdraw("keep the access"))
         }
         (OperationStatus::Closed, _) if request.may_return => {
-            format!("If the newer request does not land, Muster sends this value again. To prevent that: {withdraw}")
+            format!("If the newer request does not land, Muster sends this value again.{}", withdraw("prevent that"))
         }
+        (OperationStatus::Rejected, _) if series.is_some() => format!("{first} ask again."),
         (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),
         _ => return None,
     })

@@ -70,11 +70,13 @@ fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {
 
 /// Everything that stops the requests of a partition, on one line.
 fn notes(one: &PartitionStatus) -> String {
-    let paused = one.paused.as_ref().map(|paused| match &paused.next_trial_at {
-        Some(next) => format!("paused: {}; Muster tries one request from {} on", paused.reason, at(next)),
-        None if paused.by == Paused::UNNAMED => "paused; for a request of yours, `muster why ID` has the reason".to_owned(),
-        None => format!("paused: {}", paused.reason),
+    let paused = one.paused.as_ref().map(|paused| match paused {
+        _ if paused.is_outage() => format!("paused: {}; Muster tries one request at a time", paused.reason),
+        _ if paused.by == Paused::UNNAMED => "paused; for a request of yours, `muster why ID` has the reason".to_owned(),
+        _ => format!("paused: {}", paused.reason),
     });
+    let series = one.failed_pipelines.as_ref().filter(|failed| failed.is_series());
+    let series = series.map(|failed| format!("{} pipelines have failed since {}, and none has passed", failed.count, at(&failed.since)));
     let closed = one.closed_at.as_ref().map(|_| "closed".to_owned());
     let frozen = one.frozen.as_ref().map(|frozen| format!("frozen until {}", frozen.until_local));
     let of_batch = one.active_batch.as_ref().and_then(|batch| match Wait::of_batch(batch) {
@@ -87,7 +89,7 @@ fn notes(one: &PartitionStatus) -> String {
     });
     let failed = |age_s| format!("FAILED revokes: {}, the oldest from {} ago; their accesses still exist", one.revokes.failed, ago(age_s));
     let not_applied = one.not_applied.as_ref().map(apply::backlog_in_words);
-    let notes = [paused.or(closed), frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
+    let notes = [paused.or(closed), series, frozen, of_batch, one.revokes.oldest_failed_age_s.map(failed), not_applied];
     notes.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
 
@@ -105,6 +107,15 @@ mod tests {
             let mut batch = json!({ "batch_id": "7", "status": "RUNNING", "step": "", "age_s": 1, "progress_age_s": 1, "code": "a_code" });
             batch[name] = value;
             let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "active_batch": batch });
+            assert_eq!(super::notes(&serde_json::from_value(partition).expect("a partition")), said);
+        }
+    }
+
+    #[test]
+    fn the_notes_count_the_failed_pipelines_from_the_second_one_on() {
+        for (count, said) in [(1, ""), (7, "7 pipelines have failed since 2027-01-04 09:30 UTC, and none has passed")] {
+            let failed = json!({ "count": count, "since": "2027-01-04T09:30:00Z" });
+            let partition = json!({ "partition": "default", "project": "a/b", "target_branch": "main", "failed_pipelines": failed });
             assert_eq!(super::notes(&serde_json::from_value(partition).expect("a partition")), said);
         }
     }

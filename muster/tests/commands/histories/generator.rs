@@ -18,8 +18,9 @@ pub fn steps_of(seed: u64) -> Vec<Step> {
     let settings = if seed % 3 == 1 { SETTINGS } else { &[] };
     let settings = settings.iter().map(|word| Step { kind: Kind::Setting, words: vec![*word] });
     let mut steps: Vec<Step> = settings.chain((0..SCENES).flat_map(|_| scene(&mut random))).collect();
-    // Each second history has a broken CI.
-    if seed.is_multiple_of(2) {
+    // The CI breaks once in each history, and twice in each second one.
+    let outages = if seed.is_multiple_of(2) { 2 } else { 1 };
+    for _ in 0..outages {
         steps.insert(random.random_range(0..steps.len()), Step::of(Kind::Outage));
     }
     steps

@@ -1,4 +1,4 @@
-//! The job that failed a request, for its requester.
+//! What the pipeline has said about a request that it has failed, for its requester.
 
 use api::FailedJob;
 use model::decide::settlement::PIPELINE_FAILED;
@@ -6,6 +6,7 @@ use model::state::OperationStatus;
 
 use crate::error::StoreError;
 use crate::read::admit::requests::RequestView;
+use crate::read::claim::failures::series_around;
 use crate::read::view::from_json;
 use crate::store::Store;
 
@@ -16,8 +17,7 @@ const READ_FAILED_JOB: &str = "/* failed_job.read */ \
 
 /// `None`: the pipeline has not convicted the request, or the forge named no job. A lower `log_lines` also hides stored lines.
 pub async fn failed_job(store: &Store, request: &RequestView) -> Result<Option<FailedJob>, StoreError> {
-    // A grant that changes an access is REJECTED instead of FAILED.
-    if !matches!(request.status, OperationStatus::Failed | OperationStatus::Rejected) || request.code.as_deref() != Some(PIPELINE_FAILED) {
+    if !is_convicted(request) {
         return Ok(None);
     }
     let Some((job, lines_max)) = store.first::<(String, usize)>(READ_FAILED_JOB, (&request.partition, request.batch_id)).await? else {
@@ -26,4 +26,14 @@ pub async fn failed_job(store: &Store, request: &RequestView) -> Result<Option<F
     let mut job: FailedJob = from_json("failed_job.read", &job)?;
     job.lines.truncate(lines_max);
     Ok(Some(job))
+}
+
+/// The number of pipelines that have failed in a row around a convicted request, if some of them did not have it.
+pub async fn failed_in_a_row(store: &Store, request: &RequestView) -> Result<Option<u64>, StoreError> {
+    if is_convicted(request) { series_around(store, &request.operation_id).await } else { Ok(None) }
+}
+
+fn is_convicted(request: &RequestView) -> bool {
+    // A grant that changes an access is REJECTED instead of FAILED.
+    matches!(request.status, OperationStatus::Failed | OperationStatus::Rejected) && request.code.as_deref() == Some(PIPELINE_FAILED)
 }

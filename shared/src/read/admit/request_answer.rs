@@ -14,7 +14,7 @@ impl RequestView {
 
     pub fn into_answer(self, details: Details, may_withdraw: bool) -> RequestAnswer {
         let withdrawal = self.withdrawal().map(str::to_owned);
-        let next = self.next().map(str::to_owned);
+        let next = self.next(details.failed_in_a_row);
         let is_in_force = self.binding.as_ref().is_some_and(|binding| binding.in_force);
         RequestAnswer {
             operation_id: self.operation_id.to_string(),

@@ -1,11 +1,13 @@
 //! The batches of a partition that have failed in the pipeline since the last one that passed.
 
-use api::FailedChange;
+use std::collections::BTreeMap;
+
+use api::{FailedChange, FailedPipelines};
 use model::decide::settlement::{FAILED_ALONE, FAILS_EVERYBODY, PIPELINE_FAILED};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;
-use model::state::{ALREADY_APPLIED, Action, BatchStatus};
+use model::state::Action;
 use serde_json::json;
 
 use crate::error::StoreError;
@@ -19,16 +21,48 @@ const BATCHES_MIN: u64 = 200;
 
 /// Newest first. Only these batches are searched for a success.
 const READ_NEWEST_BATCHES: &str = "/* convictions.read_newest_batches */ \
-    SELECT id, status, code, suspect_of IS NULL AS begins_search, created_at FROM merge_batch FORCE INDEX (idx_partition_created) \
-    WHERE partition_key = ? ORDER BY created_at DESC, id DESC LIMIT ?";
+    SELECT id, has_passed, code, is_unfinished, suspect_of IS NULL AS begins_search, created_at \
+    FROM merge_batch FORCE INDEX (idx_partition_created) WHERE partition_key = ? ORDER BY created_at DESC, id DESC LIMIT ?";
+
+/// Saves a statement for each of the other partitions.
+const LIST_PARTITIONS_WITHOUT_PASS: &str = "/* failures.list_partitions_without_pass */ \
+    SELECT settings.partition_key FROM merge_partition settings WHERE settings.closed_at IS NULL AND ( \
+        SELECT batch.has_passed FROM merge_batch batch FORCE INDEX (idx_partition_created) \
+        WHERE batch.partition_key = settings.partition_key AND batch.settled_at IS NOT NULL ORDER BY batch.created_at DESC LIMIT 1) = 0";
+
+const READ_BATCHES_BEFORE: &str = "/* failures.read_batches_before */ \
+    SELECT id, has_passed, code, is_unfinished, suspect_of IS NULL AS begins_search, created_at \
+    FROM merge_batch FORCE INDEX (idx_partition_created) WHERE partition_key = ? AND created_at <= ? ORDER BY created_at DESC LIMIT ?";
+
+const READ_BATCHES_AFTER: &str = "/* failures.read_batches_after */ \
+    SELECT id, has_passed, code, is_unfinished, suspect_of IS NULL AS begins_search, created_at \
+    FROM merge_batch FORCE INDEX (idx_partition_created) WHERE partition_key = ? AND created_at > ? ORDER BY created_at LIMIT ?";
+
+/// Newest first.
+const LIST_BATCHES_OF_REQUEST: &str = "/* failures.list_batches_of_request */ \
+    SELECT batch.id, batch.partition_key, batch.created_at FROM merge_batch_member membership FORCE INDEX (idx_operation) \
+    STRAIGHT_JOIN merge_batch batch FORCE INDEX (PRIMARY) ON batch.id = membership.batch_id \
+    WHERE membership.operation_id = ? ORDER BY membership.batch_id DESC";
 
 #[derive(FromRow)]
 struct RecentBatch {
     id: BatchId,
-    status: BatchStatus,
+    has_passed: bool,
     code: Option<String>,
+    is_unfinished: bool,
     begins_search: bool,
     created_at: Moment,
+}
+
+impl RecentBatch {
+    /// Also if that has blamed no request.
+    fn has_failed_pipeline(&self) -> bool {
+        match self.code.as_deref() {
+            None => false,
+            Some(PIPELINE_FAILED | FAILED_ALONE | FAILS_EVERYBODY) => true,
+            Some(_) => self.is_unfinished,
+        }
+    }
 }
 
 /// Leaves out requests that were already convicted before: they were tried twice, so they say nothing about the pipeline. The same
@@ -79,16 +113,8 @@ pub(crate) async fn read<R: Rows + Send>(rows: &mut R, partition: &PartitionKey,
     let batches = (convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN);
     let newest: Vec<RecentBatch> = rows.read(READ_NEWEST_BATCHES, (partition, batches).into()).await?;
 
-    let mut failed = Vec::new();
-    for batch in newest {
-        match (batch.status, batch.code.as_deref()) {
-            // Such a batch had no pipeline.
-            (BatchStatus::Succeeded, Some(ALREADY_APPLIED)) => {}
-            (BatchStatus::Succeeded, _) | (_, Some(FAILS_EVERYBODY)) => break,
-            (BatchStatus::Failed, Some(PIPELINE_FAILED | FAILED_ALONE)) => failed.push(batch),
-            _ => {}
-        }
-    }
+    let in_a_row = newest.into_iter().take_while(|batch| !batch.has_passed && batch.code.as_deref() != Some(FAILS_EVERYBODY));
+    let failed: Vec<RecentBatch> = in_a_row.filter(|batch| matches!(batch.code.as_deref(), Some(PIPELINE_FAILED | FAILED_ALONE))).collect();
     if failed.is_empty() {
         return Ok(Failures::default());
     }
@@ -99,6 +125,37 @@ pub(crate) async fn read<R: Rows + Send>(rows: &mut R, partition: &PartitionKey,
         searches: failed.iter().filter(|batch| batch.begins_search).count(),
         convicted: rows.read(READ_CONVICTED, (json!(ids).to_string(),).into()).await?,
     })
+}
+
+/// The open partitions in which a pipeline has failed since the last pass. It looks at 200 batches of each.
+pub async fn failed_pipelines(store: &Store) -> Result<BTreeMap<PartitionKey, FailedPipelines>, StoreError> {
+    let mut all = BTreeMap::new();
+    for partition in store.rows::<PartitionKey>(LIST_PARTITIONS_WITHOUT_PASS, ()).await? {
+        let failed = failed_until_pass(store.rows(READ_NEWEST_BATCHES, (&partition, BATCHES_MIN)).await?);
+        if let Some(first) = failed.last() {
+            all.insert(partition, FailedPipelines { count: failed.len() as u64, since: first.created_at.to_rfc3339() });
+        }
+    }
+    Ok(all)
+}
+
+/// The number of pipelines that have failed in a row around the last batch of a request. `None` if the request was in all of their
+/// batches, because it can then be the only cause.
+pub(crate) async fn series_around(store: &Store, request: &OperationId) -> Result<Option<u64>, StoreError> {
+    let own: Vec<(BatchId, PartitionKey, Moment)> = store.rows(LIST_BATCHES_OF_REQUEST, (request,)).await?;
+    let Some((_, partition, claimed_at)) = own.first() else { return Ok(None) };
+
+    let mut failed = Vec::new();
+    for nearest_first in [READ_BATCHES_BEFORE, READ_BATCHES_AFTER] {
+        failed.extend(failed_until_pass(store.rows(nearest_first, (partition, claimed_at, BATCHES_MIN)).await?));
+    }
+
+    let has_other_cause = failed.iter().any(|batch| own.iter().all(|(id, ..)| *id != batch.id));
+    Ok(has_other_cause.then_some(failed.len() as u64))
+}
+
+fn failed_until_pass(batches: Vec<RecentBatch>) -> Vec<RecentBatch> {
+    batches.into_iter().take_while(|batch| !batch.has_passed).filter(RecentBatch::has_failed_pipeline).collect()
 }
 
 /// The changes that the pipeline has made FAILED since this time, the oldest first.

@@ -2,7 +2,7 @@
 
 pub mod changes;
 pub mod failures;
-pub mod freeze;
+pub mod gate;
 pub mod plan;
 pub mod turns;
 pub mod waiting;

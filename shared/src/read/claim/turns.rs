@@ -3,11 +3,10 @@
 use model::decide::settlement::SIBLING_MERGED;
 use model::ids::PartitionKey;
 use model::rows::FromRow;
-use model::state::{BatchStatus, TARGET_MOVED};
+use model::state::{BatchStatus, TARGET_MOVED, Trigger};
 
 use crate::error::StoreError;
-use crate::read::claim::freeze;
-use crate::read::claim::waiting::Prospect;
+use crate::read::claim::waiting::{Prospect, prospect};
 use crate::read::siblings;
 use crate::sql::sql;
 use crate::store::Store;
@@ -61,7 +60,7 @@ pub async fn ahead_of(store: &Store, partition: &PartitionKey) -> Result<Option<
     }
     turns.sort_unstable();
     for (_, key, is_using_turn) in turns.into_iter().take_while(|(_, key, _)| *key != partition) {
-        if is_using_turn || matches!(freeze::prospect(store, key, None).await?, Prospect::Claimable { .. }) {
+        if is_using_turn || matches!(prospect(store, key, None, Trigger::Scheduled).await?, Prospect::Claimable { .. }) {
             return Ok(Some(key.clone()));
         }
     }

@@ -10,12 +10,15 @@ use model::decide::outage::is_in_doubt;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Touched;
 use model::rows::FromRow;
+use model::settings::limits::Limits;
 use mysql_async::Params;
 use serde_json::json;
 
 use crate::error::StoreError;
 use crate::packet::CHUNK;
 use crate::read::claim::failures;
+use crate::read::claim::gate::{Claimable, Takes};
+use crate::read::partitions::Partition;
 use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::Tx;
@@ -83,16 +86,6 @@ const FIND_SECOND_CALLER: &str = "/* claim.find_second_caller */ \
         <> (SELECT COALESCE(requested_by, '') FROM merge_batch_request FORCE INDEX (idx_caller_turn) \
                 WHERE partition_key = ? AND batch_id IS NULL ORDER BY requested_by DESC LIMIT 1)";
 
-/// Which requests a round may claim.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Claimable {
-    All,
-    /// Revokes, and the holds that pass a freeze.
-    DuringFreeze,
-    /// Only revokes, because a pause excepts them.
-    Revokes,
-}
-
 /// Leaves out the row of [`crate::compat::EDITS_MARKER`].
 const READ_PATHS_OF_WAITING: &str = sql!(
     "/* claim.read_paths_of_waiting */ \
@@ -108,8 +101,7 @@ const READ_LAST_WAS_SUSPECTS: &str = sql!(
            (status = {BatchStatus::Failed} AND code NOT IN ('pipeline_failed', 'failed_alone', 'target_was_red', \
                'pipeline_fails_everybody')) IS TRUE AS may_be_red, \
            (code IN ('pipeline_failed', 'failed_alone')) IS TRUE AS failed_in_pipeline, \
-           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) AS reduced, \
-           EXISTS (SELECT 1 FROM merge_partition WHERE partition_key = ? AND outage_since IS NOT NULL) AS has_outage \
+           (SELECT reduced_max_requests FROM merge_partition WHERE partition_key = ? AND reduced_until > CURRENT_TIMESTAMP(6)) AS reduced \
     FROM merge_batch FORCE INDEX (idx_partition_created) \
     WHERE partition_key = ? AND id <> ? AND NOT code <=> 'sibling_merged' ORDER BY created_at DESC, id DESC LIMIT 1"
 );
@@ -124,11 +116,10 @@ struct Earlier {
     failed_in_pipeline: bool,
     /// The lower limit after a commit that was too slow.
     reduced: Option<usize>,
-    has_outage: bool,
 }
 
 async fn earlier<R: Rows + Send>(rows: &mut R, partition: &PartitionKey, batch: BatchId) -> Result<Earlier, StoreError> {
-    Ok(rows.read(READ_LAST_WAS_SUSPECTS, (partition, partition, partition, batch).into()).await?.pop().unwrap_or_default())
+    Ok(rows.read(READ_LAST_WAS_SUSPECTS, (partition, partition, batch).into()).await?.pop().unwrap_or_default())
 }
 
 /// A row of the waiting set.
@@ -196,10 +187,29 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// Whether `min_requests` applies: the round takes new requests, and none of them is urgent.
-    pub fn may_gather(&self) -> bool {
-        self.chosen.suspect_of.is_none() && !self.has_only_holds && !self.tests_pipeline
+    /// Applies `min_requests`, and returns whether the round waits for more requests. A search for a bad request does not wait for
+    /// them, so the round takes its suspects instead.
+    pub(crate) fn hold_back(&mut self, limits: &Limits) -> bool {
+        if !self.is_early(limits) {
+            return false;
+        }
+        self.chosen = choose(&self.candidates, &self.touched, self.limits, Turn::Suspects);
+        self.is_early(limits)
     }
+
+    /// Whether the round takes only a few new requests, none of which is urgent or has waited for long.
+    fn is_early(&self, limits: &Limits) -> bool {
+        let may_gather = self.chosen.suspect_of.is_none() && !self.has_only_holds && !self.tests_pipeline;
+        let members = &self.chosen.members;
+        let are_few = (members.len() as u64) < limits.min_requests;
+        may_gather && are_few && members.iter().all(|member| member.waited_s < limits.max_wait_s as i64)
+    }
+}
+
+/// The limits of the partition. `max_requests` can only lower its limit.
+pub(crate) fn claim_limits(partition: &Partition, max_requests: Option<u32>) -> ClaimLimits {
+    let own = &partition.settings.limits;
+    ClaimLimits { max_requests: own.max_requests.min(max_requests.map_or(u64::MAX, u64::from)) as usize, max_bytes: own.max_bytes }
 }
 
 /// Reads the oldest requests. Some of them may have to wait for others, so it reads more if the round is not full. `batch`: the new batch.
@@ -208,15 +218,15 @@ pub(crate) async fn look<R: Rows + Send>(
     partition: &PartitionKey,
     batch: BatchId,
     limits: ClaimLimits,
-    claimable: Claimable,
+    Takes { claimable, trials }: Takes,
 ) -> Result<Seen, StoreError> {
     let read_oldest = match claimable {
         Claimable::All => READ_OLDEST_WAITING,
         Claimable::DuringFreeze | Claimable::Revokes => READ_OLDEST_REVOKES,
     };
     let earlier = earlier(rows, partition, batch).await?;
-    if earlier.has_outage {
-        return trial::look(rows, partition, limits, claimable, earlier.may_be_red).await;
+    if let Some(trials) = trials {
+        return trial::look(rows, partition, limits, claimable, trials, earlier.may_be_red).await;
     }
 
     let mut tests_pipeline = false;

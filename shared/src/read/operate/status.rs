@@ -3,32 +3,19 @@
 use std::collections::BTreeMap;
 
 use model::codes;
-use model::freeze::Freeze;
-use model::state::OperationStatus;
+use model::state::{OperationStatus, Trigger};
 
 use crate::error::StoreError;
+use crate::read::claim::failures::failed_pipelines;
+use crate::read::claim::gate::gate;
 use crate::read::forge::forges;
 use crate::read::operate::behind;
+use crate::read::partitions;
 use crate::read::values::apply::{Backlog, backlogs};
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
 use crate::store::Store;
 pub use api::{ActiveBatch, OutboxStatus, PartitionStatus, Paused, Revokes, StatusView};
-
-/// Four columns of `merge_partition`: the [`Paused`] that is in force, the two parts of its [`Freeze`], and the time.
-macro_rules! pause_and_freeze {
-    () => {
-        concat!(
-            "CASE WHEN pause_reason IS NOT NULL AND (pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6)) THEN \
-                JSON_OBJECT('reason', pause_reason, 'by', pause_by, 'until', DATE_FORMAT(pause_until, {RFC_3339}), \
-                    'except', IF(pause_spares_revokes = 1, 'revokes', NULL), \
-                    'cause', IF(pause_checksum = {PAUSE_CHECKSUM}, pause_cause, NULL)) \
-            WHEN outage_since IS NOT NULL THEN JSON_OBJECT('reason', outage_reason, 'by', 'muster', 'cause', 'pipeline_fails', \
-                'next_trial_at', DATE_FORMAT(outage_trial_at, {RFC_3339})) END, \
-            freeze_windows, freeze_time_zone, UNIX_TIMESTAMP()"
-        )
-    };
-}
 
 /// The two columns for [`active_batch_from`]. The statement names the row `batch`.
 macro_rules! active_batch {
@@ -45,14 +32,7 @@ macro_rules! active_batch {
     };
 }
 
-pub(super) use {active_batch, pause_and_freeze};
-
-const READ_PARTITIONS: &str = sql!(
-    "/* status.read_partitions */ SELECT JSON_OBJECT('partition', partition_key, 'project', project, 'target_branch', target_branch, \
-        'closed_at', DATE_FORMAT(closed_at, {RFC_3339})), ",
-    pause_and_freeze!(),
-    " FROM merge_partition WHERE is_removed = 0 ORDER BY partition_key"
-);
+pub(super) use active_batch;
 
 /// Reads only the waiting set, not the rows that were claimed before.
 const COUNT_WAITING_ROWS: &str = "/* status.count_waiting_rows */ \
@@ -98,24 +78,35 @@ pub async fn status(store: &Store) -> Result<StatusView, StoreError> {
     let mut revokes = open_revokes(store).await?;
     let mut active = active_batches(store).await?;
     let backlogs = backlogs(store).await?;
+    let mut failed = failed_pipelines(store).await?;
+
     let mut partitions = Vec::new();
-    for (partition, paused, windows, time_zone, now_s) in store.rows::<(String, Option<String>, _, _, i64)>(READ_PARTITIONS, ()).await? {
-        let mut partition: PartitionStatus = from_json("status.read_partitions", &partition)?;
-        partition.paused = from_optional_json("status.read_partitions", paused)?;
-        partition.revokes = revokes.remove(&partition.partition).unwrap_or_default();
-        partition.not_applied = backlogs.iter().find(|one| one.partition_key.as_str() == partition.partition).map(Backlog::view);
-        partition.active_batch = active.remove(&partition.partition);
-        if let Some((rows, age_s)) = waiting.remove(&partition.partition) {
-            partition.waiting = rows;
-            partition.oldest_waiting_age_s = Some(age_s);
-        }
-        let freeze = Freeze { windows, time_zone };
-        let oldest_s = partition.oldest_waiting_age_s.unwrap_or(0);
-        partition.frozen = freeze.at(now_s)?;
-        let of_all_s = if partition.frozen.is_some() { 0 } else { freeze.open_s(now_s, oldest_s)? };
+    for stored in partitions::partitions(store).await? {
+        let gate = gate(&stored, Trigger::Scheduled)?;
+        let key = stored.key.to_string();
+        let waiting = waiting.remove(&key);
+        let revokes = revokes.remove(&key).unwrap_or_default();
+
+        let oldest_s = waiting.map_or(0, |(_, age_s)| age_s);
+        let of_all_s = if gate.frozen.is_some() { 0 } else { stored.settings.freeze.open_s(stored.read_at_s, oldest_s)? };
         // The age of a revoke includes earlier attempts, so it may exceed the present wait.
-        partition.longest_wait_s = of_all_s.max(partition.revokes.oldest_waiting_age_s.unwrap_or(0).min(oldest_s));
-        partitions.push(partition);
+        let longest_wait_s = of_all_s.max(revokes.oldest_waiting_age_s.unwrap_or(0).min(oldest_s));
+
+        partitions.push(PartitionStatus {
+            project: stored.settings.project,
+            target_branch: stored.settings.target_branch,
+            waiting: waiting.map_or(0, |(rows, _)| rows),
+            oldest_waiting_age_s: waiting.map(|(_, age_s)| age_s),
+            revokes,
+            not_applied: backlogs.iter().find(|backlog| backlog.partition_key == stored.key).map(Backlog::view),
+            active_batch: active.remove(&key),
+            paused: gate.paused,
+            frozen: gate.frozen,
+            failed_pipelines: failed.remove(&stored.key),
+            closed_at: stored.closed_at,
+            longest_wait_s,
+            partition: key,
+        });
     }
     Ok(StatusView { partitions, outbox: outbox(store).await?, forges: forges(store).await?, behind: behind::of_files(store).await? })
 }

@@ -5,7 +5,6 @@ use api::proposals::ProposalAnswer;
 use api::waits::{Situation, Wait, tell_requester};
 use model::decide::order::verdict::{Split, Verdict, held_by};
 use model::decide::order::{Mark, Ruling, Stage};
-use model::freeze::Freeze;
 use model::ids::OperationId;
 use model::state::{Action, OperationStatus, ProposalStatus};
 
@@ -14,7 +13,8 @@ use crate::read::admit::requests::RequestView;
 use crate::read::claim::waiting::oldest_revokes;
 use crate::read::forge::BUDGET_AGE_MAX_S;
 use crate::read::marks;
-use crate::read::operate::status::{active_batch, active_batch_from, pause_and_freeze};
+use crate::read::operate::status::{active_batch, active_batch_from};
+use crate::read::partitions::also_if_removed;
 use crate::read::view::{from_json, from_optional_json};
 use crate::sql::sql;
 use crate::store::Store;
@@ -30,6 +30,7 @@ const READ_SITUATION: &str = sql!(
         'passes_freeze', EXISTS (SELECT 1 FROM place_mark mark \
             WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1 AND mark.passes_freeze = 1), \
         'is_suspect', waiting.suspect_of IS NOT NULL, 'is_too_new', IF(waiting.created_at >= CURRENT_TIMESTAMP(6), 1, 0), \
+        'has_failed_alone', {HAS_FAILED_ALONE} IS TRUE, 'now', DATE_FORMAT(CURRENT_TIMESTAMP(6), {RFC_3339}), \
         'unread_commit', (SELECT unread.after_sha FROM unread_work unread WHERE unread.id = waiting.unread_work_id), \
         'unread_file', (SELECT JSON_UNQUOTE(JSON_EXTRACT(unread.files, '$[0].path')) FROM unread_work unread \
             WHERE unread.id = waiting.unread_work_id AND unread.kind = 'file'), \
@@ -42,8 +43,6 @@ const READ_SITUATION: &str = sql!(
         'no_progress_until', DATE_FORMAT(batch.progress_at + INTERVAL settings.no_progress_s SECOND, {RFC_3339}), \
         'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, {RFC_3339})) END, ",
     active_batch!(),
-    ", ",
-    pause_and_freeze!(),
     " FROM merge_partition settings \
     LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = settings.partition_key AND batch.active_slot = 1 \
     LEFT JOIN merge_batch_request waiting ON waiting.operation_id = ? WHERE settings.partition_key = ?"
@@ -80,8 +79,8 @@ const LIST_WAITING_HOLDS: &str = "/* waits.list_waiting_holds */ \
 pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
     const NAME: &str = "waits.read_situation";
     let params = (BUDGET_AGE_MAX_S, operation, operation, partition);
-    let row = store.first::<(String, _, String, _, _, _, _, _)>(READ_SITUATION, params).await?;
-    let Some((facts, details, batch, merge_request, paused, windows, time_zone, now_s)) = row else {
+    let row = store.first::<(String, _, String, _)>(READ_SITUATION, params).await?;
+    let Some(((facts, details, batch, merge_request), stored)) = row.zip(also_if_removed(store, partition).await?) else {
         return Err(StoreError::corrupt(format!("the partition {partition} does not exist")));
     };
     let batch = match from_optional_json(NAME, details)? {
@@ -90,10 +89,10 @@ pub async fn situation(store: &Store, partition: &str, operation: Option<&Operat
     };
     let facts: Situation = from_json(NAME, &facts)?;
     // A freeze concerns only a request that waits for a batch.
-    let freeze = if operation.is_some() && !facts.is_member { Freeze { windows, time_zone }.at(now_s) } else { Ok(None) };
+    let freeze = if operation.is_some() && !facts.is_member { stored.frozen() } else { Ok(None) };
     let is_in_freeze = matches!(freeze, Ok(Some(_)));
     let frozen = if facts.passes_freeze { None } else { freeze? };
-    Ok(Situation { paused: from_optional_json(NAME, paused)?, frozen, is_in_freeze, batch, ..facts })
+    Ok(Situation { paused: stored.paused(), frozen, is_in_freeze, batch, ..facts })
 }
 
 /// `None`: the request has ended, or waits for its requester.
@@ -195,11 +194,11 @@ async fn position(store: &Store, request: &RequestView, situation: &Situation) -
     let mut holds: Vec<(OperationId, bool, bool)> =
         if has_holds { store.rows(LIST_WAITING_HOLDS, (partition, operation)).await? } else { Vec::new() };
     holds.sort_by_key(|(_, passes_freeze, _)| situation.is_in_freeze && !passes_freeze);
-    let revokes_pass = situation.paused.as_ref().map_or(situation.is_in_freeze, |pause| pause.except.is_some());
+    let revokes_pass = situation.pause().map_or(situation.is_in_freeze, |pause| pause.except.is_some());
     let ahead = match holds.iter().position(|(hold, _, _)| hold == operation) {
         Some(holds_ahead) => holds_ahead as u64,
         None if revokes_pass && request.revokes() => {
-            let passing_holds = holds.iter().filter(|(_, passes_freeze, _)| *passes_freeze && situation.paused.is_none()).count();
+            let passing_holds = holds.iter().filter(|(_, passes_freeze, _)| *passes_freeze && situation.pause().is_none()).count();
             let revokes = oldest_revokes(store, partition, counted).await?;
             (passing_holds + revokes.iter().take_while(|revoke| *revoke != operation).count()) as u64
         }

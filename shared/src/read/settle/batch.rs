@@ -69,13 +69,14 @@ pub struct Batch {
     pub generated_paths: Vec<String>,
     infra_attempts: u64,
     infra_attempts_max: u64,
+    unfinished_fails: bool,
     sibling_merged: bool,
     job_retries: u64,
     /// After this many convictions in a row, without a success between them, the pipeline counts as broken.
     pub convictions: u64,
     /// As in [`BatchState`].
     pub is_trial: bool,
-    /// Earlier batches in which a member failed alone, and whose jobs could not run again.
+    /// As in [`BatchState`].
     pub lone_failures: u64,
     /// Most lines of a failed job that a requester reads.
     pub log_lines: usize,
@@ -109,11 +110,13 @@ impl Batch {
             failing: self.fail_code.is_some(),
             infra_attempts: self.infra_attempts,
             infra_attempts_max: self.infra_attempts_max,
+            unfinished_fails: self.unfinished_fails,
             sibling_merged: self.sibling_merged,
             overdue: [Overdue::NotStarted, Overdue::NoProgress, Overdue::Total].into_iter().find(|limit| *limit as usize == self.overdue),
             merge_attempt_age_s: self.merge_attempt_age_s,
             members: self.members as u64,
             unblocked: self.is_unblocked(),
+            lone_failures: self.lone_failures,
             job_retries: self.job_retries,
             convictions: self.convictions,
             is_trial: self.is_trial,
@@ -140,8 +143,9 @@ const READ_BATCH: &str = sql!(
            COALESCE(p.labels, '[]') AS labels, COALESCE(p.reviewers, '[]') AS reviewers, \
            COALESCE(p.generated_paths, '[]') AS generated_paths, COALESCE(p.secret_patterns, '{}') AS secrets, \
            p.job_retries, p.convictions, p.outage_since IS NOT NULL AS is_trial, p.log_lines, \
-           claimed.members, claimed.infra_attempts, claimed.lone_failures \
+           claimed.members, claimed.infra_attempts, claimed.unfinished_fails, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
+        CAST(COALESCE(MAX(unfinished_fails), 0) AS UNSIGNED) AS unfinished_fails, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \
     CROSS JOIN merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
 );

@@ -2,7 +2,6 @@
 
 use model::decide::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
 use model::ids::OperationId;
-use model::state::ALREADY_APPLIED;
 
 use crate::error::StoreError;
 use crate::read::settle::batch::Batch;
@@ -17,8 +16,6 @@ use crate::store::Store;
 /// 2. Its row names the caller, which a row of release 858aef2 does not. It failed less than a day ago: later, its requester has acted.
 /// 3. The pipeline passed no batch between the request's failures.
 /// 4. The pipeline has passed a batch since. Or one hour has passed without a retry, because there may be no other request.
-///
-/// `passed.code` is compared with `ALREADY_APPLIED`: a batch with that code had no pipeline.
 const LIST_DOUBTFUL_GRANTS: &str = sql!(
     "/* convictions.list_doubtful_grants */ \
     SELECT request.operation_id, request.version FROM operation request FORCE INDEX (idx_status_operation) \
@@ -29,15 +26,15 @@ const LIST_DOUBTFUL_GRANTS: &str = sql!(
         AND request.withdraw_requested_at IS NULL AND settings.closed_at IS NULL AND last_failure.code = ? \
         AND waiting.requested_by IS NOT NULL AND request.updated_at > CURRENT_TIMESTAMP(6) - INTERVAL 1 DAY \
         AND NOT EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
-            WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
-                AND COALESCE(passed.code, '') <> ? AND passed.created_at < last_failure.created_at \
+            WHERE passed.partition_key = request.partition_key AND passed.has_passed = 1 \
+                AND passed.created_at < last_failure.created_at \
                 AND passed.created_at > (SELECT MIN(failure.created_at) FROM merge_batch_member membership FORCE INDEX (idx_operation) \
                     STRAIGHT_JOIN merge_batch failure FORCE INDEX (PRIMARY) ON failure.id = membership.batch_id \
                     WHERE membership.operation_id = request.operation_id AND failure.code = last_failure.code)) \
         AND ((waiting.retries = 0 AND request.updated_at <= CURRENT_TIMESTAMP(6) - INTERVAL 1 HOUR) \
             OR EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
-                WHERE passed.partition_key = request.partition_key AND passed.status = {BatchStatus::Succeeded} \
-                    AND COALESCE(passed.code, '') <> ? AND passed.created_at > last_failure.created_at)) \
+                WHERE passed.partition_key = request.partition_key AND passed.has_passed = 1 \
+                    AND passed.created_at > last_failure.created_at)) \
     ORDER BY request.operation_id LIMIT ? OFFSET ?"
 );
 
@@ -60,6 +57,6 @@ pub async fn was_dropped_before(store: &Store, batch: &Batch) -> Result<bool, St
 
 /// Each grant with its version.
 pub async fn doubtful_grants(store: &Store, page: Page) -> Result<Vec<(OperationId, u64)>, StoreError> {
-    let params = (PIPELINE_FAILED, ALREADY_APPLIED, ALREADY_APPLIED, page.limit, page.skip);
+    let params = (PIPELINE_FAILED, page.limit, page.skip);
     store.rows(LIST_DOUBTFUL_GRANTS, params).await
 }

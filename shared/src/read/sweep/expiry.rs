@@ -43,15 +43,28 @@ const LIST_FAILED_WITHDRAWN: &str = sql!(
 
 /// A revoke is due one minute after its first failure. After each further failure the delay doubles, up to six hours. A commit in the
 /// files of its target makes it due at once.
+///
+/// So does the first pipeline that passes after its failure, because the CI may have been repaired. But if a pipeline has also passed
+/// between its last two failures, the revoke itself is bad.
 const LIST_FAILED_REVOKES: &str = sql!(
     "/* expiry.list_failed_revokes */ \
     SELECT o.operation_id, o.version, r.retries, GREATEST(0, TIMESTAMPDIFF(SECOND, o.created_at, CURRENT_TIMESTAMP(6))) AS age_s \
     FROM operation o FORCE INDEX (idx_status_operation) \
     STRAIGHT_JOIN merge_batch_request r FORCE INDEX (uk_operation_id) ON r.operation_id = o.operation_id \
     STRAIGHT_JOIN merge_partition p FORCE INDEX (PRIMARY) ON p.partition_key = o.partition_key \
+    LEFT JOIN merge_batch last_failure FORCE INDEX (PRIMARY) ON last_failure.id = o.batch_id \
     WHERE o.status = {OperationStatus::Failed} AND o.action = {Action::Revoke} AND o.withdraw_requested_at IS NULL \
         AND p.closed_at IS NULL AND (o.updated_at + INTERVAL LEAST(POW(2, LEAST(r.retries, 9)), 360) MINUTE <= CURRENT_TIMESTAMP(6) \
-            OR o.updated_at < (SELECT MAX(edited.due_at) FROM due_comparison edited WHERE edited.operation_id = o.operation_id)) \
+            OR o.updated_at < (SELECT MAX(edited.due_at) FROM due_comparison edited WHERE edited.operation_id = o.operation_id) \
+            OR o.code = 'pipeline_failed' \
+                AND EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
+                    WHERE passed.partition_key = o.partition_key AND passed.has_passed = 1 AND passed.created_at > last_failure.created_at) \
+                AND NOT EXISTS (SELECT 1 FROM merge_batch between_failures FORCE INDEX (PRIMARY) \
+                    WHERE between_failures.partition_key = o.partition_key AND between_failures.has_passed = 1 \
+                        AND between_failures.id < last_failure.id AND between_failures.id > ( \
+                            SELECT MAX(earlier.batch_id) FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
+                            WHERE earlier.operation_id = o.operation_id AND earlier.batch_id < last_failure.id \
+                                AND earlier.outcome = {MemberOutcome::Failed}))) \
     ORDER BY o.operation_id LIMIT ? OFFSET ?"
 );
 

@@ -30,12 +30,8 @@ const FIND_OUTAGE: &str = "/* returns.find_outage */ SELECT 1 FROM target FORCE 
     STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = target.partition_key \
     WHERE target.target_key = ? AND settings.outage_since IS NOT NULL";
 
-/// A batch with the code `already_applied` had no pipeline.
-const FIND_NEXT_PASS: &str = sql!(
-    "/* returns.find_next_pass */ SELECT created_at FROM merge_batch FORCE INDEX (idx_partition_created) \
-    WHERE partition_key = ? AND created_at > ? AND status = {BatchStatus::Succeeded} AND COALESCE(code, '') <> ? \
-    ORDER BY created_at LIMIT 1"
-);
+const FIND_NEXT_PASS: &str = "/* returns.find_next_pass */ SELECT created_at FROM merge_batch FORCE INDEX (idx_partition_created) \
+    WHERE partition_key = ? AND created_at > ? AND has_passed = 1 ORDER BY created_at LIMIT 1";
 
 /// The revokes that have ended. `content` is that of the temporary grant, unless another request has changed the access since.
 const LIST_DUE_RETURNS: &str = sql!(
@@ -68,7 +64,7 @@ pub(super) async fn attempts(store: &Store, access: &ExpiredAccess) -> Result<(F
 
     let convictions: Vec<&FailedBatch> = failed.iter().filter(|batch| batch.is_conviction).collect();
     let Some((first, last)) = convictions.first().zip(convictions.last()) else { return Ok((attempts, NextReturn::Now)) };
-    let next_pass = store.first::<Moment>(FIND_NEXT_PASS, (&last.partition_key, first.created_at, ALREADY_APPLIED)).await?;
+    let next_pass = store.first::<Moment>(FIND_NEXT_PASS, (&last.partition_key, first.created_at)).await?;
 
     let returns = FailedReturns {
         count: convictions.len() as u64,

@@ -19,6 +19,7 @@ use crate::packet::in_chunks;
 use crate::read::claim::failures::read_failed_changes;
 use crate::read::partitions::{Outage, Partition};
 use crate::read::recorded::READ_RECORDED_COMMAND;
+use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns, REASON_MAX};
 use crate::tx::{Guarded, Tx, TxResult, refuse};
 
@@ -40,11 +41,17 @@ pub enum PipelineResult {
     Passed,
 }
 
-const FIND_ACTIVE_BATCH: &str = "/* note_outage.find_active_batch */ SELECT 1 FROM merge_batch WHERE id = ? AND active_slot = 1";
+/// Whether the batch repeats a request that has failed alone.
+const FIND_ACTIVE_BATCH: &str = sql!(
+    "/* note_outage.find_active_batch */ \
+    SELECT EXISTS (SELECT 1 FROM merge_batch_request claimed FORCE INDEX (idx_batch) WHERE claimed.batch_id = batch.id AND {HAS_FAILED_ALONE}) \
+    FROM merge_batch batch WHERE batch.id = ? AND active_slot = 1"
+);
 
 const PROLONG_OUTAGE: &str = "/* note_outage.prolong_outage_of_locked_partition */ \
     UPDATE merge_partition SET outage_since = COALESCE(outage_since, ?, CURRENT_TIMESTAMP(6)), outage_reason = ?, outage_failures = ?, \
-        outage_trial_at = CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND, updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
+        outage_trial_at = GREATEST(COALESCE(outage_trial_at, CURRENT_TIMESTAMP(6)), CURRENT_TIMESTAMP(6) + INTERVAL ? SECOND), \
+        updated_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE partition_key = ?";
 
 const END_OUTAGE: &str = "/* note_outage.end_outage_of_locked_partition */ \
@@ -54,7 +61,7 @@ const END_OUTAGE: &str = "/* note_outage.end_outage_of_locked_partition */ \
 
 const LIST_BLAMED_ROWS: &str = "/* note_outage.list_blamed_rows */ \
     SELECT id FROM merge_batch_request FORCE INDEX (idx_waiting_rank) \
-    WHERE partition_key = ? AND batch_id IS NULL AND (suspect_of IS NOT NULL OR is_urgent = 1 OR content_attempts > 0)";
+    WHERE partition_key = ? AND batch_id IS NULL AND (suspect_of IS NOT NULL OR is_urgent = 1 OR content_attempts > 0 OR lone_failures > 0)";
 
 const CLEAR_WAITING_ROWS: &str = "/* note_outage.clear_waiting_rows */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
@@ -74,12 +81,15 @@ impl Guarded for NoteOutage {
             return refuse(done);
         }
         let is_recorded = tx.first::<(Option<String>, Option<String>)>(READ_RECORDED_COMMAND, (command.audit_id(),)).await?.is_some();
-        if is_recorded || !tx.exists(FIND_ACTIVE_BATCH, (self.batch,)).await? {
+        if is_recorded {
             return refuse(CommandOutcome::Already { state: before.to_json() });
         }
+        let Some((is_repetition,)) = tx.first::<(bool,)>(FIND_ACTIVE_BATCH, (self.batch,)).await? else {
+            return refuse(CommandOutcome::Already { state: before.to_json() });
+        };
 
         let event = match (&self.pipeline, &before.outage) {
-            (PipelineResult::Failed { since, .. }, _) => prolong(tx, &before, *since, &command).await?,
+            (PipelineResult::Failed { since, .. }, _) => prolong(tx, &before, *since, is_repetition, &command).await?,
             (PipelineResult::Passed, Some(outage)) => Some(end(tx, &before.key, outage, &command).await?),
             (PipelineResult::Passed, None) => return refuse(CommandOutcome::Already { state: before.to_json() }),
         };
@@ -105,10 +115,17 @@ impl NoteOutage {
     }
 }
 
-/// Only the first failure has an event.
-async fn prolong(tx: &mut Tx<'_>, partition: &Partition, since: Option<Moment>, command: &Command) -> Result<Option<Effect>, StoreError> {
-    let failures = partition.outage.as_ref().map_or(0, |outage| outage.failures) + 1;
-    tx.write_exactly(1, PROLONG_OUTAGE, (since, &command.reason, failures, pause_s(failures), &partition.key)).await?;
+/// Only the first failure has an event. Only a repetition doubles the pause, so new bad requests do not delay the next one further.
+async fn prolong(
+    tx: &mut Tx<'_>,
+    partition: &Partition,
+    since: Option<Moment>,
+    is_repetition: bool,
+    command: &Command,
+) -> Result<Option<Effect>, StoreError> {
+    let failures = partition.outage.as_ref().map_or(1, |outage| outage.failures + u64::from(is_repetition));
+    let pause_s = pause_s(if is_repetition { failures } else { 1 });
+    tx.write_exactly(1, PROLONG_OUTAGE, (since, &command.reason, failures, pause_s, &partition.key)).await?;
 
     if partition.outage.is_some() {
         return Ok(None);

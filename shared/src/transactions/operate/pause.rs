@@ -183,7 +183,7 @@ impl Pause {
 
 /// Whether the present pause stops at least as much, for at least as long. It then stays, because an audit may have ordered it.
 fn is_covered(partition: &Partition, until: Option<Moment>, spares_revokes: bool) -> bool {
-    let Some(pause) = partition.pause.as_ref().filter(|pause| pause.holds) else { return false };
+    let Some(pause) = partition.pause_in_force() else { return false };
     let lasts = match (pause.until.as_deref().and_then(|text| Moment::parse(text).ok()), until) {
         (None, _) => true,
         (Some(_), None) => false,

@@ -29,6 +29,8 @@ pub struct BatchRow {
     pub suspect_of: Option<u64>,
     /// JSON: the members whose files the errors of the pipeline name.
     pub named_requests: Option<String>,
+    /// Its pipeline hung, was cancelled or lost its runner.
+    pub is_unfinished: bool,
     pub version: u64,
 }
 
@@ -48,7 +50,8 @@ const FIND_PARTITION: &str = "/* batch.find_partition */ SELECT 1 FROM merge_par
 /// Locks the batch, because `note_progress` does not lock the gate. Without this lock it could raise the version between this read and the
 /// write.
 const LOCK_BATCH: &str = "/* batch.lock */ \
-    SELECT id, partition_key, claim_token, status, fail_cause, fail_code, message, mr_iid, mr_url, settled_by, suspect_of, named_requests, version \
+    SELECT id, partition_key, claim_token, status, fail_cause, fail_code, message, mr_iid, mr_url, settled_by, suspect_of, named_requests, \
+        is_unfinished, version \
     FROM merge_batch FORCE INDEX (PRIMARY) WHERE id = ? FOR UPDATE";
 
 /// Begins the transaction, and locks the gate of the batch's partition, and then the batch. Waits for both locks. `None`: there is no such

@@ -23,13 +23,16 @@ pub struct BeginFail {
     /// What a person reads: at most 1,024 characters.
     pub message: String,
     pub findings: Findings,
+    /// Its pipeline hung, was cancelled or lost its runner.
+    pub is_unfinished: bool,
     /// The members that no round takes again until a row of `unread_work` is done, each with the id of that row.
     pub awaited_work: Vec<(OperationId, u64)>,
 }
 
 const BEGIN_FAIL_OF_ACTIVE_BATCH: &str = sql!(
     "/* begin_fail.mark_active_unfailing_batch */ \
-    UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, named_requests = ?, failed_job = ?, fail_at = CURRENT_TIMESTAMP(6), \
+    UPDATE merge_batch SET fail_code = ?, fail_cause = ?, message = ?, named_requests = ?, failed_job = ?, is_unfinished = ?, \
+        fail_at = CURRENT_TIMESTAMP(6), \
         step = '{BatchStep::Failing}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked}) AND fail_code IS NULL"
 );
@@ -58,7 +61,8 @@ impl Guarded for BeginFail {
         let Findings { named, job } = &self.findings;
         let named = (!named.is_empty()).then(|| json!(named).to_string());
         let job = job.as_ref().map(|job| json!(job).to_string());
-        if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, (&self.code, self.cause, &self.message, named, job, self.batch)).await? == 0 {
+        let columns = (&self.code, self.cause, &self.message, named, job, self.is_unfinished, self.batch);
+        if tx.write(BEGIN_FAIL_OF_ACTIVE_BATCH, columns).await? == 0 {
             if tx.is_resumed() && tx.exists(WAS_OURS, (&key,)).await? {
                 return refuse(SettleOutcome::Settled);
             }

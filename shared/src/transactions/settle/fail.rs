@@ -7,7 +7,8 @@
 use model::decide::bisect::{Members, is_cleared};
 use model::decide::order::HELD;
 use model::decide::settlement::{
-    FAILED_ALONE, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
+    FAILED_ALONE, FAILS_EVERYBODY, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, PIPELINE_FAILED, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED,
+    TARGET_REWRITTEN, VALUE_REPLACED,
 };
 use model::ids::{BatchId, OperationId};
 use model::state::{Action, BatchStatus, FILE_UNREAD, FailCause, MemberOutcome};
@@ -58,6 +59,13 @@ const COUNT_LONE_FAILURE: &str = "/* fail.count_lone_failure */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
     STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
     SET claimed.lone_failures = claimed.lone_failures + 1, claimed.version = claimed.version + 1 \
+    WHERE claimed.batch_id = ?";
+
+/// The other causes get their attempts again. Otherwise one conflict would block the search.
+const NOTE_UNFINISHED: &str = "/* fail.note_unfinished */ \
+    UPDATE JSON_TABLE(?, '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) AS asked \
+    STRAIGHT_JOIN merge_batch_request claimed FORCE INDEX (PRIMARY) ON claimed.id = asked.id \
+    SET claimed.unfinished_fails = 1, claimed.infra_attempts = 0, claimed.version = claimed.version + 1 \
     WHERE claimed.batch_id = ?";
 
 const NOTE_RED_TARGET: &str = "/* fail.note_red_target */ \
@@ -124,8 +132,12 @@ pub(super) async fn end_members(
     let mut writes = if is_too_slow { vec![(REDUCE_BATCHES, (ends.len().div_ceil(2), &batch.partition).into())] } else { Vec::new() };
     let next_tries = verdict.next_tries(batch.id, &ends);
     let goes_on = !next_tries.is_empty()
-        || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD));
+        || matches!(reason.code.as_deref(), Some(TARGET_RED | HELD | MEMBER_WITHDRAWN | VALUE_REPLACED | FILE_UNREAD | FAILS_EVERYBODY));
     writes.extend(next_tries);
+    if row.is_unfinished && matches!(reason.code.as_deref(), Some(PIPELINE_FAILED | FAILED_ALONE | FAILS_EVERYBODY)) {
+        let rows = ends.iter().map(|end| end.member.waiting_row);
+        writes.extend(in_chunks(NOTE_UNFINISHED, rows, |rows| (rows, batch.id), Some(EXPECT_CHANGED)));
+    }
     if reason.cause == FailCause::Content && ends.len() == 1 {
         writes.extend(end_search(tx, &row).await?);
     }
@@ -196,7 +208,7 @@ impl Verdict<'_> {
         };
         match (self.reason.cause, self.reason.code.as_deref()) {
             (FailCause::Content, _) => update(CLEAR_CLAIMED_ROWS, &|end| end.peer_limit.is_none()),
-            (_, Some(FAILED_ALONE)) => update(COUNT_LONE_FAILURE, &|_| true),
+            (_, Some(FAILED_ALONE | FAILS_EVERYBODY)) => update(COUNT_LONE_FAILURE, &|_| true),
             (_, Some(TARGET_RED)) => update(NOTE_RED_TARGET, &|end| self.named.is_empty() || self.named.contains(&end.member.operation)),
             _ => Vec::new(),
         }

@@ -14,11 +14,12 @@ use model::ids::{OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
 
-use self::order::Obstacle;
+use self::order::{Gate, Obstacle};
 use crate::access::Asked;
 use crate::error::StoreError;
 use crate::outbox::{Effect, PublishedRequest};
 use crate::sql::sql;
+use crate::store::Store;
 use crate::transactions::seats;
 use crate::tx::{Guarded, Tx, TxResult, outcomes, refuse, rerun};
 
@@ -33,6 +34,8 @@ pub const OUTDATED_BY_NEWER: &str = "outdated";
 pub enum RecoverTo {
     /// Its attempts count from 0 again, and it keeps its place in the waiting set.
     Waiting,
+    /// As `Waiting`, because an outage of the pipeline explains its failure. It has had its own run, so its next trial is a repetition.
+    WaitingInOutage,
     /// Muster lets it wait again, and it is claimed alone. If a newer request for one of its places is merged, it is closed instead.
     Retried,
     /// A grant is not on the target branch. After a revoke the access stays.
@@ -46,7 +49,7 @@ pub enum RecoverTo {
 impl RecoverTo {
     pub fn status(&self) -> OperationStatus {
         match self {
-            Self::Waiting | Self::Retried => OperationStatus::Waiting,
+            Self::Waiting | Self::WaitingInOutage | Self::Retried => OperationStatus::Waiting,
             Self::Closed | Self::Outdated { .. } => OperationStatus::Closed,
             Self::Merged { .. } => OperationStatus::Merged,
         }
@@ -95,7 +98,7 @@ const READ_KEPT_ROW: &str = "/* recover.read_kept_row */ \
 
 const RESET_KEPT_ROW: &str = "/* recover.reset_kept_row */ \
     UPDATE merge_batch_request SET batch_id = NULL, content_attempts = 0, infra_attempts = 0, suspect_of = NULL, peer_limit = NULL, \
-        retries = 0, lone_failures = 0, failed_on_red = 0, version = version + 1 WHERE id = ? AND batch_id = ?";
+        retries = 0, lone_failures = ?, failed_on_red = 0, unfinished_fails = 0, version = version + 1 WHERE id = ? AND batch_id = ?";
 
 /// It gets the rank of a request that has never failed, and it is a suspect. So it takes turns with the other requests.
 const RETRY_KEPT_ROW: &str = "/* recover.retry_kept_row */ \
@@ -144,6 +147,33 @@ struct Known {
     is_old: bool,
 }
 
+impl Known {
+    fn refusal_to_wait(&self) -> Option<RecoverOutcome> {
+        if self.is_withdrawn {
+            return Some(RecoverOutcome::WithdrawalWanted);
+        }
+        self.is_closed.then(|| RecoverOutcome::PartitionClosed { partition: self.partition.clone() })
+    }
+}
+
+impl From<Obstacle> for RecoverOutcome {
+    fn from(obstacle: Obstacle) -> Self {
+        match obstacle {
+            Obstacle::Merged(by) | Obstacle::InBatch(by) => Self::Outdated { by },
+            Obstacle::Unknown => Self::TooLate,
+        }
+    }
+}
+
+/// The refusal that this FAILED request would get now if it should wait again. It takes no lock.
+pub async fn refusal_to_wait(store: &Store, operation: &OperationId) -> Result<Option<RecoverOutcome>, StoreError> {
+    let Some(known) = store.first::<Known>(READ_OPERATION, (operation,)).await? else { return Ok(Some(RecoverOutcome::Unknown)) };
+    if let Some(refusal) = known.refusal_to_wait() {
+        return Ok(Some(refusal));
+    }
+    Ok(order::obstacle(&mut &*store, operation, &known, Gate::Unlocked).await?.map(RecoverOutcome::from))
+}
+
 impl Guarded for Recover {
     const NAME: &'static str = "recover";
     type Outcome = RecoverOutcome;
@@ -157,20 +187,15 @@ impl Guarded for Recover {
         if known.version != self.version {
             return refuse(RecoverOutcome::Preempted);
         }
-        let waits = self.to.status() == OperationStatus::Waiting;
-        if waits && known.is_withdrawn {
-            return refuse(RecoverOutcome::WithdrawalWanted);
-        }
-        if waits && known.is_closed {
-            return refuse(RecoverOutcome::PartitionClosed { partition: known.partition });
-        }
-        if waits {
-            match order::obstacle(tx, &self.operation, &known).await? {
+        if self.to.status() == OperationStatus::Waiting {
+            if let Some(refusal) = known.refusal_to_wait() {
+                return refuse(refusal);
+            }
+            match order::obstacle(tx, &self.operation, &known, Gate::Locked).await? {
                 Some(Obstacle::Merged(by)) if self.to == RecoverTo::Retried => {
                     return Self { to: RecoverTo::Outdated { by }, ..self.clone() }.move_all(tx, &known).await;
                 }
-                Some(Obstacle::Merged(by) | Obstacle::InBatch(by)) => return refuse(RecoverOutcome::Outdated { by }),
-                Some(Obstacle::Unknown) => return refuse(RecoverOutcome::TooLate),
+                Some(obstacle) => return refuse(obstacle.into()),
                 None => {}
             }
         }
@@ -215,14 +240,16 @@ impl Recover {
 
     /// Resets the waiting row in place, or deletes it. The row of a merged operation stays with its batch.
     async fn leave_row(&self, tx: &mut Tx<'_>) -> Result<bool, StoreError> {
-        let sql = match self.to {
-            RecoverTo::Waiting => RESET_KEPT_ROW,
-            RecoverTo::Retried => RETRY_KEPT_ROW,
-            RecoverTo::Closed | RecoverTo::Outdated { .. } => DELETE_KEPT_ROW,
+        let (sql, lone_failures) = match self.to {
+            RecoverTo::Waiting => (RESET_KEPT_ROW, Some(0)),
+            RecoverTo::WaitingInOutage => (RESET_KEPT_ROW, Some(1)),
+            RecoverTo::Retried => (RETRY_KEPT_ROW, None),
+            RecoverTo::Closed | RecoverTo::Outdated { .. } => (DELETE_KEPT_ROW, None),
             RecoverTo::Merged { .. } => return Ok(true),
         };
-        let Some(row) = tx.first::<(u64, u64)>(READ_KEPT_ROW, (&self.operation,)).await? else { return Ok(false) };
-        Ok(tx.write(sql, row).await? == 1)
+        let Some((row, batch)) = tx.first::<(u64, u64)>(READ_KEPT_ROW, (&self.operation,)).await? else { return Ok(false) };
+        let params: Vec<u64> = lone_failures.into_iter().chain([row, batch]).collect();
+        Ok(tx.write(sql, params).await? == 1)
     }
 
     async fn move_operation(&self, tx: &mut Tx<'_>, version: u64) -> Result<bool, StoreError> {
@@ -230,7 +257,7 @@ impl Recover {
         let (code, message) = match &self.to {
             RecoverTo::Merged { commit } => (Some(RECOVERED), Some(format!("commit {commit} on the target branch contains the change"))),
             RecoverTo::Outdated { by } => (Some(OUTDATED_BY_NEWER), Some(format!("the newer request is {by}"))),
-            RecoverTo::Waiting | RecoverTo::Retried | RecoverTo::Closed => (None, None),
+            RecoverTo::Waiting | RecoverTo::WaitingInOutage | RecoverTo::Retried | RecoverTo::Closed => (None, None),
         };
         let columns = (status, code, message, status.is_terminal(), &self.operation, version);
         Ok(tx.write(MOVE_FAILED_OPERATION, columns).await? == 1)

@@ -24,6 +24,8 @@ pub struct Succeed {
     pub merge_sha: Option<String>,
     pub code: Option<&'static str>,
     pub missing: Missing,
+    /// A pipeline has passed the batch. A merge by a person does not show that, nor a batch without a commit.
+    pub has_passed: bool,
 }
 
 /// Members whose change is not on the branch as requested, while the changes of the others are.
@@ -36,7 +38,8 @@ pub struct Missing {
 
 const SUCCEED_ACTIVE_BATCH: &str = sql!(
     "/* succeed.succeed_active_batch */ \
-    UPDATE merge_batch SET status = {BatchStatus::Succeeded}, merge_sha = ?, code = ?, settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
+    UPDATE merge_batch SET status = {BatchStatus::Succeeded}, merge_sha = ?, code = ?, without_pass = ?, \
+        settled_at = CURRENT_TIMESTAMP(6), settled_by = ?, \
         step = '{BatchStep::Succeeded}', updated_at = CURRENT_TIMESTAMP(6), progress_at = CURRENT_TIMESTAMP(6), version = version + 1 \
     WHERE id = ? AND status IN ({BatchStatus::Running}, {BatchStatus::Blocked})"
 );
@@ -47,7 +50,7 @@ impl Guarded for Succeed {
     type Outcome = SettleOutcome;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SettleOutcome> {
-        let write = (SUCCEED_ACTIVE_BATCH, (&self.merge_sha, self.code, &self.by, self.batch).into());
+        let write = (SUCCEED_ACTIVE_BATCH, (&self.merge_sha, self.code, !self.has_passed, &self.by, self.batch).into());
         let Settling { row, members, partition } = match settling::begin(tx, self.batch, write, &self.by).await? {
             Ok(settling) => settling,
             Err(outcome) => return refuse(outcome),

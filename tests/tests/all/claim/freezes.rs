@@ -6,8 +6,7 @@ use muster_tests::logged::Lines;
 use muster_tests::{World, admit, claim, grant, revoke, succeed};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
-use shared::read::claim::freeze::prospect;
-use shared::read::claim::waiting::Prospect;
+use shared::read::claim::waiting::{Prospect, prospect};
 use shared::transactions::claim::ClaimOutcome;
 
 use crate::http::{ALICE, Api};
@@ -54,12 +53,16 @@ async fn a_claim_takes_only_revokes_from_the_first_to_the_last_second_of_a_windo
     for (moment, seconds) in [(BEGIN, 0), (END, -1)] {
         let ClaimOutcome::Paused { reason } = claimed(moment, seconds, "early").await else { panic!("claimed at {moment} {seconds}") };
         assert!(reason.contains(END_LOCAL), "{reason}");
-        let seen = prospect(&at(&journey, moment, seconds).store, &claim("").partition, None).await.expect("a database");
+        let seen = prospect(&at(&journey, moment, seconds).store, &claim("").partition, None, model::state::Trigger::Scheduled)
+            .await
+            .expect("a database");
         assert_eq!(seen, Prospect::Paused { reason });
     }
     let leaver = world.admitted(revoke("leaver", "db")).await;
     for (moment, seconds, token, expected) in [(END, -1, "revoke", leaver), (END, 0, "grant", ann)] {
-        let seen = prospect(&at(&journey, moment, seconds).store, &claim("").partition, None).await.expect("a database");
+        let seen = prospect(&at(&journey, moment, seconds).store, &claim("").partition, None, model::state::Trigger::Scheduled)
+            .await
+            .expect("a database");
         let ClaimOutcome::Claimed { batch, members } = claimed(moment, seconds, token).await else {
             panic!("not claimed at {moment} {seconds}")
         };

@@ -220,7 +220,7 @@ async fn a_request_with_a_future_timestamp_waits() {
 async fn a_preview_predicts_the_outcome_of_a_claim() {
     let world = World::with_waiting(3).await;
     let store = world.store();
-    let look = async |key: &str, max| prospect(&store, &partition_key(key), max).await.expect("a look");
+    let look = async |key: &str, max| prospect(&store, &partition_key(key), max, Trigger::Scheduled).await.expect("a look");
     let before = world.snapshot().await;
     assert_eq!(look("nowhere", None).await, Prospect::UnknownPartition);
     assert_eq!(look("default", Some(2)).await, Prospect::Claimable { members: world.waiting[..2].to_vec() });

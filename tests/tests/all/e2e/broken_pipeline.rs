@@ -1,5 +1,9 @@
 //! The pipeline fails for everybody. Muster names that soon, and continues by itself after the repair.
 
+mod hangs;
+mod own_runs;
+mod told;
+
 use std::time::Duration;
 
 use local::gitlab::PipelinePlan;
@@ -44,9 +48,9 @@ async fn end(journey: &Journey, batch: BatchId) {
     until("the end of a batch", async || (journey.settle(batch).await != Progress::Waiting).then_some(())).await;
 }
 
-/// Runs one round to its end, and returns its members. `None`: it has claimed nothing.
+/// Runs one scheduled round to its end, and returns its members. `None`: it has claimed nothing.
 async fn round(journey: &Journey) -> Option<Vec<OperationId>> {
-    let round = journey.round().await;
+    let round = journey.scheduled_round().await;
     if round["outcome"] != "claimed" {
         return None;
     }
@@ -70,12 +74,19 @@ async fn skip_to_trial(journey: &Journey) -> i64 {
     minutes
 }
 
+/// The pause does not end during the test, however slow the machine is.
+async fn stay_in_pause(journey: &Journey) {
+    journey.world.sql("UPDATE merge_partition SET outage_trial_at = outage_trial_at + INTERVAL 1 DAY", ()).await;
+}
+
 /// Two deploys have failed alone. The second one waits, and is returned.
 async fn in_outage(journey: &Journey) -> OperationId {
     journey.world.sql("UPDATE merge_partition SET convictions = 2, job_retries = 0", ()).await;
     break_pipeline(journey);
     let waiting = deploys(journey, 2).await.remove(1);
-    assert_eq!(rounds(journey).await, [2, 1, 1]);
+    for size in [2, 1, 1] {
+        assert_eq!(round(journey).await.map(|members| members.len()), Some(size));
+    }
     waiting
 }
 
@@ -93,13 +104,17 @@ async fn thirty_requests_need_11_failed_runs_and_then_two_pipelines() {
     break_pipeline(&journey);
     let sent = deploys(&journey, 30).await;
 
-    let sizes = rounds(&journey).await;
+    let mut sizes = Vec::new();
+    while pause_in_status(&journey).await.is_null() {
+        sizes.push(round(&journey).await.expect("a batch").len());
+    }
     let reruns = journey.forge.calls().iter().filter(|(method, path, _)| method == "POST" && path.ends_with("/retry")).count();
     assert_eq!((sizes.as_slice(), reruns), (&[30, 15, 8, 4, 2, 1, 29, 1, 1][..], 2));
+    stay_in_pause(&journey).await;
+    assert_eq!(rounds(&journey).await, [1; 27], "each other request gets its own run");
 
     for number in 0..3 {
         deploy(&journey, &format!("late-{number}")).await;
-        skip_to_trial(&journey).await;
         assert_eq!(rounds(&journey).await, [1]);
     }
     repair(&journey);
@@ -123,12 +138,13 @@ mod quick {
     async fn a_broken_pipeline_is_named_and_its_repair_needs_no_operator() {
         let journey = Journey::new().await;
         let waiting = in_outage(&journey).await;
+        stay_in_pause(&journey).await;
 
         let store = &journey.relay.store;
         let request = requests::request(store, &waiting).await.expect("the database answers").expect("a request");
         let told = [
             pause_in_status(&journey).await,
-            journey.round().await,
+            journey.scheduled_round().await,
             json!(waits_for(store, &request).await.expect("the database answers")),
             order(&journey, "why", json!({ "operation_id": waiting })).await,
             order(&journey, "doctor", json!({})).await,
@@ -154,7 +170,7 @@ async fn trials_follow_after_growing_pauses_and_blame_nobody() {
     let mut pauses = Vec::new();
     for _ in 0..6 {
         pauses.push(skip_to_trial(&journey).await);
-        assert_eq!(rounds(&journey).await, [1]);
+        assert_eq!(round(&journey).await, Some(vec![waiting.clone()]));
     }
 
     assert_eq!(pauses, [1, 2, 4, 8, 15, 15]);
@@ -171,7 +187,7 @@ async fn a_revoke_gets_the_first_trial_but_a_bad_one_does_not_keep_the_partition
     let bad = journey.world.admitted(revoke("mallory", "db")).await;
     journey.forge.set_pipeline(PipelinePlan::FailIfPath { substring: "mallory".into(), after: Duration::ZERO });
 
-    for member in [&bad, &waiting] {
+    for member in [&bad, &bad, &waiting] {
         skip_to_trial(&journey).await;
         assert_eq!(round(&journey).await, Some(vec![member.clone()]));
     }
@@ -238,4 +254,5 @@ async fn a_trial_that_a_person_merges_against_its_pipeline_ends_no_outage() {
 
     assert_eq!(journey.status_of(&waiting).await, "MERGED");
     assert_eq!(pause_in_status(&journey).await["cause"], "pipeline_fails");
+    assert_eq!(journey.world.count("merge_batch WHERE has_passed = 1").await, 0);
 }

@@ -145,8 +145,8 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Admissions use a table of this migration.
-const NEEDED: i32 = 62;
+/// Settlements use the columns of this migration.
+const NEEDED: i32 = 63;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

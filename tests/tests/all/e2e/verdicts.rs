@@ -27,7 +27,7 @@ async fn ended(journey: &Journey, batch: BatchId) {
 /// Runs rounds until one claims nothing; returns its answer.
 async fn rounds(journey: &Journey) -> serde_json::Value {
     loop {
-        let round = journey.round().await;
+        let round = journey.scheduled_round().await;
         if round["outcome"] != "claimed" {
             return round;
         }

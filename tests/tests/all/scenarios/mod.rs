@@ -1,6 +1,7 @@
 //! Tests of files, faults and whole rounds. `make test-mariadb-short` leaves them out, because other tests run their SQL.
 
 mod bisect_properties;
+mod every_outage;
 mod explanations;
 mod fault_sweep;
 mod guards_one_by_one;

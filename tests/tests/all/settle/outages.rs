@@ -1,11 +1,13 @@
 //! The guards of an outage of the pipeline.
 
+use model::decide::settlement::FAILS_EVERYBODY;
 use model::ids::BatchId;
-use model::state::FailCause;
+use model::state::{FailCause, Trigger};
 use muster_tests::*;
-use shared::transactions::claim::ClaimOutcome;
+use shared::transactions::claim::{Claim, ClaimOutcome};
 use shared::transactions::command::CommandOutcome;
 use shared::transactions::operate::note_outage::{NoteOutage, PipelineResult};
+use shared::transactions::settle::begin_fail::BeginFail;
 
 const FAILED: PipelineResult = PipelineResult::Failed { url: None, since: None };
 
@@ -39,19 +41,57 @@ async fn a_late_runner_of_an_ended_batch_ends_no_outage() {
     assert!(!is_noted(&world, old, PipelineResult::Passed).await);
 }
 
+fn scheduled(token: &str) -> Claim {
+    Claim { trigger: Trigger::Scheduled, ..claim(token) }
+}
+
+/// Fails the batch as a trial, and prolongs the pause by a day.
+async fn fail_trial(world: &World, batch: BatchId) {
+    assert!(is_noted(world, batch, FAILED).await);
+    let _ = world.run(&BeginFail { code: FAILS_EVERYBODY.to_owned(), ..begin_fail(batch, FailCause::Infrastructure) }).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+    world.sql("UPDATE merge_partition SET outage_trial_at = outage_trial_at + INTERVAL 1 DAY", ()).await;
+}
+
 #[tokio::test]
-async fn no_round_claims_before_the_next_trial() {
+async fn no_scheduled_round_repeats_a_request_before_the_pause_ends() {
+    let world = World::with_waiting(1).await;
+    fail_trial(&world, world.claimed("first").await).await;
+
+    assert!(matches!(world.run(&scheduled("early")).await, ClaimOutcome::Paused { .. }));
+
+    world.sql("UPDATE merge_partition SET outage_trial_at = outage_since", ()).await;
+    assert!(matches!(world.run(&scheduled("due")).await, ClaimOutcome::Claimed { .. }));
+}
+
+#[tokio::test]
+async fn only_a_repetition_doubles_the_pause_and_no_other_trial_shortens_it() {
+    let world = World::with_waiting(1).await;
+    fail_trial(&world, world.claimed("first").await).await;
+    world.admitted(grant("ben", "db")).await;
+
+    let own_run = world.claimed("own run").await;
+    assert!(is_noted(&world, own_run, FAILED).await);
+    let is_unchanged = "merge_partition WHERE outage_failures = 1 AND outage_trial_at > CURRENT_TIMESTAMP(6) + INTERVAL 1 HOUR";
+    assert_eq!(world.count(is_unchanged).await, 1);
+
+    fail_batch(&world, own_run).await;
+    fail_trial(&world, world.claimed("repetition").await).await;
+    assert_eq!(world.count("merge_partition WHERE outage_failures = 2").await, 1);
+}
+
+#[tokio::test]
+async fn a_passed_trial_clears_all_suspects_and_failures() {
     let world = World::with_waiting(4).await;
     let batch = world.claimed("first").await;
     assert!(is_noted(&world, batch, FAILED).await);
     fail_batch(&world, batch).await;
-    world.sql("UPDATE merge_partition SET outage_trial_at = outage_trial_at + INTERVAL 1 DAY", ()).await;
+    world.admitted(grant("ben", "db")).await;
+    fail_trial(&world, world.claimed("own run").await).await;
 
-    assert!(matches!(world.run(&claim("early")).await, ClaimOutcome::Paused { .. }));
-
-    world.sql("UPDATE merge_partition SET outage_trial_at = outage_since", ()).await;
     let trial = world.claimed("trial").await;
     assert!(is_noted(&world, trial, PipelineResult::Passed).await);
-    assert_eq!(world.count("merge_batch_request WHERE batch_id IS NULL AND suspect_of IS NULL AND content_attempts = 0").await, 3);
-    assert_eq!(world.count("merge_batch_request WHERE batch_id IS NOT NULL").await, 1);
+
+    let cleared = "merge_batch_request WHERE batch_id IS NULL AND suspect_of IS NULL AND content_attempts + lone_failures = 0";
+    assert_eq!((world.count(cleared).await, world.count("merge_batch_request WHERE batch_id IS NOT NULL").await), (4, 1));
 }

@@ -32,7 +32,8 @@ fn batch_states() -> Vec<(&'static str, BatchStatus, bool)> {
 fn merge_request_states() -> Vec<(&'static str, MergeRequestState)> {
     vec![
         ("none", MergeRequestState::None),
-        ("opened, pipeline not ended or passed", opened(Pipeline::Open, None)),
+        ("opened, pipeline absent or running", opened(Pipeline::Underway, None)),
+        ("opened, pipeline passed or manual", opened(Pipeline::Open, None)),
         ("opened, pipeline failed", opened(Pipeline::Failed, None)),
         ("opened, pipeline failed on a merge train", opened(Pipeline::FailedOnTrain, None)),
         ("opened, pipeline cancelled", opened(Pipeline::Canceled, None)),
@@ -70,11 +71,13 @@ fn plain(status: BatchStatus, failing: bool) -> BatchState {
         failing,
         infra_attempts: 0,
         infra_attempts_max: 5,
+        unfinished_fails: false,
         sibling_merged: false,
         overdue: None,
         merge_attempt_age_s: None,
         members: 2,
         unblocked: false,
+        lone_failures: 0,
         job_retries: 1,
         convictions: 3,
         is_trial: false,
@@ -154,7 +157,7 @@ fn table() -> String {
 
 type Also = (&'static str, fn(&mut BatchState, &mut FetchedFacts));
 
-const ALSO: [Also; 18] = [
+const ALSO: [Also; 22] = [
     ("the head differs from the target branch only by the batch's edits and generated paths", |_, answers| {
         answers.head = Some(Head::SameEdits)
     }),
@@ -190,6 +193,19 @@ const ALSO: [Also; 18] = [
     }),
     ("an operator has just unblocked it", |batch, _| batch.unblocked = true),
     ("this is the last attempt (`infra_attempts`)", |batch, _| batch.infra_attempts = 4),
+    ("this is the last attempt, and the limit `no_progress_s` has passed", |batch, _| {
+        batch.infra_attempts = 4;
+        batch.overdue = Some(Overdue::NoProgress);
+    }),
+    ("this is the last attempt, and runners, quotas or the forge failed its jobs", |batch, answers| {
+        batch.infra_attempts = 4;
+        answers.jobs = Some(Jobs::Infrastructure);
+    }),
+    ("it is one request alone, and pipelines that did not finish have used up its attempts", |batch, _| {
+        batch.members = 1;
+        batch.unfinished_fails = true;
+    }),
+    ("it is a trial in an outage", |batch, _| batch.is_trial = true),
     ("only the limit `total_s` has passed", |batch, _| batch.overdue = Some(Overdue::Total)),
 ];
 

@@ -50,6 +50,15 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
     })
 }
 
+/// Whether the later change has the same result if it lands before the older one. The older one then skips the shared places.
+pub fn may_go_before(later: &[&Mark], older: &[&Mark]) -> bool {
+    let has_whole_file = later.iter().chain(older).any(|mark| mark.places.is_none());
+    let needs_older = each_place(later).any(|(path, _, own)| {
+        each_place(older).any(|(old_path, _, old)| old_path == path && (own.expects.is_some() || old.creates && !own.creates))
+    });
+    !has_whole_file && !needs_older
+}
+
 /// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it
 /// replaces no request there. It replaces a proposal only if that later value would make the proposal late too.
 fn rulings<'m>(new: &[&Mark], all: &'m [Mark]) -> BTreeMap<&'m OperationId, Vec<Ruling>> {

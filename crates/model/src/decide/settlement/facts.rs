@@ -11,6 +11,8 @@ pub struct BatchState {
     /// Highest number of infrastructure failures of any member.
     pub infra_attempts: u64,
     pub infra_attempts_max: u64,
+    /// Pipelines that did not finish have used up the attempts of a member. So each further one counts as failed.
+    pub unfinished_fails: bool,
     /// Another partition has merged into the branch since this batch began, or may just have done so.
     pub sibling_merged: bool,
     pub overdue: Option<Overdue>,
@@ -19,6 +21,8 @@ pub struct BatchState {
     pub members: u64,
     /// An operator has unblocked it, and its failed pipeline has not run again yet.
     pub unblocked: bool,
+    /// Earlier batches in which a member has failed alone, and that did not make it FAILED.
+    pub lone_failures: u64,
     /// How often the failed jobs of one request alone are run again before it is convicted.
     pub job_retries: u64,
     /// After this many convictions in a row, without a success between them, the pipeline is considered broken.
@@ -32,6 +36,10 @@ pub struct BatchState {
 pub const MERGE_UNCERTAIN_S: i64 = 120;
 
 impl BatchState {
+    pub fn is_last_attempt(&self) -> bool {
+        self.infra_attempts + 1 >= self.infra_attempts_max
+    }
+
     /// Whether a merge by Muster may still reach the target branch.
     pub fn is_merge_uncertain(&self) -> bool {
         self.merge_attempt_age_s.is_some_and(|age_s| age_s < MERGE_UNCERTAIN_S)
@@ -79,7 +87,9 @@ pub enum MergeRequestState {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pipeline {
-    /// The pipeline does not exist yet, is running, waits for a person, or has passed.
+    /// The pipeline does not exist yet, or is running.
+    Underway,
+    /// The pipeline waits for a person, or has passed.
     Open,
     Failed,
     /// The pipeline failed on a merge train, together with other merge requests.

@@ -20,11 +20,13 @@ pub(super) fn running_batch() -> BatchState {
         failing: false,
         infra_attempts: 0,
         infra_attempts_max: 5,
+        unfinished_fails: false,
         sibling_merged: false,
         overdue: None,
         merge_attempt_age_s: None,
         members: 1,
         unblocked: false,
+        lone_failures: 0,
         job_retries: 1,
         convictions: 3,
         is_trial: false,
@@ -42,7 +44,9 @@ pub(super) fn merge_request_states() -> Vec<MergeRequestState> {
         MergeRequestState::Unreachable,
     ];
     for foreign_head in [false, true] {
-        for pipeline in [Pipeline::Open, Pipeline::Failed, Pipeline::FailedOnTrain, Pipeline::Canceled, Pipeline::Skipped] {
+        for pipeline in
+            [Pipeline::Underway, Pipeline::Open, Pipeline::Failed, Pipeline::FailedOnTrain, Pipeline::Canceled, Pipeline::Skipped]
+        {
             for stuck in [
                 None,
                 Some(Stuck::Conflict),

@@ -16,7 +16,7 @@ use model::request::Change;
 use model::secrets::depends_on_file;
 use model::state::{Action, OperationStatus};
 use serde_json::json;
-use shared::read::admit::failed_job::failed_job;
+use shared::read::admit::failed_job::{failed_in_a_row, failed_job};
 use shared::read::admit::id_parts;
 use shared::read::admit::requests::{self as read, RequestView};
 use shared::read::claim::changes::{changes, skipped};
@@ -215,6 +215,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     if change.as_ref().is_some_and(|change| redact::hides_change(sight, request.about(), change)) {
         details = Details { apply: details.apply, ..Details::default() };
     }
+    details.failed_in_a_row = failed_in_a_row(&state.store, request).await.map_err(problems::store)?;
     details.waits = waits_for(&state.store, request).await.map_err(problems::store)?;
     Ok(details)
 }

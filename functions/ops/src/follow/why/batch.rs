@@ -1,7 +1,7 @@
 //! Explains to an operator what a batch waits for.
 
 use api::batches::BatchAnswer;
-use api::waits::{BatchDetails, Wait};
+use api::waits::{BatchDetails, Situation, Wait};
 use api::{ActiveBatch, PendingEffect, Why, WhyFacts};
 use model::batch_step::BatchStep;
 use model::forge_words::ForgeWords;
@@ -17,13 +17,16 @@ use shared::read::settle::batches;
 
 use super::{cause_of, ended, held};
 
+const OVERDUE: &str = "the batch is past its time limit, so Muster ends it as soon as the forge and Git say that this is safe";
+
 /// `None` if there is no such batch.
 pub(super) async fn why(relay: &Relay, id: BatchId) -> Result<Option<Why>, StoreError> {
     let store = &relay.store;
     let Some(batch) = batches::batch(store, id).await? else { return Ok(None) };
     let partition = batch.partition.to_string();
-    if let Some((batch, details)) = situation(store, &batch.partition, None).await?.batch.filter(|(batch, _)| batch.batch_id == id) {
-        let mut why = active(relay, &batch, &details).await?;
+    let situation = situation(store, &batch.partition, None).await?;
+    if let Some((batch, details)) = situation.batch.as_ref().filter(|(batch, _)| batch.batch_id == id) {
+        let mut why = active(relay, &situation, batch, details).await?;
         why.facts.get_or_insert_default().partition = Some(partition);
         return Ok(Some(why));
     }
@@ -52,7 +55,7 @@ fn outcome(batch: &BatchAnswer) -> String {
     format!("batch {id} has failed, {}{late}", cause_of(cause, batch.message.as_deref()))
 }
 
-pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDetails) -> Result<Why, StoreError> {
+pub(super) async fn active(relay: &Relay, situation: &Situation, batch: &ActiveBatch, details: &BatchDetails) -> Result<Why, StoreError> {
     let id = batch.batch_id;
     let wait = Wait::of_batch(batch);
     let pending = pending(&relay.store, batch.batch_id).await?;
@@ -69,7 +72,13 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
     let why = match wait {
         Wait::Withdrawal | Wait::Operator { is_failing: true } => {
             let reason = format!("batch {id} is failing, {cause}; it keeps the slot until it has failed");
-            held(name, forge, details.fail_at.as_deref(), reason, withdrawal(merge_request, effect(kind::WITHDRAW_MERGE_REQUEST)))
+            held(
+                name,
+                forge,
+                details.fail_at.as_deref(),
+                reason,
+                withdrawal(situation, merge_request, effect(kind::WITHDRAW_MERGE_REQUEST)),
+            )
         }
         Wait::Operator { is_failing: false } => {
             let next = "an operator decides: unblock continues it, requeue lets its requests wait again, abort rejects them; \
@@ -80,11 +89,12 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
             held(name, json!("an operator"), since, format!("batch {id} is blocked, {cause}"), next)
         }
         Wait::Opening { .. } => {
-            let (state, holder) = opening(effect(kind::OPEN_MERGE_REQUEST));
-            let next = format!(
-                "Muster opens its {merge_request}; if this has not happened by {}, the batch fails and its requests wait again",
-                details.not_started_until
-            );
+            let (state, holder) = opening(situation, effect(kind::OPEN_MERGE_REQUEST));
+            let limit = match &details.not_started_until {
+                time if situation.has_passed(time) => OVERDUE.to_owned(),
+                time => format!("if this has not happened by {time}, the batch fails and its requests wait again"),
+            };
+            let next = format!("Muster opens its {merge_request}; {limit}");
             held(name, holder, Some(&details.created_at), format!("batch {id} has no {merge_request} yet: {state}"), next)
         }
         Wait::TargetBranch => {
@@ -99,12 +109,15 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
         }
         // Only a request waits for a pause, a freeze or a round.
         Wait::Pipeline | Wait::Pause(_) | Wait::Freeze(_) | Wait::Reader(_) | Wait::Round => {
-            let next = format!(
-                "{}; without progress the batch fails at {}, and in any case at {}, and then its requests wait again",
-                after_step(&batch.step, relay.forge.has_auto_merge(), merger),
-                details.no_progress_until,
-                details.total_until
-            );
+            let BatchDetails { no_progress_until, total_until, .. } = details;
+            let limits = if situation.has_passed(no_progress_until) || situation.has_passed(total_until) {
+                OVERDUE.to_owned()
+            } else {
+                format!(
+                    "without progress the batch fails at {no_progress_until}, and in any case at {total_until}, and then its requests wait again"
+                )
+            };
+            let next = format!("{}; {limits}", after_step(&batch.step, relay.forge.has_auto_merge(), merger));
             held(name, forge, since, format!("batch {id} is in step {} of {merge_request} {sign}{iid}, {url}", batch.step), next)
         }
     };
@@ -120,27 +133,33 @@ pub(super) async fn active(relay: &Relay, batch: &ActiveBatch, details: &BatchDe
     Ok(Why { status: batch.status.clone(), facts: Some(facts), pending, ..why })
 }
 
+/// `at TIME`, or `now` if that time has passed.
+fn due(situation: &Situation, time: &str) -> String {
+    if situation.has_passed(time) { "now".to_owned() } else { format!("at {time}") }
+}
+
 /// What happens next to a failing batch.
-fn withdrawal(merge_request: &str, effect: Option<&PendingEffect>) -> String {
+fn withdrawal(situation: &Situation, merge_request: &str, effect: Option<&PendingEffect>) -> String {
     let Some(PendingEffect { attempts, due_at, .. }) = effect else {
         return "the sweep asks the forge until the answer is final, and then Git: the batch fails, or succeeds if it is on the target \
                 branch. If forge and Git contradict each other permanently, an operator checks the target branch, and then aborts or \
                 requeues the batch with \"confirm_not_merged\": true"
             .to_owned();
     };
-    format!("Muster withdraws its {merge_request} (attempt {}, due at {due_at}) and checks Git; then the batch fails", attempts + 1)
+    let due = due(situation, due_at);
+    format!("Muster withdraws its {merge_request} (attempt {}, due {due}) and checks Git; then the batch fails", attempts + 1)
 }
 
 /// How far the opening of a merge request is, and its holder.
-fn opening(effect: Option<&PendingEffect>) -> (String, Value) {
+fn opening(situation: &Situation, effect: Option<&PendingEffect>) -> (String, Value) {
     match effect {
         Some(PendingEffect { given_up_at: Some(at), last_error, .. }) => {
             (format!("Muster gave up opening it at {at}: {}", last_error.as_deref().unwrap_or("no error was recorded")), json!("the sweep"))
         }
         Some(PendingEffect { last_error: Some(error), attempts, due_at, .. }) => {
-            (format!("{attempts} attempts failed, the next is due at {due_at}: {error}"), json!("the forge"))
+            (format!("{attempts} attempts failed, the next is due {}: {error}", due(situation, due_at)), json!("the forge"))
         }
-        Some(effect) => (format!("Muster opens it at {} or later", effect.due_at), json!("the relay")),
+        Some(effect) => (format!("Muster opens it {} or later", due(situation, &effect.due_at)), json!("the relay")),
         None => ("no effect is left that opens it".to_owned(), json!("the sweep")),
     }
 }

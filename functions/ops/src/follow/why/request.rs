@@ -1,7 +1,7 @@
 //! Explains to an operator what a request waits for.
 
 use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
-use api::{Paused, Why, WhyFacts};
+use api::{Why, WhyFacts, series_in_words};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
 use model::decide::settlement::PIPELINE_FAILED;
@@ -10,12 +10,14 @@ use model::state::{Action, OperationStatus};
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::StoreError;
+use shared::read::admit::failed_job::failed_in_a_row;
 use shared::read::admit::requests::{self, RequestView};
 use shared::read::claim::plan::{Plan, plan};
 use shared::read::operate::waits::{order_warning, situation};
 use shared::read::operate::why;
 use shared::read::partitions;
 use shared::store::Store;
+use shared::transactions::settle::recover::{RecoverOutcome, refusal_to_wait};
 
 use super::{batch, cause_of, ended, held};
 
@@ -36,7 +38,7 @@ pub(super) async fn why(relay: &Relay, operation: &OperationId) -> Result<Option
             why
         }
         OperationStatus::InBatch => in_batch(relay, &request).await?,
-        OperationStatus::Failed => failed(&request),
+        OperationStatus::Failed => failed(&relay.store, &request).await?,
         status => {
             let cause = model::codes::explained(request.code.as_deref(), request.message.as_deref()).map(|cause| format!(", {cause}"));
             ended(request.settled_at.as_deref(), format!("request {operation} is {status}{}", cause.unwrap_or_default()))
@@ -55,14 +57,15 @@ async fn in_batch(relay: &Relay, request: &RequestView) -> Result<Why, StoreErro
     Ok(Why { holder: json!({ "batch_id": id }), ..why })
 }
 
-fn failed(request: &RequestView) -> Why {
+async fn failed(store: &Store, request: &RequestView) -> Result<Why, StoreError> {
     let id = &request.operation_id;
     let cause = cause_of(request.code.as_deref(), request.message.as_deref());
     let batch = request.batch_id.map_or(String::new(), |batch| format!(" in batch {batch}"));
-    let reason = format!("request {id} failed{batch}, {cause}");
+    let series = failed_in_a_row(store, request).await?.map(|count| format!("; {}", series_in_words(count)));
+    let reason = format!("request {id} failed{batch}, {cause}{}", series.unwrap_or_default());
     if let Some(at) = &request.withdraw_requested_at {
         let next = "the sweep closes it when Git confirms that its change is not on the target branch";
-        return held("closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next);
+        return Ok(held("closing", json!("the sweep"), Some(at), format!("{reason}; its requester withdrew it"), next));
     }
     let close = match request.action {
         Action::Revoke => "`closed` leaves the access as it was",
@@ -76,11 +79,22 @@ fn failed(request: &RequestView) -> Why {
     } else {
         ""
     };
+    let cannot_wait_again = refusal_to_wait(store, id).await?.map(|refusal| match refusal {
+        RecoverOutcome::Outdated { by } => format!("the newer request {by} sets one of its places"),
+        RecoverOutcome::PartitionClosed { partition } => format!("the partition {partition} is closed"),
+        RecoverOutcome::TooLate => "Muster no longer knows which changes came after it".to_owned(),
+        _ => "it has just changed".to_owned(),
+    });
+    let first = match &cannot_wait_again {
+        Some(cause) => format!("it cannot be tried again, because {cause}; an operator recovers it:"),
+        None => format!("{doubt}an operator recovers it: `waiting` tries it again,"),
+    };
     let next = format!(
-        "{doubt}an operator recovers it: `waiting` tries it again, {close} (only if its change is not on the target branch), `merged` \
-         marks it as done (only if its change is on the target branch)"
+        "{first} {close} (only if its change is not on the target branch), `merged` marks it as done (only if its change is on the \
+         target branch)"
     );
-    held("failed", json!("an operator"), Some(&request.updated_at), reason, next)
+    let facts = WhyFacts { cannot_wait_again, ..WhyFacts::default() };
+    Ok(Why { facts: Some(facts), ..held("failed", json!("an operator"), Some(&request.updated_at), reason, next) })
 }
 
 async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) -> Result<Why, StoreError> {
@@ -93,12 +107,17 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
     }
     let wait = Wait::of_request(situation, request.revokes());
     Ok(match (wait, &situation.batch) {
-        (Wait::Pause(pause @ Paused { next_trial_at: Some(at), .. }), _) => {
-            let next = format!("repair the pipeline; from {at} on, a round tries one request, and if it passes, the others follow");
+        (Wait::Pause(pause), _) if pause.is_outage() => {
+            let until = pause.next_trial_at.clone().filter(|time| situation.has_failed_alone && !situation.has_passed(time));
+            let own_turn = match &until {
+                Some(time) => format!("this request has failed alone, and a scheduled round repeats such a request at {time}"),
+                None => "rounds take one request at a time".to_owned(),
+            };
+            let next = format!("repair the pipeline; {own_turn}; if one request passes, the others follow");
             let stored = partitions::partition(store, &PartitionKey::parse(partition)?).await?;
             let since = stored.and_then(|stored| stored.outage).map(|outage| outage.since.to_rfc3339());
             let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), pause.reason.clone(), next);
-            Why { facts: Some(WhyFacts { paused: Some(pause.clone()), ..WhyFacts::default() }), ..why }
+            Why { facts: Some(WhyFacts { paused: Some(pause.clone()), until, ..WhyFacts::default() }), ..why }
         }
         (Wait::Pause(pause), _) => {
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
@@ -120,7 +139,7 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             held(wait.operator_code(), json!("the forge"), Some(&request.updated_at), unread_reason(situation, commit) + &file, next)
         }
         (_, Some((holder, details))) => {
-            let why = batch::active(relay, holder, details).await?;
+            let why = batch::active(relay, situation, holder, details).await?;
             let reason = format!("the slot of partition {partition} is occupied: {}", why.reason);
             let occupied = held("slot_occupied", json!({ "batch_id": holder.batch_id }), why.since.as_deref(), reason, why.next);
             Why { pending: why.pending, facts: why.facts, ..occupied }
@@ -141,7 +160,7 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
 async fn next_round(store: &Store, request: &RequestView, situation: &Situation, plan: &Plan) -> Result<Why, StoreError> {
     let limits = &plan.partition.settings.limits;
     let since = Some(request.created_at.as_str());
-    let oldest_held_back = if plan.is_held_back() { plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s) } else { None };
+    let oldest_held_back = if plan.is_held_back { plan.seen.chosen.members.iter().max_by_key(|one| one.waited_s) } else { None };
     let Some(oldest) = oldest_held_back else {
         let closed = plan.partition.closed_at.as_ref().map_or(String::new(), |at| {
             format!("; the partition was closed at {at} during the admission, but it still merges waiting requests")
@@ -155,7 +174,7 @@ async fn next_round(store: &Store, request: &RequestView, situation: &Situation,
         };
         return Ok(held(Wait::Round.operator_code(), json!("the next round"), since, reason, next));
     };
-    let at = why::has_waited_at(store, oldest.row, limits.max_wait_s).await?;
+    let at = why::has_waited_at(store, oldest.row, limits.max_wait_s).await?.filter(|time| !situation.has_passed(time));
     let reason = format!(
         "{} of the {} requests that a round of partition {} needs are waiting, and none has waited for {} s",
         plan.seen.chosen.members.len(),

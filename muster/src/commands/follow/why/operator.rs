@@ -9,7 +9,7 @@ use shared::outbox::kind;
 use super::{after_colon, tell_effect};
 use crate::commands::base::wording;
 use crate::commands::base::words::partition_option;
-use crate::moment::{at, plain_times};
+use crate::moment::{at, plain_times, seconds_until};
 use crate::screen::Screen;
 
 /// `id`: the request or the batch, as the user can type it. `request` is `None` for a batch, and if the API does not know the operator.
@@ -88,9 +88,12 @@ fn next(why: &Why, id: &str, request: Option<&RequestAnswer>) -> Option<String> 
     Some(match why.code.as_str() {
         "paused" => {
             let pause = facts.paused.as_ref()?;
-            if let Some(next) = &pause.next_trial_at {
-                let trial = format!("from {} on, Muster tries one request, and continues when it passes", at(next));
-                return Some(format!("repair the pipeline; {trial}. `muster resume{partition} -m REASON` continues at once"));
+            if pause.is_outage() {
+                let again = facts.until.as_deref().map(|until| format!(" Muster repeats a failed request at {}.", at(until)));
+                return Some(format!(
+                    "repair the pipeline. When one request passes, the others follow.{} To try one request now: muster round{partition}",
+                    again.unwrap_or_default()
+                ));
             }
             let end = pause.until.as_deref().map(|until| format!("it ends at {}, or ", at(until)));
             format!("{}an operator runs `muster resume{partition} -m REASON`", end.unwrap_or_default())
@@ -105,8 +108,15 @@ fn next(why: &Why, id: &str, request: Option<&RequestAnswer>) -> Option<String> 
         "failed" => {
             let is_about_access = request.is_some_and(|request| request.action != Action::Change);
             let retry = if is_about_access { "Muster may try it again by itself. Otherwise " } else { "" };
+            let again = match &facts.cannot_wait_again {
+                Some(cause) => format!("it cannot be tried again, because {cause}"),
+                None if request.is_some_and(|request| request.details.failed_in_a_row.is_some()) => {
+                    format!("{retry}try it again when the pipeline works: muster recover {id} --to waiting -m REASON")
+                }
+                None => format!("{retry}remove the cause, and try it again: muster recover {id} --to waiting -m REASON"),
+            };
             format!(
-                "{retry}remove the cause, and try it again: muster recover {id} --to waiting -m REASON\n\
+                "{again}\n\
                  To give it up: muster recover {id} --to closed -m REASON\n\
                  If a person has made its change by hand: muster recover {id} --to merged -m REASON"
             )
@@ -169,6 +179,9 @@ fn still_to_do(effect: &PendingEffect) -> String {
     let error = effect.last_error.as_ref().map(|error| format!(" Attempt {} failed: {error}", effect.attempts)).unwrap_or_default();
     match &effect.given_up_at {
         Some(time) => format!("At {}, Muster gave up trying to {what}.{error}", at(time)),
-        None => format!("Muster will {what} at {}.{error}", at(&effect.due_at)),
+        None if seconds_until(&effect.due_at).is_some_and(|seconds| seconds > 0) => {
+            format!("Muster will {what} at {}.{error}", at(&effect.due_at))
+        }
+        None => format!("Muster will {what} as soon as it can.{error}"),
     }
 }

@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use model::decide::claim_set::ClaimLimits;
 use model::ids::{BatchId, LeaseToken, OperationId, PartitionKey};
+use model::state::Trigger;
 
-use super::{Claimable, look};
+use super::{claim_limits, look};
 use crate::error::StoreError;
+use crate::read::claim::gate::gate;
+use crate::read::partitions::also_if_removed;
 use crate::store::Store;
 
 const PROBE_SLOT: &str = "/* round.probe_slot */ \
     SELECT b.id, EXISTS (SELECT 1 FROM merge_batch_request r WHERE r.partition_key = b.partition_key AND r.batch_id IS NULL) \
     FROM merge_batch b WHERE b.partition_key = ? AND b.active_slot = 1";
 
-const READ_LIMITS: &str = "/* round.read_limits */ \
-    SELECT max_requests, max_bytes, IF(pause_until IS NULL OR pause_until > CURRENT_TIMESTAMP(6), pause_reason, NULL), \
-           pause_spares_revokes = 1, IF(outage_trial_at > CURRENT_TIMESTAMP(6), outage_reason, NULL) \
-    FROM merge_partition WHERE partition_key = ?";
+const FIND_WAITING: &str = "/* round.find_waiting */ \
+    SELECT 1 FROM merge_batch_request FORCE INDEX (idx_waiting_rank) WHERE partition_key = ? AND batch_id IS NULL LIMIT 1";
 
 const LIST_OPEN_PARTITIONS: &str = "/* round.list_open_partitions */ \
     SELECT p.partition_key FROM merge_partition p WHERE p.closed_at IS NULL OR EXISTS ( \
@@ -87,30 +87,26 @@ pub enum Prospect {
 }
 
 /// Reads the state before the claim. So an idle round ends without taking the slot, and a dry run needs no claim.
-pub async fn prospect(store: &Store, partition: &PartitionKey, max_requests: Option<u32>) -> Result<Prospect, StoreError> {
-    let Some((own_max, max_bytes, pause, spares_revokes, outage)) =
-        store.first::<(u64, u64, Option<String>, bool, Option<String>)>(READ_LIMITS, (partition,)).await?
-    else {
-        return Ok(Prospect::UnknownPartition);
-    };
-    if !spares_revokes && let Some(reason) = pause.clone() {
-        return Ok(Prospect::Paused { reason });
-    }
-    if let Some(reason) = outage {
-        return Ok(Prospect::Paused { reason });
-    }
-    if let Some((batch, others_wait)) = store.first(PROBE_SLOT, (partition,)).await? {
+pub async fn prospect(store: &Store, key: &PartitionKey, max_requests: Option<u32>, trigger: Trigger) -> Result<Prospect, StoreError> {
+    let Some(partition) = also_if_removed(store, key.as_str()).await? else { return Ok(Prospect::UnknownPartition) };
+    let gate = gate(&partition, trigger)?;
+    let Some(takes) = gate.takes else { return Ok(Prospect::Paused { reason: gate.reason.unwrap_or_default() }) };
+    if let Some((batch, others_wait)) = store.first(PROBE_SLOT, (key,)).await? {
         return Ok(Prospect::SlotOccupied { batch, others_wait });
     }
-    let limits = ClaimLimits { max_requests: own_max.min(max_requests.map_or(u64::MAX, u64::from)) as usize, max_bytes };
-    let claimable = if pause.is_some() { Claimable::Revokes } else { Claimable::All };
-    let seen = look(&mut &*store, partition, BatchId(0), limits, claimable).await?;
-    if seen.candidates.is_empty() {
-        return Ok(pause.map_or(Prospect::NothingToClaim, |reason| Prospect::Paused { reason }));
+
+    let seen = look(&mut &*store, key, BatchId(0), claim_limits(&partition, max_requests), takes).await?;
+    if !seen.chosen.members.is_empty() {
+        return Ok(Prospect::Claimable { members: seen.chosen.members.into_iter().map(|member| member.operation).collect() });
     }
-    if seen.chosen.members.is_empty() {
-        let requests = seen.candidates.into_iter().filter(|one| one.waits_for_reader).map(|one| one.operation).collect();
+    let requests: Vec<_> =
+        seen.candidates.into_iter().filter(|request| request.waits_for_reader).map(|request| request.operation).collect();
+    if !requests.is_empty() {
         return Ok(Prospect::WaitsForReader { requests });
     }
-    Ok(Prospect::Claimable { members: seen.chosen.members.into_iter().map(|one| one.operation).collect() })
+
+    // A freeze or an outage is named only if it stops a request.
+    let Some(reason) = gate.reason else { return Ok(Prospect::NothingToClaim) };
+    let is_stopped = partition.pause_in_force().is_some() || store.first::<i64>(FIND_WAITING, (key,)).await?.is_some();
+    Ok(if is_stopped { Prospect::Paused { reason } } else { Prospect::NothingToClaim })
 }

@@ -3,63 +3,119 @@
 use std::collections::BTreeMap;
 
 use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, unblocked};
-use model::decide::outage::{ForTrial, choose_trial};
-use model::ids::{BatchId, OperationId, PartitionKey};
+use model::decide::order::replacing::{by_change, may_go_before};
+use model::decide::order::{Stage, complete_marks};
+use model::decide::outage::{ForTrial, Kind, Trials, choose_trial};
+use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
+use model::request::Touched;
+use model::rows::FromRow;
 use serde_json::json;
 
 use super::{Claimable, LOOKED_AT_MAX, READ_OLDEST_REVOKES, READ_OLDEST_WAITING, Rows, Seen, Waiting, add_paths, waiting_holds};
 use crate::error::StoreError;
 use crate::packet::CHUNK;
+use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
 
 const READ_LAST_TRIES: &str = sql!(
-    "/* claim.read_last_tries */ SELECT request.operation_id, request.batch_id, request.updated_at \
+    "/* claim.read_last_tries */ SELECT request.operation_id, request.action = {Action::Change} AS is_change, \
+        request.batch_id IS NOT NULL AS was_in_batch, {HAS_FAILED_ALONE} AS has_failed_alone, request.updated_at AS waits_since \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
-    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id"
+    STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
+    STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = asked.operation_id"
 );
+
+#[derive(FromRow)]
+struct LastTry {
+    operation_id: OperationId,
+    is_change: bool,
+    was_in_batch: bool,
+    has_failed_alone: bool,
+    waits_since: Moment,
+}
+
+type LastTries = BTreeMap<OperationId, LastTry>;
 
 pub(super) async fn look<R: Rows + Send>(
     rows: &mut R,
     partition: &PartitionKey,
     limits: ClaimLimits,
     claimable: Claimable,
+    trials: Trials,
     may_be_red: bool,
 ) -> Result<Seen, StoreError> {
-    let revokes = oldest(rows, READ_OLDEST_REVOKES, partition, may_be_red).await?;
     let holds = waiting_holds(rows, partition, claimable, may_be_red).await?;
+    let revokes = oldest(rows, READ_OLDEST_REVOKES, partition, may_be_red).await?;
     let all = if claimable == Claimable::All { oldest(rows, READ_OLDEST_WAITING, partition, may_be_red).await? } else { Vec::new() };
+    let tries = last_tries(rows, holds.iter().chain(&revokes).chain(&all).map(|request| &request.operation).collect()).await?;
 
     // As in other rounds, a revoke or a hold waits only for its own kind.
     let mut touched = BTreeMap::new();
-    let mut free: BTreeMap<OperationId, (&Candidate, bool)> = BTreeMap::new();
-    for (kind, is_pressing) in [(&revokes, true), (&holds, true), (&all, false)] {
-        add_paths(rows, kind, &mut touched).await?;
-        for candidate in unblocked(kind, &touched) {
-            free.entry(candidate.operation.clone()).or_insert((candidate, is_pressing));
+    let mut free: BTreeMap<OperationId, (Candidate, Kind)> = BTreeMap::new();
+    for (requests, kind) in [(&holds, Kind::Hold), (&revokes, Kind::Revoke), (&all, Kind::Other)] {
+        add_paths(rows, requests, &mut touched).await?;
+        for candidate in unblocked(requests, &touched) {
+            free.entry(candidate.operation.clone()).or_insert((candidate.clone(), kind));
         }
     }
-    // Any other request may repair a red target branch.
-    if free.values().any(|(candidate, _)| !candidate.waits_for_target) {
-        free.retain(|_, (candidate, _)| !candidate.waits_for_target);
+    let mut blocked = behind_failed_changes(&all, &touched, &tries);
+    blocked.retain(|change| !free.contains_key(&change.operation));
+    for candidate in going_first(rows, blocked).await? {
+        free.insert(candidate.operation.clone(), (candidate, Kind::Other));
     }
 
-    let mut offered = Vec::new();
-    let mut tries = Vec::new();
-    for chunk in Vec::from_iter(free.keys()).chunks(CHUNK) {
-        let read: Vec<(OperationId, Option<BatchId>, Moment)> = rows.read(READ_LAST_TRIES, (json!(chunk).to_string(),).into()).await?;
-        for (operation, last_batch, waits_since) in read {
-            let (candidate, is_pressing) = free[&operation];
-            offered.push(candidate);
-            tries.push(ForTrial { is_pressing, last_batch, waits_since });
-        }
-    }
+    // Without the lock, a request can have ended since the first read.
+    free.retain(|operation, _| tries.contains_key(operation));
+    let for_trial = |(candidate, kind): &(Candidate, Kind)| {
+        let LastTry { was_in_batch, has_failed_alone, waits_since, .. } = tries[&candidate.operation];
+        ForTrial { kind: *kind, was_in_batch, has_failed_alone, waits_for_target: candidate.waits_for_target, waits_since }
+    };
+    let position = choose_trial(&free.values().map(for_trial).collect::<Vec<_>>(), trials);
+    let member = position.and_then(|at| free.into_values().nth(at)).map(|(candidate, _)| candidate);
 
-    let member = choose_trial(&tries).map(|at| offered[at].clone());
     let suspect_of = member.as_ref().and_then(|member| member.suspect).map(|suspect| suspect.of);
     let chosen = Chosen { is_full: member.is_some(), members: Vec::from_iter(member), suspect_of };
     let candidates = if claimable == Claimable::All { all } else { [revokes, holds].concat() };
     Ok(Seen { candidates, touched, chosen, limits: ClaimLimits { max_requests: 1, ..limits }, has_only_holds: false, tests_pipeline: true })
+}
+
+async fn last_tries<R: Rows + Send>(rows: &mut R, operations: Vec<&OperationId>) -> Result<LastTries, StoreError> {
+    let mut tries = LastTries::new();
+    for chunk in operations.chunks(CHUNK) {
+        let read: Vec<LastTry> = rows.read(READ_LAST_TRIES, (json!(chunk).to_string(),).into()).await?;
+        tries.extend(read.into_iter().map(|last| (last.operation_id.clone(), last)));
+    }
+    Ok(tries)
+}
+
+/// The changes that wait for no other requests than changes that have failed alone. Such a change may be their repair.
+fn behind_failed_changes(all: &[Candidate], touched: &BTreeMap<OperationId, Vec<Touched>>, tries: &LastTries) -> Vec<Candidate> {
+    let is_change = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.is_change);
+    let has_failed_alone = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.has_failed_alone);
+
+    let others: Vec<Candidate> = all.iter().filter(|request| !(is_change(request) && has_failed_alone(request))).cloned().collect();
+    unblocked(&others, touched).into_iter().filter(|request| is_change(request)).cloned().collect()
+}
+
+/// Those of these changes that do not need the result of an older change of their places. The round then judges the older one by the
+/// rules of order, so it does not replace the newer value.
+async fn going_first<R: Rows + Send>(rows: &mut R, mut changes: Vec<Candidate>) -> Result<Vec<Candidate>, StoreError> {
+    if changes.is_empty() {
+        return Ok(changes);
+    }
+    changes.truncate(CHUNK);
+    let ids = json!(changes.iter().map(|change| &change.operation).collect::<Vec<_>>()).to_string();
+    let marks = complete_marks(rows.read(READ_MARKS_BESIDE, (ids,).into()).await?)?;
+    let oldest_first = by_change(marks.iter().filter(|mark| mark.stage() == Stage::Waiting));
+
+    changes.retain(|change| {
+        let Some(position) = oldest_first.iter().position(|marked| marked[0].operation_id == change.operation) else { return false };
+        let own = &oldest_first[position];
+        let mut in_the_way = oldest_first[..position].iter().filter(|older| older.iter().any(|old| own.iter().any(|new| new.touches(old))));
+        in_the_way.all(|older| may_go_before(own, older))
+    });
+    Ok(changes)
 }
 
 async fn oldest<R: Rows + Send>(

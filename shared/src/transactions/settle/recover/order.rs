@@ -15,10 +15,9 @@ use serde_json::json;
 use super::Known;
 use crate::compat::EDITS_MARKER;
 use crate::error::StoreError;
-use crate::read::claim::waiting::touched_of;
+use crate::read::claim::waiting::{Rows, touched_of};
 use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
-use crate::tx::Tx;
 
 const READ_OWN_PLACES: &str = "/* recover.read_own_places */ SELECT path, places FROM request_path WHERE operation_id = ?";
 
@@ -47,12 +46,24 @@ pub(super) enum Obstacle {
     Unknown,
 }
 
-pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &Known) -> Result<Option<Obstacle>, StoreError> {
+#[derive(PartialEq, Eq)]
+pub(super) enum Gate {
+    Locked,
+    /// The answer is only advice.
+    Unlocked,
+}
+
+pub(super) async fn obstacle<R: Rows + Send>(
+    rows: &mut R,
+    operation: &OperationId,
+    known: &Known,
+    gate: Gate,
+) -> Result<Option<Obstacle>, StoreError> {
     if known.action == Action::Revoke {
         return Ok(None); // An access must stay revocable.
     }
     let mut own = Vec::new();
-    for (path, places) in tx.rows(READ_OWN_PLACES, (operation,)).await? {
+    for (path, places) in rows.read(READ_OWN_PLACES, (operation,).into()).await? {
         own.extend(values_of(known.action, touched_of(operation, path, places)?));
     }
     if own.is_empty() {
@@ -63,9 +74,11 @@ pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &K
     }
     let mut reserved = Reserved::default();
     own.iter().for_each(|touched| reserved.insert(touched));
-    tx.first::<(i64,)>(LOCK_GATE, (&known.partition,)).await?;
+    if gate == Gate::Locked {
+        rows.read::<(i64,)>(LOCK_GATE, (&known.partition,).into()).await?;
+    }
     if known.action == Action::Change {
-        let all = complete_marks(tx.rows(READ_MARKS_BESIDE, (json!([operation]).to_string(),)).await?)?;
+        let all = complete_marks(rows.read(READ_MARKS_BESIDE, (json!([operation]).to_string(),).into()).await?)?;
         let marks: Vec<&Mark> = all.iter().filter(|mark| mark.operation_id == *operation).collect();
         if let Some(later) = verdict::obstacle(&marks, &all) {
             let by = later.operation_id.clone();
@@ -82,7 +95,7 @@ pub(super) async fn obstacle(tx: &mut Tx<'_>, operation: &OperationId, known: &K
         }
     }
     for (newer, status, path, places) in
-        tx.rows::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITS_MARKER, LAYOUT_FILES)).await?
+        rows.read::<(_, OperationStatus, _, _)>(READ_NEWER_PLACES, (operation, EDITS_MARKER, LAYOUT_FILES).into()).await?
     {
         if reserved.touches(&touched_of(&newer, path, places)?) {
             return Ok(Some(if status == OperationStatus::Merged { Obstacle::Merged(newer) } else { Obstacle::InBatch(newer) }));

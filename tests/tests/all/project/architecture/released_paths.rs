@@ -27,12 +27,11 @@ use shared::read::values::Landed as _;
 use shared::read::view::{Listed as _, MergeRequestView as _};
 use shared::read::{
     access_list as _, accesses as _, apply as _, audit_log as _, batch as _, batches as _, breaches as _, changes as _, convictions as _,
-    corrections as _, doctor as _, events as _, expiry as _, failed as _, failed_job as _, forge as _, freeze as _, history as _,
-    hot_rows as _, id_parts as _, installation as _, landed as _, marks as _, obsolete_proposals as _, offers as _, ops_show as _,
-    origin as _, partitions as _, persons as _, plan as _, proposal_list as _, proposal_view as _, red_target as _, rejected as _,
-    request_search as _, requesters as _, requests as _, reviews as _, rewritten as _, rules as _, rules_files as _, scope as _,
-    siblings as _, spellings as _, standing as _, status as _, targets as _, turns as _, values as _, view as _, waiting as _, waits as _,
-    why as _,
+    corrections as _, doctor as _, events as _, expiry as _, failed as _, failed_job as _, forge as _, history as _, hot_rows as _,
+    id_parts as _, installation as _, landed as _, marks as _, obsolete_proposals as _, offers as _, ops_show as _, origin as _,
+    partitions as _, persons as _, plan as _, proposal_list as _, proposal_view as _, red_target as _, rejected as _, request_search as _,
+    requesters as _, requests as _, reviews as _, rewritten as _, rules as _, rules_files as _, scope as _, siblings as _, spellings as _,
+    standing as _, status as _, targets as _, turns as _, values as _, view as _, waiting as _, waits as _, why as _,
 };
 use shared::request::subject as _;
 use shared::settings::{apply_checks as _, limits as _};
