@@ -1119,7 +1119,7 @@ Resources:
       ServiceToken: !GetAtt MigrateFunction.Arn
       ServiceTimeout: 960
       # The newest migration, and the start of the SHA-256 of docs/sql/grants.sql. A test compares both with the files.
-      Schema: 62
+      Schema: 64
       Grants: "dcdb5893a381"
       Address: !Sub mysql://${DatabaseHost}:${DatabasePort}/${DatabaseName}
       SecretsReadAt: !Ref SecretsReadAt

@@ -118,6 +118,7 @@ paths:
                   - $ref: "#/components/schemas/PlaceHeld"
                   - $ref: "#/components/schemas/TargetClosed"
                   - $ref: "#/components/schemas/PartitionClosed"
+                  - $ref: "#/components/schemas/Overtaken"
                   - $ref: "#/components/schemas/ProposalOpen"
                   - $ref: "#/components/schemas/ProposalEnded"
         "413":
@@ -229,8 +230,8 @@ paths:
         Each item has the members of `POST /requests` and its own `idempotency_key`, and gets its own answer. One transaction
         admits all items for one target, in their order. Items do not depend on each other, with one exception: a second item for
         the same access finds the access held by the first. If you lose the answer, send the same call again: Muster answers 200
-        for items that it has admitted. Muster works on a call for at most eight seconds. It answers 503 for items that it did not
-        reach in this time.
+        for items that it has admitted. A refused item stays refused if Muster has accepted a later item for its access. Muster works
+        on a call for at most eight seconds. It answers 503 for items that it did not reach in this time.
       requestBody:
         required: true
         description: At most 4,194,304 bytes; each item at most 262,144.
@@ -2944,6 +2945,13 @@ components:
           properties:
             type: { type: string, enum: [/problems/request-ended] }
             request: { $ref: "#/components/schemas/RequestState" }
+    Overtaken:
+      description: The key belongs to an item of a batch call, and Muster has accepted a later item of that call for the same access.
+      allOf:
+        - $ref: "#/components/schemas/Problem"
+        - properties:
+            type: { type: string, enum: [/problems/overtaken] }
+            conflict: { $ref: "#/components/schemas/Conflict" }
     ProposalOpen:
       allOf:
         - $ref: "#/components/schemas/Problem"

@@ -1,7 +1,7 @@
 -- The tables of Muster, as all migrations together make them. A test compares this file with a migrated database.
 -- It is no migration, so do not create a database from it: run `muster migrate`.
 --
--- Newest migration: 63
+-- Newest migration: 64
 --
 --   1. The core: requests, batches and accesses
 --   2. Around the core: partitions, targets, contents and effects
@@ -258,7 +258,8 @@ CREATE TABLE idempotency_record (
     request_key NOT REGEXP '[^ -~]' AND LENGTH(TRIM(request_key)) = LENGTH(request_key) AND LENGTH(request_key) >= 1)
 ) ENGINE = InnoDB;
 
--- The key of a revoke that has made no request, with its first answer, until the key expires.
+-- The key of a revoke that has made no request, with its first answer, until the key expires. Also the key of a refused item of a batch
+-- call that a later item has overtaken. Its row names the request or the proposal of that later item.
 CREATE TABLE revoke_key (
   principal    VARCHAR(255) COLLATE ascii_bin NOT NULL,
   request_key  VARCHAR(255) COLLATE ascii_bin NOT NULL,
@@ -267,6 +268,7 @@ CREATE TABLE revoke_key (
   operation_id VARCHAR(36) COLLATE ascii_bin NULL,         -- the revoke that it has met
   proposal_id  VARCHAR(36) COLLATE ascii_bin NULL,         -- the proposal that it has ended
   expires_at   DATETIME(6) NOT NULL,
+  refusal      MEDIUMTEXT COLLATE utf8mb4_bin NULL,        -- JSON: the outcome of an overtaken item
 
   -- I4: such a revoke gets its first answer when it is sent again.
   PRIMARY KEY (principal, request_key),

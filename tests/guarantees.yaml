@@ -24,8 +24,8 @@
     - says: "I4. A request that is submitted repeatedly is admitted once."
       how: "principal and idempotency key are the primary key of a row with the request's hash; an admission is one transaction"
       by: [admit]
-      tests: ["admit::races::one_of_64_requests_with_the_same_key_is_admitted", "admit::races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed"]
-      mutants: [R-admit-hash, S-admit-key-principal]
+      tests: ["admit::races::one_of_64_requests_with_the_same_key_is_admitted", "admit::races::one_of_32_bodies_with_the_same_key_is_admitted", "admit::a_repeated_request_with_the_same_key_is_replayed", "places::repeated_calls::a_repeated_batch_call_changes_nothing"]
+      mutants: [R-admit-hash, S-admit-key-principal, R-overtaken-stored]
     - says: "A review confirms only the access that its reviewer saw, and never the reviewer's own."
       how: "the decision raises the version that the reviewer saw; a CHECK compares reviewer and subject"
       by: [review]

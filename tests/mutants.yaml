@@ -573,6 +573,27 @@
   replacement: ""
   killers: [admit::approvals::revoke_keys::a_revoke_reads_again_if_the_met_revoke_is_withdrawn_after_the_read]
 
+- id: R-overtaken-stored
+  what: "a refused item keeps its key if a later item of its call is accepted"
+  file: shared/src/transactions/admit/steps.rs
+  text: "self.terms.is_one_call"
+  replacement: "false"
+  killers: [places::repeated_calls::a_repeated_batch_call_changes_nothing]
+
+- id: R-overtaken-in-parts
+  what: "a transaction takes along the refused items of its call for the same access"
+  file: shared/src/transactions/admit/admissions.rs
+  text: "terms.is_one_call"
+  replacement: "false"
+  killers: [places::repeated_calls::a_repeated_batch_call_changes_nothing]
+
+- id: S-overtaken-read
+  what: "the key of an overtaken item gets its refusal"
+  statement: admit.read_known_keys
+  text: "revoke_key.refusal"
+  replacement: "NULL AS refusal"
+  killers: [places::repeated_calls::a_repeated_batch_call_changes_nothing]
+
 - id: S-revoke-key-purge
   what: "a key stays until the met revoke has ended"
   statement: purge.find_expired_revoke_keys

@@ -85,7 +85,12 @@ impl AdmitState {
         let store = adapters::runner::store_of_admit(&config.database, config.concurrency);
         let store = store.map_err(|problem| ConfigError { problems: vec![problem] })?;
         let limits = (config.merging.mode != Mode::Off).then_some(config.merging.limits);
-        let terms = Terms { strict_targets: config.strict_targets, asks_rounds: rounds.is_some(), doubts_stored_names: rounds.is_some() };
+        let terms = Terms {
+            strict_targets: config.strict_targets,
+            asks_rounds: rounds.is_some(),
+            doubts_stored_names: rounds.is_some(),
+            is_one_call: false,
+        };
         Ok(Self {
             admissions: Admissions::new(store.clone(), terms, limits),
             rounds,

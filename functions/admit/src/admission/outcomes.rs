@@ -34,10 +34,27 @@ const KEY_REUSED: &str = "this Idempotency-Key was sent before with another requ
 
 /// `notice` says what happens at the end of a grant.
 pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
+    let outcome = match outcome {
+        AdmitOutcome::Overtaken { refusal } if is_final(&refusal, action) => *refusal,
+        other => other,
+    };
     let conflict = conflict(&outcome, action);
     in_words(outcome, action, notice).map_err(|problem| {
         if problem.kind.status == StatusCode::CONFLICT.as_u16() { problem.with("conflict", json!(conflict)) } else { problem }
     })
+}
+
+/// Whether the refusal does not ask its caller to send the same request again. An overtaken item would wait for that in vain.
+fn is_final(refusal: &AdmitOutcome, action: Action) -> bool {
+    match refusal {
+        AdmitOutcome::BindingHeld { .. } => conflict(refusal, action) == Conflict::AlreadySo,
+        AdmitOutcome::NotAllowed { .. }
+        | AdmitOutcome::TargetClosed
+        | AdmitOutcome::ExpiresInThePast
+        | AdmitOutcome::PathRefused { .. }
+        | AdmitOutcome::FieldRefused { .. } => true,
+        _ => false,
+    }
 }
 
 /// What the outcome means for its caller, if it is a conflict.
@@ -84,6 +101,10 @@ fn in_words(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Resu
         AdmitOutcome::KeyReused { operation } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_request(&operation))),
         AdmitOutcome::KeyOfProposal { proposal } => Err(with_facts(problems::KEY_REUSED.because(KEY_REUSED), about_proposal(Some(&proposal)))),
         AdmitOutcome::NotAllowed { reason } => Err(problems::NOT_ALLOWED.because(format!("nothing was done, because {reason}"))),
+        AdmitOutcome::Overtaken { .. } => Err(problems::OVERTAKEN.because(
+            "Muster could not accept this item, and has accepted a later item of the same call for the same access; nothing was done for \
+             this one; to ask again, use a new key",
+        )),
         AdmitOutcome::RulesStale => Err(problems::rules_unconfirmed()),
         AdmitOutcome::ProposalOpen { proposal: Some(proposal) } if action == Action::Change => {
             let why = format!("the later change {proposal} waits for approval; nothing was done; if that change is denied, send this one again");
@@ -232,6 +253,7 @@ mod tests {
     #[test]
     fn a_conflict_says_what_its_caller_should_do() {
         let held = |status| AdmitOutcome::BindingHeld { status, operation: None };
+        let overtaken = |refusal| AdmitOutcome::Overtaken { refusal: Box::new(refusal) };
         let stale = |is_merged| AdmitOutcome::StaleSequence { sequence: 2, operation: OperationId::new(), is_merged };
         for (action, outcome, expected) in [
             (Action::Grant, held(Some(AccessStatus::Active)), json!("already_so")),
@@ -248,6 +270,10 @@ mod tests {
             (Action::Change, stale(false), json!("try_later")),
             (Action::Change, stale(true), json!("refused")),
             (Action::Grant, AdmitOutcome::UnknownTarget, json!(null)),
+            (Action::Grant, overtaken(held(Some(AccessStatus::Active))), json!("already_so")),
+            (Action::Grant, overtaken(held(Some(AccessStatus::Applying))), json!("refused")),
+            (Action::Grant, overtaken(AdmitOutcome::RulesStale), json!("refused")),
+            (Action::Grant, overtaken(AdmitOutcome::ExpiresInThePast), json!(null)),
         ] {
             let case = format!("{action:?}: {outcome:?}");
             assert_eq!(answer_for(outcome, action, None).unwrap_err().to_json()["conflict"], expected, "{case}");

@@ -1,18 +1,19 @@
 //! `POST /requests/batch`: up to a thousand requests in one call, each with its own key and its own answer.
 
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use adapters::Request;
 use adapters::problem::Problem;
 use api::admissions::{ItemResult, ItemResults, NewRequests};
+use model::ids::{SubjectId, TargetKey};
 use model::input_error::InputError;
-use model::layout::folded;
 use model::request::{self, BATCH_BYTES_MAX, BATCH_ITEMS_MAX, BODY_BYTES_MAX, other_than_json, text_of};
 use model::state::Action;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
-use shared::transactions::admit::{Member, MemberAnswer, Terms, admit_or_rehearse};
+use shared::transactions::admit::{FoldedAccess, Member, MemberAnswer, Terms, access_of, admit_or_rehearse, with_earlier_refusals};
 
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
@@ -30,11 +31,22 @@ struct Keyed {
     idempotency_key: String,
 }
 
+/// The access of an item. Reading it takes much less memory than parsing the request.
+#[derive(Deserialize)]
+struct NamedAccess {
+    action: String,
+    subject_id: String,
+    target_key: String,
+}
+
 /// Result of one item: the status and the body that `POST /requests` would answer.
 type ItemAnswer = Result<Accepted, Problem>;
 
 /// Bytes of items that are parsed and admitted together, because parsed JSON can take thirty times the memory of its text.
 const PART_BYTES: usize = 1024 * 1024;
+
+const TOO_MANY_REFUSED: &str =
+    "this call repeats the accesses of more than 1 MiB of refused items; nothing was done for this item; send it in a smaller call";
 
 pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request) -> Answered {
     let api_request = post_request::api_request_of(request);
@@ -43,12 +55,23 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let text = text_of(&body).map_err(|why| problems::invalid(vec![InputError::general(why)]))?;
     let NewRequests { requests: items, dry_run } = read(&text)?;
     let mut results: Vec<Value> = Vec::with_capacity(items.len());
-    let mut rest = &items[..];
-    while !rest.is_empty() {
-        let (part, after) = rest.split_at(part_of(rest));
-        let answers = admit_part(state, caller, until, part, api_request.as_deref(), dry_run).await;
-        results.extend(part.iter().zip(answers).map(|(item, answer)| json!(result(answer, key_in(item)))));
-        rest = after;
+    while results.len() < items.len() {
+        let start = results.len();
+        let part: Vec<usize> = (start..start + part_of(&items[start..])).collect();
+        let positions = with_earlier_refusals(&part, |at| access_in(items[at]), |at| results[at].get("problem").is_some());
+        let earlier_bytes: usize = positions.iter().filter(|at| **at < start).map(|at| items[*at].get().len()).sum();
+        if earlier_bytes > PART_BYTES {
+            let problem = problems::invalid(vec![InputError::general(TOO_MANY_REFUSED)]);
+            results.extend(part.iter().map(|at| json!(result(Some(Err(problem.clone())), key_in(items[*at])))));
+            continue;
+        }
+
+        let sent: Vec<&RawValue> = positions.iter().map(|at| items[*at]).collect();
+        let answers = admit_part(state, caller, until, &sent, api_request.as_deref(), dry_run).await;
+        results.resize(start + part.len(), Value::Null);
+        for (at, answer) in positions.into_iter().zip(answers) {
+            results[at] = json!(result(answer, key_in(items[at])));
+        }
     }
     answer::ok(&ItemResults { results: bounded(results) })
 }
@@ -119,7 +142,7 @@ async fn admit_part(
     answers
 }
 
-/// Reads the branch for the requests of unknown accesses or targets, and admits them again. A revoke must not overtake a later grant of the same call.
+/// Reads the branch for the requests of unknown accesses or targets, and admits them again.
 async fn repeat_after_read(
     state: &AdmitState,
     until: Instant,
@@ -127,29 +150,34 @@ async fn repeat_after_read(
     dry_run: bool,
     outcomes: &mut [Result<MemberAnswer, Problem>],
 ) {
-    let is_repeated = |at: &usize| {
-        let member = &members[*at];
-        let follows =
-            |later: &Member| later.request.action == Action::Grant && folded(&later.request.access()) == folded(&member.request.access());
-        let would_overtake = || member.request.action == Action::Revoke && members[*at..].iter().any(follows);
-        matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, member, outcome)) && !would_overtake()
-    };
+    let is_repeated = |at: &usize| matches!(&outcomes[*at], Ok(Ok(outcome)) if unseen_entry::may_explain(state, &members[*at], outcome));
     let positions: Vec<usize> = (0..members.len()).filter(is_repeated).collect();
     if positions.is_empty() {
         return;
     }
     let repeated: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
     let unread = unseen_entry::look_for(state, &repeated, until).await;
+
+    // The later items for an access get the problem of an earlier one, so that they stay in their order.
+    let mut unread_accesses: BTreeMap<Option<FoldedAccess>, Problem> = BTreeMap::new();
     let mut read = Vec::new();
     for at in positions {
-        match unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at])) {
-            Some(problem) => outcomes[at] = Err(problem),
+        let access = access_of(&members[at].request);
+        let problem = unread.as_ref().map_or_else(|error| Some(problems::store(error)), |unread| unread.problem(&members[at]));
+        match problem.or_else(|| unread_accesses.get(&access).cloned()) {
+            Some(problem) => {
+                outcomes[at] = Err(problem.clone());
+                unread_accesses.insert(access, problem);
+            }
             None => read.push(at),
         }
     }
     if read.is_empty() {
         return;
     }
+
+    let is_refused = |at: usize| !matches!(&outcomes[at], Ok(Ok(outcome)) if outcome.is_recorded());
+    let read = with_earlier_refusals(&read, |at| access_of(&members[at].request), is_refused);
     let repeated: Vec<Member> = read.iter().map(|at| members[*at].clone()).collect();
     let again = admit_within(state, until, &repeated, unseen_entry::terms_after_read(state), dry_run).await;
     for (at, outcome) in read.into_iter().zip(again) {
@@ -171,11 +199,21 @@ async fn admit_within(
             .map(|_| Err(problems::try_again("the call reached its time limit before this item was processed")))
             .collect();
     }
+
+    let terms = Terms { is_one_call: true, ..terms };
     // If the time is over, the connection of the transaction is closed. The server then rolls back, unless it has received the COMMIT.
     match tokio::time::timeout_at(until.into(), admit_or_rehearse(&state.store, members, terms, dry_run)).await {
         Ok(answers) => answers.into_iter().map(Ok).collect(),
         Err(_) => members.iter().map(|_| Err(problems::cut_off())).collect(),
     }
+}
+
+fn access_in(item: &RawValue) -> Option<FoldedAccess> {
+    let NamedAccess { action, subject_id, target_key } = serde_json::from_str(item.get()).ok()?;
+    if action == Action::Change.name() {
+        return None;
+    }
+    Some((SubjectId::parse(subject_id).ok()?.folded(), TargetKey::parse(target_key).ok()?.folded()))
 }
 
 fn key_in(item: &RawValue) -> Option<String> {

@@ -20,11 +20,19 @@ use crate::caller::sight::{About, Act, Rights, Sight};
 use crate::web::problems;
 
 /// If another request holds the access, the caller gets its id only if it is its requester, its subject or an operator.
-pub(crate) async fn holder(state: &AdmitState, caller: &Caller, outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
-    let AdmitOutcome::BindingHeld { status, operation: Some(holder) } = &outcome else { return Ok(outcome) };
-    let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)? else { return Ok(outcome) };
-    let operation = Rights::without_rules(&caller.identity).sees(&first.about()).then(|| holder.clone());
-    Ok(AdmitOutcome::BindingHeld { status: *status, operation })
+pub(crate) async fn holder(state: &AdmitState, caller: &Caller, mut outcome: AdmitOutcome) -> Result<AdmitOutcome, Problem> {
+    let refusal = match &mut outcome {
+        AdmitOutcome::Overtaken { refusal } => &mut **refusal,
+        other => other,
+    };
+    if let AdmitOutcome::BindingHeld { operation, .. } = refusal
+        && let Some(holder) = operation.as_ref()
+        && let Some(first) = requests::request(&state.store, holder).await.map_err(problems::store)?
+        && !Rights::without_rules(&caller.identity).sees(&first.about())
+    {
+        *operation = None;
+    }
+    Ok(outcome)
 }
 
 /// The forge's message about a commit may contain a path, and so the name of a person, of any request in the batch.

@@ -21,6 +21,7 @@ pages!(
     "not-authentic",
     "not-found",
     "other-content",
+    "overtaken",
     "partition-closed",
     "partition-not-configured",
     "place-held",

@@ -21,6 +21,7 @@ pub(crate) const NOT_ALLOWED: ProblemType = kind(403, "not-allowed", "The rules 
 pub const NOT_FOUND: ProblemType = kind(404, "not-found", "Not found");
 const METHOD_NOT_ALLOWED: ProblemType = kind(405, "method-not-allowed", "The path does not support this method");
 pub(crate) const BINDING_HELD: ProblemType = kind(409, "binding-held", "The state of the access does not allow this");
+pub(crate) const OVERTAKEN: ProblemType = kind(409, "overtaken", "A later item of the call has decided about this access");
 pub(crate) const SEATS_EXHAUSTED: ProblemType = kind(409, "seats-exhausted", "The target has no seat left");
 pub(crate) const STALE_SEQUENCE: ProblemType = kind(409, "stale-sequence", "A newer build has sent its change already");
 pub(crate) const PLACE_HELD: ProblemType = kind(409, "place-held", "A place of the change is held");

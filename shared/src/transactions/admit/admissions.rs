@@ -7,7 +7,7 @@ use std::time::Instant;
 use model::ids::TargetKey;
 use model::state::Action;
 
-use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms};
+use super::{Admit, AdmitOutcome, MEMBERS_MAX, Member, Terms, access_of, with_earlier_refusals};
 use crate::error::StoreError;
 use crate::hot_row::{Drawn, Groups, Limits, Rows, Unanswered, Work};
 use crate::store::Store;
@@ -41,20 +41,22 @@ pub async fn admit_or_rehearse(store: &Store, members: &[Member], terms: Terms, 
     let mut parts = parts_of(members);
     parts.reverse();
     while let Some(part) = parts.pop() {
-        let transaction: Vec<Member> = part.iter().map(|at| members[*at].clone()).collect();
+        let is_refused = |at: usize| terms.is_one_call && !answers[at].as_ref().is_ok_and(AdmitOutcome::is_recorded);
+        let positions = with_earlier_refusals(&part, |at| access_of(&members[at].request), is_refused);
+        let transaction: Vec<Member> = positions.iter().map(|at| members[*at].clone()).collect();
         let admit = Admit { members: &transaction, terms, has_seen_rules: store.has_seen_rules() };
-        let left = match store.run_or_rehearse(&admit, dry_run).await {
+
+        let left: Vec<usize> = match store.run_or_rehearse(&admit, dry_run).await {
             Ok(outcomes) => {
+                let decided = positions.into_iter().zip(outcomes).filter(|(_, outcome)| *outcome != AdmitOutcome::Preempted);
+                decided.for_each(|(at, outcome)| answers[at] = Ok(outcome));
                 let is_alone = part.len() == 1;
-                let (lost, decided): (Vec<_>, Vec<_>) =
-                    part.into_iter().zip(outcomes).partition(|(_, outcome)| !is_alone && *outcome == AdmitOutcome::Preempted);
-                decided.into_iter().for_each(|(at, outcome)| answers[at] = Ok(outcome));
-                lost.into_iter().map(|(at, _)| at).collect()
+                part.into_iter().filter(|at| !is_alone && matches!(answers[*at], Ok(AdmitOutcome::Preempted))).collect()
             }
             Err(StoreError::Refused { .. }) if part.len() > 1 => part,
             Err(error) => {
                 let error = Arc::new(error);
-                part.into_iter().for_each(|at| answers[at] = Err(error.clone()));
+                positions.into_iter().for_each(|at| answers[at] = Err(error.clone()));
                 continue;
             }
         };

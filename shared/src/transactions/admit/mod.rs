@@ -14,6 +14,7 @@ mod linked;
 mod lockouts;
 mod marks;
 mod numbers;
+mod overtaken;
 pub mod proposals;
 mod proposing;
 mod read;
@@ -41,6 +42,7 @@ use crate::tx::outcomes;
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one, admit_or_rehearse};
 pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;
+pub use overtaken::{FoldedAccess, access_of, with_earlier_refusals};
 pub use replace::{ReplaceWaiting, ReplaceWaitingOutcome};
 pub(crate) use reviewed::{Revokes, reviewed_revokes};
 pub(crate) use steps::EXPECT_READ_PARTITION;
@@ -75,6 +77,7 @@ pub struct Admit<'m> {
 }
 
 /// How requests of all callers are admitted.
+#[allow(clippy::struct_excessive_bools)]
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Terms {
     /// An unknown target is refused instead of created.
@@ -85,11 +88,13 @@ pub struct Terms {
     /// that a person has removed is refused as `BindingHeld`, because the entry may be back.
     /// Set it only if the caller of the transaction then has the branch read, and admits the request again without it.
     pub doubts_stored_names: bool,
+    /// The members are the items of one batch call, so a refused one can be `Overtaken`.
+    pub is_one_call: bool,
 }
 
 impl Terms {
     /// For Muster's own revokes: they create no target, and ask for no round.
-    pub const STRICT_TARGETS: Self = Self { strict_targets: true, asks_rounds: false, doubts_stored_names: false };
+    pub const STRICT_TARGETS: Self = Self { strict_targets: true, asks_rounds: false, doubts_stored_names: false, is_one_call: false };
 }
 
 /// The stored facts of an admitted request.
@@ -164,6 +169,8 @@ outcomes! {
         ProposalOpen { proposal: Option<ProposalId> } = "proposal_open",
         /// A revoke found no access, and ended the open proposal for it.
         RevokedProposal { proposal: ProposalId } = "revoked_proposal",
+        /// The request was refused, and a later item of its batch call was accepted for the same access. The key keeps this outcome.
+        Overtaken { refusal: Box<AdmitOutcome> } = "overtaken",
         TooManyProposals { open_max: u64 } = "too_many_proposals",
         NotAllowed { reason: String } = "not_allowed",
         /// The rules were not confirmed for too long.
@@ -217,10 +224,10 @@ outcomes! {
 }
 
 impl AdmitOutcome {
-    /// Whether the database contains a request or a proposal with this idempotency key, or this transaction writes the outcome.
-    fn is_recorded(&self) -> bool {
+    /// Whether the database contains this idempotency key, or this transaction writes it.
+    pub fn is_recorded(&self) -> bool {
         let is_of_proposal =
             matches!(self, Self::Proposed(_) | Self::ProposalEnded { .. } | Self::KeyOfProposal { .. } | Self::RevokedProposal { .. });
-        is_of_proposal || matches!(self, Self::Admitted(_) | Self::Replayed(_) | Self::KeyReused { .. })
+        is_of_proposal || matches!(self, Self::Admitted(_) | Self::Replayed(_) | Self::KeyReused { .. } | Self::Overtaken { .. })
     }
 }

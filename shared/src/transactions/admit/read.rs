@@ -25,7 +25,7 @@ use super::marks::{self, Marks};
 use super::numbers::{self, Numbers};
 use super::spelled::Spellings;
 use super::stored_state::{Backlog, FirstAnswer, KnownKey, StoredState};
-use super::{Admission, Member};
+use super::{Admission, AdmitOutcome, Member};
 use crate::error::StoreError;
 use crate::packet::Statement;
 use crate::read::marks::READ_MARKS_OF_PATHS;
@@ -47,6 +47,27 @@ struct KeyRow {
     created_at: Option<String>,
     withdraw_requested: bool,
     proposal_id: Option<ProposalId>,
+    refusal: Option<String>,
+    has_own_request: bool,
+}
+
+impl KeyRow {
+    fn known_key(self) -> Result<KnownKey, StoreError> {
+        let payload_hash = self.payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
+        let answer = match (self.operation_id, self.status, self.created_at, self.proposal_id) {
+            (Some(operation), Some(status), Some(created_at), _) => FirstAnswer::Request(Admission {
+                withdraw_requested: self.withdraw_requested,
+                ..Admission::new(operation, status, created_at)
+            }),
+            (.., Some(proposal)) => FirstAnswer::Proposal(proposal),
+            _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
+        };
+
+        // Another release may have stored a refusal that this one does not know. The item is overtaken all the same.
+        let stored = if self.has_own_request { None } else { self.refusal };
+        let refusal = stored.map(|text| serde_json::from_str(&text).unwrap_or(AdmitOutcome::Preempted));
+        Ok(KnownKey { payload_hash, answer, refusal })
+    }
 }
 
 /// Tries the short read first. The full read begins with the names as the members spell them. It is repeated if a name is stored in another
@@ -115,18 +136,8 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
         state.siblings = siblings::by_target(typed(READ_OF_TARGETS, next())?)?;
     }
     accesses.add(&mut next, &mut state)?;
-    for KeyRow { position, payload_hash, operation_id, status, created_at, withdraw_requested, proposal_id } in
-        typed(READ_KNOWN_KEYS, next())?
-    {
-        let payload_hash = payload_hash.try_into().map_err(|_| StoreError::corrupt("a payload hash that is not 32 bytes long"))?;
-        let answer = match (operation_id, status, created_at, proposal_id) {
-            (Some(operation), Some(status), Some(created_at), _) => {
-                FirstAnswer::Request(Admission { withdraw_requested, ..Admission::new(operation, status, created_at) })
-            }
-            (.., Some(proposal)) => FirstAnswer::EndedProposal(proposal),
-            _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
-        };
-        state.known.insert(position, KnownKey { payload_hash, answer });
+    for row in typed::<KeyRow>(READ_KNOWN_KEYS, next())? {
+        state.known.insert(row.position, row.known_key()?);
     }
     for (path, subject, target) in typed::<(Vec<u8>, SubjectId, TargetKey)>(READ_CREATORS, next())? {
         let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;

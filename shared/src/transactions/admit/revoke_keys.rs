@@ -1,5 +1,5 @@
 //! A caller's revoke that makes no request: it meets another revoke, or it only ends a proposal. Its key is stored with that answer.
-//! Otherwise a repeated call would end a newer access or proposal.
+//! Otherwise a repeated call would end a newer access or proposal. The same table has the keys of [overtaken](super::overtaken) items.
 //!
 //! Guards: the key is new, the access of a met revoke is as read, and that revoke is not being withdrawn.
 
@@ -11,7 +11,7 @@ use model::state::{AccessStatus, Action, HandChange, OperationStatus};
 use mysql_async::Params;
 use serde_json::json;
 
-use super::stored_state::StoredState;
+use super::stored_state::{FirstAnswer, StoredState};
 use super::{Admission, AdmitOutcome, Member, Terms};
 use crate::error::StoreError;
 use crate::packet::{Statement, insert};
@@ -49,8 +49,8 @@ const EXPECT_WANTED_REVOKE: &str = sql!(
 );
 
 const INSERT_NEW_REVOKE_KEYS: &str = "/* admit.insert_new_revoke_keys */ \
-    INSERT INTO revoke_key (principal, request_key, payload_hash, subject_id, operation_id, proposal_id, expires_at) \
-    VALUES (?, ?, ?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL 7 DAY)";
+    INSERT INTO revoke_key (principal, request_key, payload_hash, subject_id, operation_id, proposal_id, refusal, expires_at) \
+    VALUES (?, ?, ?, ?, ?, ?, ?, CURRENT_TIMESTAMP(6) + INTERVAL 7 DAY)";
 
 #[derive(FromRow)]
 struct RevokeRow {
@@ -97,7 +97,7 @@ impl RevokeKeys {
             return refusal;
         }
         if let AdmitOutcome::RevokedProposal { proposal } = &refusal {
-            self.add_key(member, None, Some(proposal));
+            self.add_key(member, None, Some(proposal), None);
             return refusal;
         }
 
@@ -119,13 +119,26 @@ impl RevokeKeys {
             self.read_accesses.insert((member.request.subject.clone(), member.request.target.clone()), (version, holder.clone()));
         }
         self.met.insert(holder.clone());
-        self.add_key(member, Some(holder), None);
+        self.add_key(member, Some(holder), None, None);
         AdmitOutcome::Replayed(admission)
     }
 
-    fn add_key(&mut self, member: &Member, met: Option<&OperationId>, ended: Option<&ProposalId>) {
+    /// The row names the request of the later item, so the purge keeps it as long as the key of that item.
+    pub fn add_overtaken(&mut self, member: &Member, later: &FirstAnswer, refusal: String) {
+        match later {
+            FirstAnswer::Request(admission) => self.add_key(member, Some(&admission.operation), None, Some(refusal)),
+            FirstAnswer::Proposal(proposal) => self.add_key(member, None, Some(proposal), Some(refusal)),
+        }
+    }
+
+    /// Whether this transaction stores the member's key here.
+    pub fn is_new(&self, member: &Member) -> bool {
+        self.new_keys.contains_key(&(member.principal.clone(), member.key.clone()))
+    }
+
+    fn add_key(&mut self, member: &Member, operation: Option<&OperationId>, proposal: Option<&ProposalId>, refusal: Option<String>) {
         let Member { principal, key, request, .. } = member;
-        let row: Params = (principal, key, request.payload_hash().to_vec(), &request.subject, met, ended).into();
+        let row: Params = (principal, key, request.payload_hash().to_vec(), &request.subject, operation, proposal, refusal).into();
         self.new_keys.insert((principal.clone(), key.clone()), row);
     }
 

@@ -10,7 +10,7 @@
 //! sent again is admitted once (I4), and an access has one row (I5).
 //!
 //! Guards: the idempotency keys and new names are new, the accesses are as read, the targets have seats, targets and partitions are as
-//! read. Refusals: each member has an outcome of its own; a refused member stores no key. Locks, in house order: proposals, marks, new rows, the
+//! read. Refusals: each member has an outcome of its own; a refused member stores no key, unless it is [`overtaken`]. Locks, in house order: proposals, marks, new rows, the
 //! members' accesses, targets (exclusive to take a seat, otherwise shared), the lock-out gate (shared). An admission never locks
 //! the gate of its partition.
 
@@ -24,10 +24,11 @@ use super::adopt::{self, TAKE_ADOPTED_SEATS};
 use super::clearing::{Clearing, clear};
 use super::decide::{Admitted, checked, enter, ordered, propose};
 use super::spelled::{self, first_spellings};
-use super::stored_state::{FirstAnswer, StoredState};
+use super::stored_state::{FirstAnswer, KnownKey, StoredState};
 use super::write::{self, Beside};
 use super::{
-    Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, proposing, read, replace, revoke_keys,
+    Admission, Admit, AdmitOutcome, Member, Terms, bindings, due_return, kept, linked, lockouts, overtaken, proposing, read, replace,
+    revoke_keys,
 };
 use crate::error::StoreError;
 use crate::hot_row::note_group;
@@ -77,6 +78,9 @@ impl Guarded for Admit<'_> {
         let Decided { mut answers, admitted } = decide(&members, &mut state, self.terms)?;
         lockouts::warn(&members, &mut answers, &state);
         let prevented_returns = due_return::prevent(tx, &members, &answers, &state.revoke_keys.met).await?;
+        if self.terms.is_one_call {
+            overtaken::keep_refusals(&members, &mut answers, &mut state)?;
+        }
         if tx.is_resumed() {
             // The earlier COMMIT may still take effect, so only outcomes that are stored are certain.
             answers.iter_mut().filter(|answer| !answer.is_recorded()).for_each(|answer| *answer = AdmitOutcome::Unknown);
@@ -119,6 +123,9 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
     for (at, member) in members.iter().enumerate() {
         let key = (member.principal.as_str(), member.key.as_str());
         let earlier = match (state.known.get(&at), keys.get(&key)) {
+            (Some(KnownKey { payload_hash, refusal: Some(refusal), .. }), _) if *payload_hash == member.request.payload_hash() => {
+                Some(AdmitOutcome::Overtaken { refusal: Box::new(refusal.clone()) })
+            }
             (Some(known), _) => Some(repeated(member, &known.payload_hash, known.answer.clone())),
             (None, Some((twin, first))) => Some(repeated(member, &twin.request.payload_hash(), first.clone())),
             (None, None) => proposing::repeated(member, state),
@@ -134,7 +141,7 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
                     keys.insert(key, (member, FirstAnswer::Request(met.clone())));
                 }
                 if let AdmitOutcome::RevokedProposal { proposal } = &outcome {
-                    keys.insert(key, (member, FirstAnswer::EndedProposal(proposal.clone())));
+                    keys.insert(key, (member, FirstAnswer::Proposal(proposal.clone())));
                 }
                 outcome
             }
@@ -162,8 +169,8 @@ fn repeated(member: &Member, payload_hash: &[u8; 32], first: FirstAnswer) -> Adm
         // The id is ours: the COMMIT without an answer took effect.
         FirstAnswer::Request(admission) if admission.operation == member.operation => AdmitOutcome::Admitted(admission),
         FirstAnswer::Request(admission) => AdmitOutcome::Replayed(admission),
-        FirstAnswer::EndedProposal(proposal) if is_reused => AdmitOutcome::KeyOfProposal { proposal },
-        FirstAnswer::EndedProposal(proposal) => AdmitOutcome::RevokedProposal { proposal },
+        FirstAnswer::Proposal(proposal) if is_reused => AdmitOutcome::KeyOfProposal { proposal },
+        FirstAnswer::Proposal(proposal) => AdmitOutcome::RevokedProposal { proposal },
     }
 }
 

@@ -18,7 +18,7 @@ use super::marks::Marks;
 use super::proposing::Proposals;
 use super::revoke_keys::RevokeKeys;
 use super::spelled::Spellings;
-use super::{Admission, Member};
+use super::{Admission, AdmitOutcome, Member};
 use crate::read::standing::Party;
 
 /// The rows that were read for the members of one transaction.
@@ -106,6 +106,8 @@ pub(super) struct Backlog {
 pub(super) struct KnownKey {
     pub payload_hash: [u8; 32],
     pub answer: FirstAnswer,
+    /// The first answer of an overtaken item. `answer` is then that of the later item.
+    pub refusal: Option<AdmitOutcome>,
 }
 
 /// What the first call with an idempotency key has got.
@@ -113,7 +115,8 @@ pub(super) struct KnownKey {
 pub(super) enum FirstAnswer {
     /// Its own request, or the revoke that it has met.
     Request(Admission),
-    EndedProposal(ProposalId),
+    /// The proposal that its revoke has ended, or that has overtaken it.
+    Proposal(ProposalId),
 }
 
 #[derive(Debug)]

@@ -145,8 +145,8 @@ async fn the_previous_version_works_after_each_migration() {
     beside.drop().await;
 }
 
-/// Settlements use the columns of this migration.
-const NEEDED: i32 = 63;
+/// Admissions use a column of this migration.
+const NEEDED: i32 = 64;
 
 #[tokio::test]
 async fn requests_land_without_the_last_migration() {

@@ -4,7 +4,7 @@ use muster_tests::port::ClosedPort;
 use muster_tests::*;
 use serde_json::{Value, json};
 
-use crate::http::{ALICE, Api, HttpAnswer, event, grant_body};
+use crate::http::{ALICE, Api, BOB, HttpAnswer, event, grant_body};
 
 async fn post(api: &Api, body: &Value) -> HttpAnswer {
     api.send(&event(ALICE, "POST", "/requests/batch", "", Some(&body.to_string()))).await
@@ -57,6 +57,76 @@ async fn each_item_gets_the_result_of_a_single_request() {
     assert_eq!(statuses(&again), [200, 200]);
     assert_eq!(api.post(ALICE, "a", &json!({ "subject_id": "carol", "target_key": "db", "action": "grant" })).await.status, 200);
     world.assert_invariants().await;
+}
+
+fn revoking(key: &str, subject: &str) -> Value {
+    json!({ "idempotency_key": key, "subject_id": subject, "target_key": "db", "action": "revoke" })
+}
+
+fn of_bytes(mut item: Value, bytes: usize) -> Value {
+    item["attributes"] = json!({ "x": "y".repeat(bytes) });
+    item
+}
+
+#[tokio::test]
+async fn an_overtaken_key_keeps_its_refusal_also_in_a_single_call() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    api.grant(BOB, "carol").await;
+
+    let answer = post(&api, &json!({ "requests": [item("a", "carol", "db"), revoking("b", "Carol")] })).await;
+
+    let problem = &answer.body["results"][0]["problem"];
+    assert_eq!(statuses(&answer), [409, 201], "{answer:?}");
+    assert_eq!((&problem["type"], &problem["conflict"]), (&json!("/problems/overtaken"), &json!("refused")));
+    let _ = world.run(&succeed(world.claimed("round").await, "settler")).await;
+    assert_eq!(&api.post(ALICE, "a", &grant_body("carol")).await.body, problem);
+    assert_eq!(api.post(ALICE, "a", &grant_body("dave")).await.problem(), (422, "idempotency-key-reused".to_owned()));
+    assert_eq!(api.post(ALICE, "new", &grant_body("carol")).await.status, 201);
+}
+
+#[tokio::test]
+async fn only_a_new_request_of_the_same_call_and_access_overtakes_an_item() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let single = json!({ "subject_id": "carol", "target_key": "db", "action": "revoke" });
+    assert_eq!(api.post(ALICE, "single", &single).await.status, 409);
+    let earlier = api.grant(ALICE, "dave").await;
+    api.delete(ALICE, &format!("/requests/{earlier}")).await;
+
+    let others = [revoking("a", "carol"), item("b", "carol", "wiki"), revoking("c", "dave"), item("dave", "dave", "db")];
+    assert_eq!(statuses(&post(&api, &json!({ "requests": others })).await), [409, 201, 409, 200]);
+    let rehearsed = json!({ "requests": [revoking("a", "carol"), item("d", "carol", "db")], "dry_run": true });
+    assert_eq!(statuses(&post(&api, &rehearsed).await), [409, 201]);
+
+    assert_eq!(world.count("revoke_key").await, 0);
+    api.grant(ALICE, "carol").await;
+    assert_eq!(api.post(ALICE, "single", &single).await.status, 201);
+}
+
+#[tokio::test]
+async fn an_item_is_overtaken_also_from_another_part_of_a_large_call() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let mut items = vec![revoking("first", "carol")];
+    items.extend((0..5).map(|number| of_bytes(item(&format!("k{number}"), &format!("s{number}"), "db"), 250_000)));
+    items.push(item("last", "carol", "db"));
+    let call = json!({ "requests": items });
+
+    assert_eq!(statuses(&post(&api, &call).await), [409, 201, 201, 201, 201, 201, 201]);
+    assert_eq!(statuses(&post(&api, &call).await), [409, 200, 200, 200, 200, 200, 200]);
+}
+
+#[tokio::test]
+async fn a_part_of_a_call_takes_along_at_most_a_megabyte_of_refused_items() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    api.grant(ALICE, "carol").await;
+    let items: Vec<Value> = (0..9).map(|number| of_bytes(item(&format!("k{number}"), "carol", "db"), 250_000)).collect();
+
+    let answer = post(&api, &json!({ "requests": items })).await;
+
+    assert_eq!(statuses(&answer), [409, 409, 409, 409, 409, 409, 409, 409, 400]);
 }
 
 #[tokio::test]

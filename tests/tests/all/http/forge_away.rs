@@ -12,7 +12,7 @@ use serde_json::json;
 use shared::transactions::admit::{Admissions, Terms};
 use tokio::sync::mpsc::{Receiver, channel};
 
-use super::{Api, OLGA, grant_body};
+use super::{Api, OLGA, event, grant_body};
 use crate::places::with_places;
 
 const LIMITED: u8 = 2;
@@ -50,6 +50,19 @@ async fn a_forge_that_is_down_or_limited_delays_no_answer() {
 
     let admitted = within("the answer", api.post(OLGA, "grant", &grant_body("ann"))).await;
     assert_eq!((admitted.status, world.count("due_comparison").await), (201, 0), "{admitted:?}");
+}
+
+#[tokio::test]
+async fn a_grant_stays_behind_a_revoke_of_its_call_that_needs_the_branch() {
+    let (journey, api, _asked) = without_reader().await;
+    hold_calls(&journey.world, DOWN).await;
+    let item = |key: &str, action: &str, person: &str| json!({ "idempotency_key": key, "action": action, "subject_id": person, "target_key": "db" });
+    let call = json!({ "requests": [item("a", "revoke", "ann"), item("b", "grant", "ann"), item("c", "grant", "ben")] }).to_string();
+
+    let answer = within("the answer", api.send(&event(OLGA, "POST", "/requests/batch", "", Some(&call)))).await;
+
+    let statuses = [0, 1, 2].map(|at| &answer.body["results"][at]["http_status"]);
+    assert_eq!(statuses, [503, 503, 201], "{answer:?}");
 }
 
 #[tokio::test]

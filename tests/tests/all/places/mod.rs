@@ -8,6 +8,7 @@ mod offboarding;
 mod reading;
 mod renamed_files;
 mod renaming;
+mod repeated_calls;
 mod searching;
 mod swapped_files;
 mod unmerged_grants;

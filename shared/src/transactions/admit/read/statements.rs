@@ -107,7 +107,7 @@ pub(super) const READ_KNOWN_KEYS: &str = sql!(
     "/* admit.read_known_keys */ \
     SELECT asked.position, COALESCE(known.payload_hash, revoke_key.payload_hash) AS payload_hash, \
         request.operation_id, request.status, request.created_at, request.withdraw_requested_at IS NOT NULL AS withdraw_requested, \
-        revoke_key.proposal_id \
+        revoke_key.proposal_id, revoke_key.refusal, known.operation_id IS NOT NULL AS has_own_request \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (position INT UNSIGNED PATH '$.position', principal {ASCII_TEXT} PATH '$.principal', \
         request_key {ASCII_TEXT} PATH '$.key')) AS asked \
     LEFT JOIN idempotency_record known FORCE INDEX (PRIMARY) \

@@ -191,6 +191,52 @@ async fn two_copies_of_a_revoke_at_once_store_one_key() {
     assert_eq!((replayed(&outcomes[0]), world.count("revoke_key").await), (&first, 1));
 }
 
+async fn outcomes_of_call(world: &World, items: &[Member]) -> Vec<&'static str> {
+    let items: Vec<Member> = items.iter().map(again).collect();
+    let answers = admit_all(&world.store(), &items, Terms { is_one_call: true, ..Terms::default() }).await;
+    answers.iter().map(|answer| answer.as_ref().expect("an outcome").name()).collect()
+}
+
+#[tokio::test]
+async fn a_proposal_and_its_end_overtake_the_earlier_items_of_their_calls() {
+    let world = with_rules().await;
+    let anns_grant = || asking(&person(ANN), role(ANN, "reader", 24));
+    let anns_revoke = || asking(&person(ANN), revoke(ANN, "db"));
+
+    let opening = [anns_revoke(), anns_grant()];
+    for _ in 0..2 {
+        assert_eq!(outcomes_of_call(&world, &opening).await, ["overtaken", "proposed"]);
+    }
+
+    let ending = [anns_grant(), anns_revoke()];
+    for _ in 0..2 {
+        assert_eq!(outcomes_of_call(&world, &ending).await, ["overtaken", "revoked_proposal"]);
+    }
+    assert_eq!(world.count("proposal").await, 1);
+    world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn an_item_is_overtaken_under_a_linked_name() {
+    let world = World::new().await;
+    for name in [ANN, "owl42"] {
+        world.sql("INSERT INTO person_name (name, spelled, person) VALUES (?, ?, ?)", (name, name, ANN)).await;
+    }
+    let call = [bobs_revoke(), asking(&person(BOB), grant("owl42", "db"))];
+
+    assert_eq!(outcomes_of_call(&world, &call).await, ["overtaken", "admitted"]);
+    assert_eq!(outcomes_of_call(&world, &call).await, ["overtaken", "replayed"]);
+}
+
+#[tokio::test]
+async fn single_calls_in_one_group_do_not_overtake_each_other() {
+    let world = World::new().await;
+
+    let answers = admit_all(&world.store(), &[bobs_revoke(), asking(&person(BOB), grant(ANN, "db"))], Terms::default()).await;
+
+    assert_eq!((answers[0].as_ref().expect("an outcome").name(), world.count("revoke_key").await), ("binding_held", 0));
+}
+
 #[tokio::test]
 async fn a_dry_run_stores_no_key() {
     let (world, first) = with_waiting_revoke().await;

@@ -430,9 +430,12 @@ async fn forget_deletes_the_keys_of_revokes_that_have_the_name() {
     deliver_all(world).await;
     let sql = "INSERT INTO revoke_key (principal, request_key, payload_hash, subject_id, proposal_id, expires_at) \
                VALUES (?, ?, REPEAT('h', 32), ?, 'p', CURRENT_TIMESTAMP(6) + INTERVAL ? DAY)";
-    for row in [(ZARA, "k", "bob", 1), ("hr", ZARA, "bob", 2), ("hr", "k", ZARA, 3), ("hr", "other", "bob", 3)] {
+    for row in [(ZARA, "k", "bob", 1), ("hr", ZARA, "bob", 2), ("hr", "k", ZARA, 3), ("hr", "other", "bob", 3), ("hr", "refused", "bob", 3)]
+    {
         world.sql(sql, row).await;
     }
+    let refusal = json!({ "path_refused": { "problems": [format!("the file belongs to {ZARA}")] } });
+    world.sql("UPDATE revoke_key SET refusal = ? WHERE request_key = 'refused'", (refusal.to_string(),)).await;
 
     assert_eq!(order(&journey, "forget", json!({ "subject_id": ZARA })).await["outcome"], "done");
 

@@ -1,0 +1,193 @@
+//! A batch call has two requests for one access, and is sent again.
+
+use model::state::FailCause;
+use muster_tests::{begin_fail, fail, revoke, with_role, withdraw};
+use shared::transactions::admit::{Admissions, Terms};
+
+use super::by_hand::{adopted, edit};
+use super::*;
+use crate::http::{ALICE, Api, event};
+
+/// The state of the access before the call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Before {
+    Never,
+    RemovedByHand,
+    Revoked,
+    Reader,
+    GrantFailed,
+    RevokeFailed,
+    FailedRevokeWithdrawn,
+    GrantInBatch,
+    RevokeInBatch,
+    GrantWaits,
+    ChangeWaits,
+    RevokeWaits,
+}
+
+const STATES: [Before; 12] = [
+    Before::Never,
+    Before::RemovedByHand,
+    Before::Revoked,
+    Before::Reader,
+    Before::GrantFailed,
+    Before::RevokeFailed,
+    Before::FailedRevokeWithdrawn,
+    Before::GrantInBatch,
+    Before::RevokeInBatch,
+    Before::GrantWaits,
+    Before::ChangeWaits,
+    Before::RevokeWaits,
+];
+
+/// The role that a request wants. `None`: it is a revoke.
+const ROLES: [Option<&str>; 3] = [Some("reader"), Some("admin"), None];
+
+/// Each case has its own person, so all cases share the rounds.
+#[derive(Debug)]
+struct Case {
+    person: String,
+    before: Before,
+    roles: [Option<&'static str>; 2],
+}
+
+fn all_cases() -> Vec<Case> {
+    let mut cases = Vec::new();
+    for before in STATES {
+        for first in ROLES {
+            for second in ROLES {
+                cases.push(Case { person: format!("p{:03}", cases.len()), before, roles: [first, second] });
+            }
+        }
+    }
+    cases
+}
+
+fn persons<'c>(cases: &'c [Case], states: &[Before]) -> Vec<&'c str> {
+    cases.iter().filter(|case| states.contains(&case.before)).map(|case| case.person.as_str()).collect()
+}
+
+async fn admit_each(journey: &Journey, persons: Vec<&str>, role: Option<&str>) {
+    for person in persons {
+        journey.world.admitted(role.map_or_else(|| revoke(person, "core"), |role| with_role(person, "core", role))).await;
+    }
+}
+
+async fn failed(journey: &Journey, request: Request) -> OperationId {
+    let world = &journey.world;
+    let operation = world.admitted(request).await;
+    let batch = world.claimed(&operation.as_str()[24..]).await;
+    let _ = world.run(&begin_fail(batch, FailCause::Content)).await;
+    let _ = world.run(&fail(batch, "settler")).await;
+    assert_eq!(journey.status_of(&operation).await, "FAILED");
+    operation
+}
+
+/// Brings the access of each case into its state.
+async fn prepared(cases: &[Case]) -> Journey {
+    let readers = |without: &[Before]| {
+        let listed = cases.iter().filter(|case| !without.contains(&case.before));
+        listed.map(|case| format!("{}: reader", case.person)).collect::<Vec<_>>().join(", ")
+    };
+    let mut unlisted = vec![Before::Never, Before::GrantFailed, Before::GrantInBatch, Before::GrantWaits];
+    let journey = adopted(&readers(&unlisted)).await;
+    unlisted.push(Before::RemovedByHand);
+    edit(&journey, &readers(&unlisted)).await;
+    admit_each(&journey, persons(cases, &[Before::Revoked]), None).await;
+    finish(&journey).await;
+
+    for person in persons(cases, &[Before::GrantFailed]) {
+        failed(&journey, with_role(person, "core", "reader")).await;
+    }
+    for person in persons(cases, &[Before::RevokeFailed]) {
+        failed(&journey, revoke(person, "core")).await;
+    }
+    for person in persons(cases, &[Before::FailedRevokeWithdrawn]) {
+        let operation = failed(&journey, revoke(person, "core")).await;
+        let _ = journey.world.run(&withdraw(&operation)).await;
+    }
+
+    admit_each(&journey, persons(cases, &[Before::GrantInBatch]), Some("reader")).await;
+    admit_each(&journey, persons(cases, &[Before::RevokeInBatch]), None).await;
+    journey.claimed().await;
+
+    admit_each(&journey, persons(cases, &[Before::GrantWaits]), Some("reader")).await;
+    admit_each(&journey, persons(cases, &[Before::ChangeWaits]), Some("admin")).await;
+    admit_each(&journey, persons(cases, &[Before::RevokeWaits]), None).await;
+    journey
+}
+
+/// The answers to the call of a case. Of an accepted item only the id counts, because its status moves on.
+async fn send(api: &Api, case: &Case) -> Vec<Value> {
+    let mut items = Vec::new();
+    for (at, role) in case.roles.iter().enumerate() {
+        let key = format!("{}-{at}", case.person);
+        let mut item = json!({ "idempotency_key": key, "subject_id": case.person, "target_key": "core", "action": "revoke" });
+        if let Some(role) = role {
+            item["action"] = json!("grant");
+            item["attributes"] = json!({ "role": role });
+        }
+        items.push(item);
+    }
+
+    let answer = api.send(&event(ALICE, "POST", "/requests/batch", "", Some(&json!({ "requests": items }).to_string()))).await;
+    let results = answer.body["results"].as_array().expect("results");
+    assert!(results.iter().all(|result| matches!(result["http_status"].as_u64(), Some(200 | 201 | 409))), "{case:?}: {results:?}");
+    results.iter().map(|result| result.get("problem").unwrap_or(&result["request"]["operation_id"]).clone()).collect()
+}
+
+fn must_wait(answer: &Value) -> bool {
+    answer["conflict"] == "try_later"
+}
+
+fn role_in<'t>(text: &'t str, person: &str) -> Option<&'t str> {
+    let (_, rest) = text.split_once(&format!("{person}: "))?;
+    rest.split([',', '}']).next()
+}
+
+#[tokio::test]
+async fn a_repeated_batch_call_changes_nothing() {
+    let cases = all_cases();
+    let journey = prepared(&cases).await;
+    let mut api = Api::of(&journey.world);
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+    let mut answers = Vec::new();
+    for case in &cases {
+        let first = send(&api, case).await;
+        assert!(!must_wait(&first[0]) || must_wait(&first[1]), "a later success of the first item would undo the second: {case:?}");
+        answers.push(first);
+    }
+
+    let stored = journey.world.snapshot().await;
+    for (case, first) in cases.iter().zip(&answers) {
+        assert_eq!(&send(&api, case).await, first, "before the merge: {case:?}");
+    }
+    assert_eq!(journey.world.snapshot().await, stored);
+
+    finish(&journey).await;
+    let head = || journey.forge.git(&["rev-parse", "main"]).expect("a head");
+    let merged = head();
+    let stored = journey.world.snapshot().await;
+    let (waiting, decided): (Vec<_>, Vec<_>) = cases.iter().zip(&answers).partition(|(_, first)| must_wait(&first[1]));
+    for (case, first) in decided {
+        assert_eq!(&send(&api, case).await, first, "after the merge: {case:?}");
+    }
+    assert_eq!(journey.world.snapshot().await, stored);
+    finish(&journey).await;
+    assert_eq!(head(), merged);
+
+    // `try_later` promises that the same key can succeed. Both items of a call can get it, so this takes two more calls.
+    for _ in 0..2 {
+        for (case, _) in &waiting {
+            send(&api, case).await;
+        }
+        finish(&journey).await;
+    }
+    let text = file(&journey, CORE);
+    for case in &cases {
+        let is_still_failed = matches!(case.before, Before::RevokeFailed | Before::FailedRevokeWithdrawn);
+        let expected = if is_still_failed { Some("reader") } else { case.roles[1] };
+        assert_eq!(role_in(&text, &case.person), expected, "{case:?}");
+    }
+    journey.world.assert_invariants().await;
+}
