@@ -270,7 +270,7 @@ check-without-demo: ## Check that `muster` compiles without its feature `demo`, 
 # It changes settings and users of its servers, so they are always new. ARGS='--only serve' runs one half.
 # ARGS='--archive FOLDER' installs an unpacked archive of `make package`.
 journey: ## Run one journey, from setup to a team with two repositories, against `muster serve` and against a stack, on a real Gitea
-	@$(MUSTER) tools stack browser sql openapi
+	@$(MUSTER) tools stack browser sql openapi aws
 	@.muster/venv/bin/python local/python/chromium.py
 	@cargo build --quiet --workspace --bin muster --bin local
 	@functions=$$($(MUSTER) functions) && env -u DATABASE_URL -u TEST_GITEA $(MUSTER) with-mysql -- $(MUSTER) with-gitea -- \
@@ -347,7 +347,7 @@ test-jobs: ## Run action.yml and templates/set.yml against Muster and a real Git
 	@$(MUSTER) with-gitea -- python3 local/python/jobs_test.py "$${CARGO_TARGET_DIR:-target}/debug/muster"
 
 # ARGS=watch runs one part: see local_test.py.
-test-local: ## Run the commands of the README and DEVELOP.md on `make run`, and each sample of events/ on `make watch`; some minutes
+test-local: ## Run the commands of the README and DEVELOP.md on `make run`, and ROUNDS.md and each sample of events/ on `make watch`; some minutes
 	@$(MUSTER) tools lambda
 	@python3 local/python/local_test.py "$${CARGO_TARGET_DIR:-target}/debug/local" $(ARGS)
 

@@ -1,9 +1,10 @@
-"""Does what the README and DEVELOP.md tell a developer to do, and checks the results.
+"""Does what the README, DEVELOP.md and ROUNDS.md tell a developer to do, and checks the results.
 
 usage: local_test.py LOCAL [PART...]    LOCAL is the program `local`
 
 run       the commands of the README and of DEVELOP.md on `make run`
 watch     the samples in events/ on `make watch`
+rounds    the commands of docs/guides/ROUNDS.md on `make watch`
 gitea     Gitea's webhooks on `make watch FORGE=gitea`
 plain     an invocation of each function under `cargo lambda watch` without settings
 
@@ -22,6 +23,8 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterator
+
+import rounds_guide
 
 CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
 ANSWERS: dict[str, list[str]] = json.loads(pathlib.Path(__file__).with_name("sample_answers.json").read_text())
@@ -111,11 +114,27 @@ def readme_commands(local: str) -> Iterator[bool]:
             yield check(command, f"{done.stdout}{done.stderr}exit status {done.returncode}", [printed, "exit status 0"])
 
 
+def port_of_watch(output: str) -> str:
+    return str(re.findall(r"lambda invoke -A 127.0.0.1 -P (\d+)", output)[0])
+
+
+def commands_of_rounds(local: str) -> Iterator[bool]:
+    with running([local, "watch"], READY, FORGE="gitlab") as output:
+        for example in rounds_guide.examples("On your machine"):
+            done = shell(example.text.replace("-P 9000", f"-P {port_of_watch(output)}"))
+            if done.returncode == 0 and example.shows(done.stdout):
+                print("ok     ROUNDS.md", flush=True)
+                yield True
+            else:
+                print(f"FAILED ROUNDS.md shows\n{example.answer}\nbut its commands print\n{done.stdout}{done.stderr}", flush=True)
+                yield False
+
+
 def samples(local: str, forge: str) -> Iterator[bool]:
     if differing := {path.stem for path in (CHECKOUT / "events").glob("*.json")} ^ set(ANSWERS):
         sys.exit(f"events/ and sample_answers.json differ in {sorted(differing)}")
     with running([local, "watch"], READY, FORGE=forge) as output:
-        port = re.findall(r"lambda invoke -A 127.0.0.1 -P (\d+)", output)[0]
+        port = port_of_watch(output)
         for sample, (function, *wanted) in ANSWERS.items():
             if ("gitea" in sample) == (forge == "gitea"):
                 yield check(sample, invoke(port, function, sample), wanted)
@@ -133,6 +152,7 @@ def without_settings(_local: str) -> Iterator[bool]:
 PARTS: dict[str, Callable[[str], Iterator[bool]]] = {
     "run": readme_commands,
     "watch": lambda local: samples(local, "gitlab"),
+    "rounds": commands_of_rounds,
     "gitea": lambda local: samples(local, "gitea"),
     "plain": without_settings,
 }

@@ -10,7 +10,7 @@ import traceback
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
-from journey import program_steps, secret_steps, stack_steps, steps
+from journey import program_steps, round_steps, secret_steps, stack_steps, steps
 from journey.database import Database
 from journey.deployment import Deployment
 from journey.on_serve import OnServe
@@ -64,7 +64,7 @@ def team_on_serve(team: TeamOnServe) -> bool:
 
 def on_stack(site: OnStack, company: Company) -> bool:
     with site.running:
-        if not walk(site, [*stack_steps.BEFORE, *steps.ALL, *program_steps.ALL, *secret_steps.ALL, *stack_steps.AFTER]):
+        if not walk(site, [*stack_steps.BEFORE, *steps.ALL, *program_steps.ALL, *round_steps.ALL, *secret_steps.ALL, *stack_steps.AFTER]):
             return False
         team = TeamOnStack(site, company)
         with team.running:

@@ -47,6 +47,7 @@ class Repository(Gitea):
         self.project = f"acme/{name}"
         self.clone_url = f"{self.forge_url}/acme/{name}.git"
         self.path = f"/repos/acme/{name}"
+        self.ci_lock = threading.Lock()
         self.api("POST", "/orgs/acme/repos", {"name": name, "auto_init": True, "readme": "Default", "default_branch": "main"})
         files = [{"operation": "create", "path": path, "content": base64.b64encode(text.encode()).decode()} for path, text in texts.items()]
         self.api("POST", f"{self.path}/contents", {"files": files})
@@ -111,13 +112,20 @@ class Repository(Gitea):
         finally:
             has_ended.set()
 
+    @contextlib.contextmanager
+    def with_stopped_ci(self) -> Iterator[None]:
+        """No pull request passes meanwhile."""
+        with self.ci_lock:
+            yield
+
     def run_ci(self, until: threading.Event) -> None:
         """Passes every pull request. It tries again after an error, because Muster may delete a branch at any time."""
         checked: set[str] = set()
         while not until.wait(0.3):
             try:
-                for commit in {one["head"]["sha"] for one in self.pull_requests("open")} - checked:
-                    self.api("POST", f"{self.path}/statuses/{commit}", {"context": CHECK, "state": "success"})
-                    checked.add(commit)
+                with self.ci_lock:
+                    for commit in {one["head"]["sha"] for one in self.pull_requests("open")} - checked:
+                        self.api("POST", f"{self.path}/statuses/{commit}", {"context": CHECK, "state": "success"})
+                        checked.add(commit)
             except OSError as error:
                 print(f"the CI tries again: {error}", flush=True)

@@ -153,8 +153,8 @@ def a_job_without_the_command_downloads_it_by_the_address_of_the_stack(site: OnS
 
 @after
 def the_schedule_starts_the_sweep(site: OnStack) -> None:
-    # The journey has started one sweep itself.
-    eventually("a second sweep", lambda: sum('"event":"sweep"' in line for line in site.log()) > 1)
+    # The journey has started two sweeps itself.
+    eventually("a third sweep", lambda: sum('"event":"sweep"' in line for line in site.log()) > 2)
 
 
 @after

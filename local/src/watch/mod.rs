@@ -27,7 +27,7 @@ use crate::caller::Caller;
 use crate::{partition, project, shell};
 use emulator::{COMPILE_LIMIT, Emulator};
 
-/// Default port of cargo lambda, which the commands in docs/internals/DEVELOP.md use.
+/// Default port of cargo lambda, which the commands in docs/guides/ROUNDS.md use.
 const USUAL_PORT: u16 = 9000;
 /// Processes for each function: with two, a call that calls the same function does not wait for itself.
 const PROCESSES: &str = "2";
