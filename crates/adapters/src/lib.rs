@@ -8,6 +8,7 @@ pub mod certificate;
 pub mod config;
 pub mod forge;
 pub mod function;
+pub mod http_client;
 pub mod http_event;
 pub mod outbound;
 pub mod problem;

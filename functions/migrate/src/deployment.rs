@@ -87,7 +87,7 @@ fn used_by(other: &str, stack: &str) -> String {
 }
 
 async fn send(url: &str, answer: &Value) -> Result<(), reqwest::Error> {
-    let client = reqwest::Client::builder().timeout(ATTEMPT_LIMIT).build()?;
+    let client = adapters::http_client::builder().timeout(ATTEMPT_LIMIT).build()?;
     // The URL is signed for a request without a content type.
     let put = || async { client.put(url).body(answer.to_string()).send().await?.error_for_status().map(drop) };
     for _ in 1..ATTEMPTS {

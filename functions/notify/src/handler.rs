@@ -74,7 +74,7 @@ impl<C: Clock> Notifier<C> {
     /// If no HTTP client can be created.
     pub fn one_of(senders: u32, config: NotifyConfig, clock: C) -> Result<Self, String> {
         // No redirects: a redirected POST becomes a GET, and the status 200 of a GET says nothing about the message.
-        let client = Client::builder().timeout(CALL_LIMIT).redirect(Policy::none()).build();
+        let client = adapters::http_client::builder().timeout(CALL_LIMIT).redirect(Policy::none()).build();
         let gap = match config.form {
             Form::Json => Duration::ZERO,
             Form::Slack => SLACK_GAP,

@@ -211,7 +211,7 @@ fn advice_after_gateway(answer: &Value, retry: Option<Retry>) -> Option<String> 
 /// A client for calls to this address. It uses no proxy for this machine.
 pub fn http_client(address: &str, redirects: Policy) -> Result<reqwest::Client, Failure> {
     let builder = || {
-        let builder = reqwest::Client::builder().connect_timeout(CONNECT_LIMIT).timeout(CALL_LIMIT);
+        let builder = adapters::http_client::builder().connect_timeout(CONNECT_LIMIT).timeout(CALL_LIMIT);
         if is_here(address) { builder.no_proxy() } else { builder }
     };
     let mut built = builder().redirect(redirects).build();

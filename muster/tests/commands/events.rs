@@ -38,6 +38,7 @@ impl Receiver {
 
     async fn take(State(receiver): State<Self>, headers: HeaderMap, body: String) -> StatusCode {
         assert_eq!(headers["content-type"], "application/json");
+        assert_eq!(headers["user-agent"], concat!("muster/", env!("CARGO_PKG_VERSION")));
         let answer = receiver.answers.lock().expect("no test panics while it holds this").pop_front().unwrap_or(200);
         if answer == 200 {
             receiver.taken.lock().expect("no test panics while it holds this").push((headers, body));

@@ -296,3 +296,17 @@ fn every_event_of_the_code_is_documented_in_the_metrics() {
     let news = signals::logged(&[r#"tracing::info!(event = "news", operation);"#.to_owned()], "event");
     assert_eq!(news, BTreeSet::from(["news".to_owned()]), "a new event would not be seen");
 }
+
+#[test]
+fn every_http_client_comes_from_the_builder_that_names_muster() {
+    let builds_client = |source: &&String| {
+        let ways = ["Client::builder()", "ClientBuilder::new()", "Client::new()", "Client::default()", "reqwest::get("];
+        source.contains("reqwest") && ways.iter().any(|way| source.contains(way))
+    };
+
+    let sources = document::sources();
+    let builders: Vec<&String> = sources.iter().filter(builds_client).collect();
+
+    assert_eq!(builders.len(), 1, "use adapters::http_client::builder: {builders:#?}");
+    assert!(builders[0].contains(".user_agent(USER_AGENT)"));
+}

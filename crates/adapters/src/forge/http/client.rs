@@ -27,8 +27,6 @@ use crate::forge::{ForgeCondition, ForgeError, ForgeResult, SpareCalls, Symptom}
 /// Largest body we take into memory.
 const BODY_LIMIT: usize = 8 * 1024 * 1024;
 
-const USER_AGENT: &str = concat!("muster/", env!("CARGO_PKG_VERSION"));
-
 pub(crate) struct Client {
     /// Created by the first call: reading the machine's root certificates costs a cold start several milliseconds.
     http: OnceCell<reqwest::Client>,
@@ -79,12 +77,11 @@ impl Client {
 
     async fn http(&self, call: &'static str) -> ForgeResult<&reqwest::Client> {
         let build = async || {
-            let builder = reqwest::Client::builder();
+            let builder = crate::http_client::builder();
             // Plain HTTP to this machine needs no root certificates, so they are not read.
             let is_local = self.base.scheme() == "http" && self.base.host_str() == Some("127.0.0.1");
             let builder = if is_local { builder.tls_certs_only([]) } else { builder };
             builder
-                .user_agent(USER_AGENT)
                 .connect_timeout(self.connect_timeout)
                 .timeout(self.call_timeout)
                 // A redirect would turn a POST into a GET, or carry our token to another host.

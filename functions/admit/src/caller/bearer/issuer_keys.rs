@@ -64,7 +64,7 @@ struct KeySet {
 
 impl IssuerKeys {
     pub fn new(url: &str) -> reqwest::Result<Self> {
-        let client = reqwest::Client::builder().timeout(CALL_LIMIT).build()?;
+        let client = adapters::http_client::builder().timeout(CALL_LIMIT).build()?;
         Ok(Self { url: url.to_owned(), client, known: Arc::default(), turn: Arc::default() })
     }
 

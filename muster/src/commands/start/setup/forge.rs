@@ -187,7 +187,7 @@ pub async fn kind_at(url: &str) -> Result<ForgeKind, String> {
         (ForgeKind::Gitea, "api/v1/version", "Only signed in user"),
         (ForgeKind::GitHub, "api/v3/meta", "Must authenticate"),
     ] {
-        let reply = http.get(format!("{url}/{route}")).header("user-agent", "muster").send().await.map_err(|why| cause(&why))?;
+        let reply = http.get(format!("{url}/{route}")).send().await.map_err(|why| cause(&why))?;
         let greeting: Greeting = reply.json().await.unwrap_or_default();
         if greeting.installed_version.is_some() || greeting.documentation_url.is_some() {
             return Ok(ForgeKind::GitHub);
