@@ -282,8 +282,8 @@ Parameters:
     AllowedValues: ["", json, slack, teams]
     Description: >-
       Format of the messages that the function notify sends. json: the event itself. slack: for an incoming webhook. teams: for
-      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. Empty: no messages and no
-      function notify.
+      a workflow that accepts webhook requests. The output NotifyUrlSecret says where to store the address. With VpcId its port must be
+      443. Empty: no messages and no function notify.
   NotifyEvents:
     Type: String
     Default: request.merged,request.rejected,request.failed,request.apply_failed,request.apply_not_confirmed,request.apply_replaced,batch.blocked,request.break_glass,proposal.opened,proposal.approved,proposal.denied,proposal.withdrawn,proposal.expired,proposal.refused,access.ending,review.overdue,review.due,batch.review_needed,partition.paused,partition.resumed
@@ -299,7 +299,8 @@ Parameters:
     AllowedPattern: (https?://[^/@ ]+(/\S*)?)?
     Description: >-
       Address of your program, which gets every event with a signature. The output EventsSigningKeySecret names the key. Every viewer
-      of the account can read this address, so put no password into it. Empty - no function program.
+      of the account can read this address, so put no password into it. With VpcId the port must be 443, so use https: the functions'
+      security group allows only this port and the database's. Empty - no function program.
   EventsVisibilitySeconds:
     Type: Number
     Default: 360
@@ -1031,6 +1032,7 @@ Resources:
           NOTIFY_URL_SECRET: !If [WithNotifySecret, !Sub "${NotifySecret}#notify_url", ""]
           NOTIFY_FORM: !Ref NotifyForm
           NOTIFY_EVENTS: !Ref NotifyEvents
+          SOURCE_QUEUE_URL: !Ref NoticesQueue
           PUBLIC_URL: !If
             - HasPublicUrl
             - !Ref PublicUrl
@@ -1069,6 +1071,7 @@ Resources:
           METRICS_NAMESPACE: !Sub Muster/${AWS::StackName}
           EVENTS_URL: !Ref EventsUrl
           EVENTS_SIGNING_KEY_SECRET: !Ref EventsSigningKey
+          SOURCE_QUEUE_URL: !Ref ProgramQueue
       Events:
         Events:
           Type: SQS
@@ -1204,24 +1207,24 @@ Resources:
     Properties:
       QueueName: !Sub ${AWS::StackName}-notices
       SqsManagedSseEnabled: true
-      # More than six times the time-out of notify and its batching window. This is also the time between two attempts to reach a receiver.
+      # More than six times the time-out of notify and its batching window. This is also the time between two attempts of an event.
       VisibilityTimeout: 300
-      MessageRetentionPeriod: 345600
+      MessageRetentionPeriod: 604800
       RedrivePolicy:
         deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 288 # A day.
+        maxReceiveCount: 1000 # A day for an event that is not sent, and four days for one that is refused.
   # The same events for the function program. Empty without it.
   ProgramQueue:
     Type: AWS::SQS::Queue
     Properties:
       QueueName: !Sub ${AWS::StackName}-program
       SqsManagedSseEnabled: true
-      # More than six times the time-out of program. This is also the time between two attempts to reach EventsUrl.
+      # More than six times the time-out of program. This is also the time between two attempts of an event.
       VisibilityTimeout: 300
-      MessageRetentionPeriod: 345600
+      MessageRetentionPeriod: 604800
       RedrivePolicy:
         deadLetterTargetArn: !GetAtt EventsDeadLetters.Arn
-        maxReceiveCount: 288 # A day.
+        maxReceiveCount: 1000 # A day for an event that is not sent, and four days for one that is refused.
   # Local functions call SQS over plain HTTP.
   QueuesOverTls:
     Type: AWS::SQS::QueuePolicy
@@ -1722,7 +1725,7 @@ Resources:
             Statement:
               - *write-logs
               - Effect: Allow
-                Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
+                Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes, sqs:ChangeMessageVisibility]
                 Resource: !GetAtt NoticesQueue.Arn
               - !If
                 - WithNotifySecret
@@ -1742,7 +1745,7 @@ Resources:
             Statement:
               - *write-logs
               - Effect: Allow
-                Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes]
+                Action: [sqs:ReceiveMessage, sqs:DeleteMessage, sqs:GetQueueAttributes, sqs:ChangeMessageVisibility]
                 Resource: !GetAtt ProgramQueue.Arn
               - Effect: Allow
                 Action: secretsmanager:GetSecretValue
@@ -2354,6 +2357,21 @@ Resources:
       Statistic: Maximum
       Period: 300
       EvaluationPeriods: 1
+      Threshold: 1
+  # Not the age of the queue's oldest message: SQS omits a message from that metric after its third receipt.
+  # A refused event is tried again after five minutes or a little more, so one point in three periods keeps the alarm on.
+  EventsLateAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Properties:
+      <<: [*to-topic, *from-threshold]
+      AlarmName: !Sub ${AWS::StackName}-events-late
+      AlarmDescription: "An event has not reached its receiver for five minutes. See docs/RUNBOOK.md#events-late"
+      Namespace: !Sub Muster/${AWS::StackName}
+      MetricName: EventsLate
+      Statistic: Sum
+      Period: 300
+      EvaluationPeriods: 3
+      DatapointsToAlarm: 1
       Threshold: 1
   EventsDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm

@@ -111,6 +111,19 @@ tests:
       - expr: *firing
         eval_time: 14m
         exp_samples: []
+  - name: a receiver refuses an event for ten minutes
+    interval: 1m
+    input_series:
+      - { series: 'up{job="muster",instance="a"}', values: 1x60 }
+      - { series: 'muster_events_late_total{job="muster",instance="a"}', values: 0x4 1+1x4 5x50 }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="MusterEventsLate"}', value: 1 }
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: []
   - name: errors count only as a share of all answers
     interval: 1m
     input_series:

@@ -85,6 +85,12 @@ groups:
         annotations:
           summary: "Muster gave up effects: an operator must act."
           runbook: docs/RUNBOOK.md#effects-given-up
+      - alert: MusterEventsLate
+        expr: sum by (job) (increase(muster_events_late_total[15m])) >= 1
+        labels: { severity: warning }
+        annotations:
+          summary: "An event has not reached its receiver for five minutes."
+          runbook: docs/RUNBOOK.md#events-late
       - alert: MusterDatabaseFaults
         expr: sum by (job) (increase(muster_database_faults_total[5m])) >= 20
         for: 5m

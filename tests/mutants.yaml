@@ -3615,6 +3615,27 @@
   replacement: ""
   killers: [deliveries::receivers::a_new_event_does_not_wait_behind_those_that_a_receiver_has_refused]
 
+- id: S-new-events-unpostponed
+  what: "an event that waits for a receiver is not new"
+  statement: deliveries.find_new_events
+  text: " AND last_error IS NULL"
+  replacement: ""
+  killers: [deliveries::receivers::an_event_that_was_not_sent_uses_no_attempt_and_is_no_longer_new]
+
+- id: S-not-sent-attempt
+  what: "an event that was not sent uses no attempt"
+  statement: deliveries.postpone_leased_rows
+  text: "o.attempts = o.attempts - j.unused_attempts, "
+  replacement: ""
+  killers: [deliveries::receivers::an_event_that_was_not_sent_uses_no_attempt_and_is_no_longer_new]
+
+- id: S-lease-passes
+  what: "a lease says how many passes have had the event"
+  statement: deliveries.lock_free_due_rows
+  text: "(version + 1) DIV 2"
+  replacement: "attempts + 1"
+  killers: [deliveries::receivers::an_event_is_given_up_only_after_a_day_and_many_passes]
+
 - id: S-new-events-undelivered
   what: "a delivered event is not new"
   statement: deliveries.find_new_events
@@ -3655,35 +3676,35 @@
   statement: events.find_refused
   text: "delivered_at IS NULL AND "
   replacement: ""
-  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+  killers: [deliveries::receivers::only_a_waiting_event_in_its_second_pass_counts_as_refused]
 
 - id: S-refused-given-up
   what: "an event that was given up does not wait for a receiver"
   statement: events.find_refused
   text: " AND given_up_at IS NULL"
   replacement: ""
-  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+  killers: [deliveries::receivers::only_a_waiting_event_in_its_second_pass_counts_as_refused]
 
 - id: S-refused-kind
   what: "an effect has no receiver"
   statement: events.find_refused
   text: " AND effect_of IS NULL"
   replacement: ""
-  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+  killers: [deliveries::receivers::only_a_waiting_event_in_its_second_pass_counts_as_refused]
 
 - id: S-refused-error
   what: "an event without an answer is not a refused one"
   statement: events.find_refused
   text: " AND last_error IS NOT NULL"
   replacement: ""
-  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+  killers: [deliveries::receivers::only_a_waiting_event_in_its_second_pass_counts_as_refused]
 
 - id: S-refused-twice
   what: "a single refusal gives no warning"
   statement: events.find_refused
-  text: " AND attempts > 1"
+  text: " AND version > 3"
   replacement: ""
-  killers: [deliveries::receivers::only_a_waiting_event_with_a_second_attempt_counts_as_refused]
+  killers: [deliveries::receivers::only_a_waiting_event_in_its_second_pass_counts_as_refused]
 
 - id: S-give-up-lease
   what: "only the lease's holder gives up"

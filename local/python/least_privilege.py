@@ -183,6 +183,7 @@ def call(endpoint: str, keys: dict[str, Any], action: str, on: str) -> bool:
         "SendMessage": lambda: one.send_message(QueueUrl=queue, MessageBody="{}"),
         "ReceiveMessage": lambda: one.receive_message(QueueUrl=queue, WaitTimeSeconds=0),
         "DeleteMessage": lambda: one.delete_message(QueueUrl=queue, ReceiptHandle="none"),
+        "ChangeMessageVisibility": lambda: one.change_message_visibility(QueueUrl=queue, ReceiptHandle="none", VisibilityTimeout=0),
         "GetQueueAttributes": lambda: one.get_queue_attributes(QueueUrl=queue, AttributeNames=["All"]),
         "InvokeFunction": lambda: one.invoke(FunctionName=last, InvocationType="DryRun"),
         "GetSecretValue": lambda: one.get_secret_value(SecretId=on.split(":secret:")[-1].removesuffix("-??????")),

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use adapters::outbound::{Outbound, QueueState, Receiver};
+use adapters::outbound::{Outbound, Pass, QueueState, Receiver, Undelivered};
 use async_trait::async_trait;
 use local::gitlab::{MrState, PipelinePlan};
 use model::ids::{BatchId, OperationId, PartitionKey};
@@ -64,9 +64,9 @@ impl Outbound for Published {
         vec![Receiver::Queue]
     }
 
-    async fn publish(&self, _: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+    async fn publish(&self, _: Receiver, events: &[(String, String)], _: Pass) -> Vec<Result<(), Undelivered>> {
         if self.1.load(Ordering::SeqCst) {
-            return vec![Err("the queue is down".into()); events.len()];
+            return vec![Err(Undelivered::Refused("the queue is down".into())); events.len()];
         }
         let mut kept = self.0.lock().expect("no test panics while it holds this");
         kept.extend(events.iter().map(|(id, body)| (id.clone(), serde_json::from_str(body).expect("an event is JSON"))));

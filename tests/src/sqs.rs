@@ -1,4 +1,4 @@
-//! A stand-in for SQS on this machine that records calls of SendMessageBatch.
+//! A stand-in for SQS on this machine that records calls of SendMessageBatch and ChangeMessageVisibilityBatch.
 
 use adapters::queue::{Queue, SdkConfig};
 use aws_sdk_sqs::config::{BehaviorVersion, Credentials, Region, SharedCredentialsProvider};

@@ -66,9 +66,9 @@ impl Outbound for Cloud {
         Receiver::ALL.into_iter().filter(|receiver| self.queue_of(*receiver).is_some()).collect()
     }
 
-    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+    async fn publish(&self, to: Receiver, events: &[(String, String)], _: Pass) -> Vec<Result<(), Undelivered>> {
         let Some(queue) = self.queue_of(to) else { return Vec::new() };
-        queue.send_batch(events).await.into_iter().map(|result| result.map_err(|error| error.to_string())).collect()
+        queue.send_batch(events).await.into_iter().map(|result| result.map_err(|error| Undelivered::Refused(error.to_string()))).collect()
     }
 
     async fn queues(&self) -> Vec<(&'static str, QueueState)> {

@@ -1,5 +1,7 @@
 //! What the relay sends besides its calls to the forge: domain events, follow-up rounds, and reminders to look at a batch later.
 
+use std::time::{Duration, Instant};
+
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 
@@ -7,6 +9,9 @@ use model::ids::PartitionKey;
 pub const REMINDER: &str = "reminder";
 /// Kind of the hint by which `admit` asks `settle` to note the head for new changes.
 pub const ADMITTED: &str = "admitted";
+
+/// If a receiver still lacks an event after this time, the alarm `events-late` rings.
+pub const LATE_AFTER_S: u64 = 300;
 
 /// What `doctor` reports about a queue.
 #[derive(Debug, Default)]
@@ -32,6 +37,34 @@ impl Receiver {
     pub const ALL: [Self; 3] = [Self::Queue, Self::Chat, Self::Program];
 }
 
+/// The work that publishes events.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Pass {
+    /// A round, a settlement or an action. A caller or a batch waits for it.
+    Hurried,
+    /// Nothing waits for it. It begins no call after its deadline.
+    Sweep { deadline: Instant },
+}
+
+/// Why a receiver does not have an event.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Undelivered {
+    /// The receiver has refused it. Each further attempt waits longer.
+    Refused(String),
+    /// The call has failed as in an outage. The sender limits such calls, so the event needs no wait of its own.
+    Failed(String),
+    /// The event has not left Muster, so it has used no attempt. The sender can try it after `wait`, or in the next sweep.
+    NotSent { why: String, wait: Duration },
+}
+
+impl Undelivered {
+    pub fn why(&self) -> &str {
+        match self {
+            Self::Refused(why) | Self::Failed(why) | Self::NotSent { why, .. } => why,
+        }
+    }
+}
+
 /// Publishes events and starts rounds, at least once each.
 #[async_trait]
 pub trait Outbound: Send + Sync {
@@ -39,7 +72,7 @@ pub trait Outbound: Send + Sync {
     fn receivers(&self) -> Vec<Receiver>;
 
     /// Sends `(id, body)` pairs to one of these receivers. Returns one result for each, in their order.
-    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>>;
+    async fn publish(&self, to: Receiver, events: &[(String, String)], pass: Pass) -> Vec<Result<(), Undelivered>>;
 
     /// Starts a round of one partition and does not wait for it.
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String>;

@@ -28,6 +28,7 @@ mod renamed;
 mod requirements;
 mod values;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -45,7 +46,7 @@ use shared::transactions::settle::begin_fail::BeginFail;
 use crate::deadline::FORGE_GRACE;
 use crate::forge::timely::Timely;
 use crate::forge::{Forge, ForgeError, MrFacts, ProjectRef};
-use crate::outbound::Outbound;
+use crate::outbound::{Outbound, Pass};
 use crate::side_by_side::{FutureExt, side_by_side};
 pub use draft::{Draft, DraftScope};
 pub use record::RelayReport;
@@ -72,6 +73,11 @@ enum Performed {
     Recorded,
     Later {
         delay_s: Option<u32>,
+        why: String,
+    },
+    /// An event that has not left Muster.
+    NotSent {
+        delay_s: u32,
         why: String,
     },
     GiveUp {
@@ -153,10 +159,10 @@ impl Relay {
     /// # Errors
     /// As [`drive_batch`](Self::drive_batch).
     pub fn publish_new_events(&self, deadline: Instant) -> BoxFuture<'_, Result<RelayReport, StoreError>> {
-        Box::pin(self.publish_due(Scope::NewEvents, deadline))
+        Box::pin(self.publish_due(Scope::NewEvents, Pass::Hurried, deadline))
     }
 
-    /// The same for all due events, also those that a receiver has refused.
+    /// The same for all due events, also those that a receiver has refused. A sweep calls it once.
     ///
     /// # Errors
     /// As [`drive_batch`](Self::drive_batch).
@@ -167,19 +173,25 @@ impl Relay {
             if self.has_several_receivers() {
                 report.add(self.publish_new_events(deadline).await?);
             }
-            report.add(self.publish_due(Scope::Events, deadline).await?);
+            report.add(self.publish_due(Scope::Events, Pass::Sweep { deadline }, deadline).await?);
             Ok(report)
         })
     }
 
-    async fn publish_due(&self, scope: Scope, deadline: Instant) -> Result<RelayReport, StoreError> {
+    async fn publish_due(&self, scope: Scope, pass: Pass, deadline: Instant) -> Result<RelayReport, StoreError> {
         let mut report = RelayReport::default();
+        let mut seen = BTreeSet::new();
         while Instant::now() < deadline {
             let token = LeaseToken::random();
             let leased = self.store.run(&LeaseDeliveries { scope: scope.clone(), most: EVENTS_AT_ONCE, token }).await?;
-            let is_last = leased.len() < EVENTS_AT_ONCE as usize;
+
+            // A postponed event may be due again before this loop ends. It then comes after all events that were due at the start.
+            let has_repeats = leased.iter().any(|event| seen.contains(&event.key));
+            seen.extend(leased.iter().map(|event| event.key.clone()));
+            let is_last = leased.len() < EVENTS_AT_ONCE as usize || has_repeats;
+
             let delivered = report.delivered;
-            let published = publish::publish(&self.store, &*self.outbound, leased).await?;
+            let published = publish::publish(&self.store, &*self.outbound, leased, pass).await?;
             self.record(published, token, &mut report).await?;
 
             // If the only receiver accepts nothing now, the rest is not sent.

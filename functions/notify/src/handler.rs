@@ -1,9 +1,11 @@
 //! Posts events to one address: messages to a chat, or signed events to a program.
 //!
-//! If the receiver does not accept an event, the event counts as failed and is sent again: by the receiver's queue, or by the outbox if
-//! `muster serve` posts the events itself.
+//! If the receiver does not accept an event, the event is sent again: by the receiver's queue, or by the outbox if `muster serve` posts
+//! the events itself. No event holds back another, and a receiver that is down gets only a few calls.
 
 mod approvals;
+mod call;
+mod failures;
 mod lambda;
 mod mention;
 mod message;
@@ -11,24 +13,28 @@ mod pace;
 mod summary;
 mod tasks;
 
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
 
 use adapters::config::{Form, NotifyConfig};
-use adapters::forge::retry_after_s;
-use adapters::standard_webhooks;
-use reqwest::header::{CONTENT_TYPE, RETRY_AFTER};
-use reqwest::redirect::Policy;
-use reqwest::{Client, StatusCode};
+use adapters::outbound::{Pass, Undelivered};
+use reqwest::Client;
 use serde_json::Value;
 
+use call::Answer;
+use failures::{Failures, Try};
 pub use lambda::handle;
+use message::Message;
 use pace::Pace;
 pub use pace::{Clock, SystemClock};
 
-const CALL_LIMIT: Duration = Duration::from_secs(5);
-/// After a call has reached its limit, the receiver counts as silent for this time.
-const SILENT_FOR: Duration = Duration::from_secs(30);
+/// Time for one call if no caller waits. Standard Webhooks advises 15 to 30 s.
+const CALL_LIMIT: Duration = Duration::from_secs(15);
+const HURRIED_CALL_LIMIT: Duration = Duration::from_secs(5);
+/// Time in which work that is in a hurry begins calls. The sweep sends the rest.
+const HURRIED_PASS_LIMIT: Duration = Duration::from_secs(15);
 /// Slack accepts one message a second.
 const SLACK_GAP: Duration = Duration::from_secs(1);
 /// A cautious rate: a workflow of Teams answers before it posts, so its answer does not show that it is throttled.
@@ -42,19 +48,16 @@ pub struct Notifier<C = SystemClock> {
     config: NotifyConfig,
     client: Client,
     pace: Pace<C>,
-    /// When the last call without an answer reached its limit.
-    timed_out_at: Mutex<Option<Instant>>,
+    failures: Mutex<Failures>,
+    is_stopped: AtomicBool,
 }
 
-/// Why a message did not arrive.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Refused {
-    /// The receiver accepts other messages.
-    This(String),
-    /// The receiver is down, or the time is over: the next message would fail in the same way.
-    All(String),
-    /// The receiver has asked for a wait, after which it accepts this message.
-    ForNow(String),
+/// The time that one pass over some events has.
+#[derive(Clone, Copy)]
+struct Limits {
+    /// No call begins after it.
+    stop_at: Instant,
+    is_hurried: bool,
 }
 
 impl Notifier {
@@ -73,46 +76,58 @@ impl<C: Clock> Notifier<C> {
     /// # Errors
     /// If no HTTP client can be created.
     pub fn one_of(senders: u32, config: NotifyConfig, clock: C) -> Result<Self, String> {
-        // No redirects: a redirected POST becomes a GET, and the status 200 of a GET says nothing about the message.
-        let client = adapters::http_client::builder().timeout(CALL_LIMIT).redirect(Policy::none()).build();
         let gap = match config.form {
             Form::Json => Duration::ZERO,
             Form::Slack => SLACK_GAP,
             Form::Teams => TEAMS_GAP,
         };
-        let client = client.map_err(|why| format!("cannot create an HTTP client: {why}"))?;
-        Ok(Self { config, client, pace: Pace::new(clock, gap * senders), timed_out_at: Mutex::default() })
-    }
-
-    /// The reason to expect no answer now. A caller that has other work then need not wait for the limit of another call.
-    pub fn silence(&self) -> Option<String> {
-        let timed_out_at = (*self.timed_out_at.lock().unwrap_or_else(PoisonError::into_inner))?;
-        (timed_out_at.elapsed() < SILENT_FOR).then(|| format!("{} did not answer within {} s", self.receiver(), CALL_LIMIT.as_secs()))
-    }
-
-    /// Its name in errors. The address is a secret, so no error contains it.
-    fn receiver(&self) -> &'static str {
-        if self.config.is_for_program() { "the program at EVENTS_URL" } else { "the receiver of notices" }
+        let pace = Pace::new(clock, gap * senders);
+        Ok(Self { config, client: call::client()?, pace, failures: Mutex::default(), is_stopped: AtomicBool::new(false) })
     }
 
     /// Posts the messages for these `(id, body)` pairs, and begins none after `stop_at`. Returns one result for each pair, in their
     /// order: that of its message. Events that are left out count as sent.
-    pub async fn post(&self, events: &[(String, String)], stop_at: Instant) -> Vec<Result<(), String>> {
+    pub async fn post(&self, events: &[(String, String)], stop_at: Instant) -> Vec<Result<(), Undelivered>> {
+        self.post_within(events, Limits { stop_at, is_hurried: false }).await
+    }
+
+    /// As [`post`](Self::post), for a pass of the relay.
+    pub async fn publish(&self, events: &[(String, String)], pass: Pass) -> Vec<Result<(), Undelivered>> {
+        match pass {
+            Pass::Hurried => self.post_within(events, Limits { stop_at: self.now() + HURRIED_PASS_LIMIT, is_hurried: true }).await,
+            Pass::Sweep { deadline } => {
+                self.failures().note_sweep(deadline);
+                self.post(events, deadline).await
+            }
+        }
+    }
+
+    /// Lets the running calls end, and begins no other.
+    pub fn stop(&self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
+    /// Events that the receiver has not refused go first. The refused ones follow in the caller's order, so that a receiver gets them in
+    /// that order after an outage. If one of them fails again, those go next that have waited longest for a try.
+    async fn post_within(&self, events: &[(String, String)], limits: Limits) -> Vec<Result<(), Undelivered>> {
         let wanted: Vec<Option<Value>> = events.iter().map(|(_, body)| self.wanted(body)).collect();
-        let wanted: Vec<(usize, &Value)> = wanted.iter().enumerate().filter_map(|(at, event)| Some((at, event.as_ref()?))).collect();
+        let wanted = wanted.iter().enumerate().filter_map(|(at, event)| Some((at, event.as_ref()?)));
+        let places: Vec<Option<usize>> = events.iter().map(|(id, _)| self.failures().place_of(id)).collect();
+        let (refused, others): (Vec<_>, Vec<_>) = wanted.partition(|(at, _)| places[*at].is_some());
+
         let mut results = vec![Ok(()); events.len()];
-        let mut ended: Option<String> = None;
-        for message in message::of(self.config.form, &wanted, self.config.public_url.as_deref()) {
-            let (id, _) = &events[message.covers[0]];
-            let result = match &ended {
-                Some(why) => Err(why.clone()),
-                None => self.send_in_turn(id, &message.body, stop_at).await.map_err(|refused| match refused {
-                    Refused::This(why) => why,
-                    Refused::All(why) | Refused::ForNow(why) => ended.insert(why).clone(),
-                }),
-            };
-            for at in message.covers {
-                results[at] = result.clone();
+        for (next, group) in [(Try::First, others), (Try::Repeated, refused)] {
+            let mut messages = VecDeque::from(message::of(self.config.form, &group, self.config.public_url.as_deref()));
+            while let Some(Message { covers, body }) = messages.pop_front() {
+                let ids: Vec<&str> = covers.iter().map(|at| events[*at].0.as_str()).collect();
+                let result = self.send(&ids, &body, next, limits).await;
+
+                if next == Try::Repeated && result.is_err() {
+                    messages.make_contiguous().sort_by_key(|message| places[message.covers[0]]);
+                }
+                for at in covers {
+                    results[at] = result.clone();
+                }
             }
         }
         results
@@ -124,53 +139,80 @@ impl<C: Clock> Notifier<C> {
         self.config.events.iter().any(|wanted| wanted == kind).then_some(event)
     }
 
-    /// Sends the message again after each wait that the receiver asks for, while there is time.
-    async fn send_in_turn(&self, id: &str, body: &Value, stop_at: Instant) -> Result<(), Refused> {
-        let mut refusal = Refused::All("the time limit passed before the receiver could take this event; it is posted later".to_owned());
-        while self.pace.take_turn(stop_at).await {
-            match self.send(id, body).await {
-                Err(for_now @ Refused::ForNow(_)) => refusal = for_now,
-                result => return result,
-            }
+    /// Sends one message with the events of these ids. If the receiver asks for a wait, sends it once more after that wait.
+    async fn send(&self, ids: &[&str], body: &Value, next: Try, limits: Limits) -> Result<(), Undelivered> {
+        if let Some(reason) = self.reason_to_wait(next, limits) {
+            return Err(reason);
         }
-        Err(refusal)
+
+        let limit = if limits.is_hurried { HURRIED_CALL_LIMIT } else { CALL_LIMIT };
+        let mut refusal = None;
+        while self.pace.take_turn(limits.stop_at).await && !self.is_stopped.load(Ordering::Relaxed) {
+            let begun = self.now();
+            let answer = call::call(&self.client, &self.config, ids[0], body, self.pace.clock(), limit).await;
+
+            let asks_to_wait = matches!(answer, Answer::AsksToWait(..));
+            if let (Answer::AsksToWait(error, _), Some(_)) = (&answer, &refusal) {
+                self.failures().count(next, begun, error);
+            }
+            let result = self.note(answer, ids, next, begun);
+            if !asks_to_wait || refusal.is_some() {
+                return result;
+            }
+            refusal = Some(result);
+        }
+
+        let why = "the time limit passed before the receiver could take this event; it is posted later".to_owned();
+        refusal.unwrap_or(Err(Undelivered::NotSent { why, wait: self.pace.wait() }))
     }
 
-    async fn send(&self, id: &str, body: &Value) -> Result<(), Refused> {
-        let body = body.to_string();
-        let mut call = self.client.post(self.config.url.expose()).header("idempotency-key", id).header(CONTENT_TYPE, "application/json");
-        if self.config.is_for_program() {
-            for (name, value) in standard_webhooks::headers(&self.config.signing_keys, id, now_s(), body.as_bytes()) {
-                call = call.header(name, value);
-            }
+    fn reason_to_wait(&self, next: Try, limits: Limits) -> Option<Undelivered> {
+        let now = self.now();
+        let mut failures = self.failures();
+        if limits.is_hurried
+            && let Some(silence) = failures.silence(now)
+        {
+            return Some(silence);
         }
-
-        let answer = call.body(body).send().await.map_err(|why| {
-            if why.is_timeout() {
-                *self.timed_out_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-            }
-            Refused::All(format!("{} does not answer: {}", self.receiver(), why.without_url()))
-        })?;
-
-        let status = answer.status();
-        let asks_to_wait =
-            status == StatusCode::TOO_MANY_REQUESTS || status.is_server_error() && answer.headers().contains_key(RETRY_AFTER);
-        let wait_s = if asks_to_wait { retry_after_s(answer.headers()) } else { 0 };
-        self.pace.answered(Duration::from_secs(wait_s));
-        let why = || format!("{} answered {status}", self.receiver());
-        match status {
-            _ if status.is_success() => Ok(()),
-            _ if asks_to_wait => Err(Refused::ForNow(format!("{}; Muster waits for {wait_s} s", why()))),
-            StatusCode::REQUEST_TIMEOUT => Err(Refused::All(why())),
-            _ if status.is_client_error() => Err(Refused::This(why())),
-            // A program often has a defect that concerns only one event.
-            StatusCode::INTERNAL_SERVER_ERROR if self.config.is_for_program() => Err(Refused::This(why())),
-            _ => Err(Refused::All(why())),
-        }
+        failures.reason_to_wait(next, now)
     }
-}
 
-#[expect(clippy::disallowed_methods, reason = "the receiver compares the time of a signature with its own clock; nothing of it is stored")]
-fn now_s() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()
+    /// Remembers the answer to a call, and returns what it means for the events.
+    fn note(&self, answer: Answer, ids: &[&str], tried: Try, begun: Instant) -> Result<(), Undelivered> {
+        let now = self.now();
+        let asked_wait = if let Answer::AsksToWait(_, wait) = answer { wait } else { Duration::ZERO };
+        self.pace.answered(asked_wait);
+
+        let mut failures = self.failures();
+        let undelivered = match answer {
+            Answer::Accepted => {
+                failures.note_accepted(ids);
+                return Ok(());
+            }
+            Answer::Unreachable(error) => return Err(failures.note_unreachable(now, &error)),
+            Answer::Refused(error) => Undelivered::Refused(error),
+            Answer::AsksToWait(error, _) => Undelivered::Failed(error),
+            Answer::Failed(error) => {
+                failures.count(tried, begun, &error);
+                Undelivered::Failed(error)
+            }
+            Answer::TooSlow(error) => {
+                failures.count(tried, begun, &error);
+                if tried == Try::First {
+                    failures.note_silence(now, &error);
+                }
+                Undelivered::Failed(error)
+            }
+        };
+        failures.note_refused(ids);
+        Err(undelivered)
+    }
+
+    fn now(&self) -> Instant {
+        self.pace.clock().now()
+    }
+
+    fn failures(&self) -> MutexGuard<'_, Failures> {
+        self.failures.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }

@@ -8,6 +8,11 @@ pub trait Clock: Sync {
     fn now(&self) -> Instant;
 
     fn sleep_until(&self, end: Instant) -> impl Future<Output = ()> + Send;
+
+    /// Ends when the call that begins now has reached this limit.
+    fn time_out(&self, limit: Duration) -> impl Future<Output = ()> + Send {
+        tokio::time::sleep(limit)
+    }
 }
 
 #[derive(Debug)]
@@ -35,6 +40,15 @@ pub struct Pace<C> {
 impl<C: Clock> Pace<C> {
     pub fn new(clock: C, gap: Duration) -> Self {
         Self { next: Mutex::new(clock.now()), clock, gap }
+    }
+
+    pub fn clock(&self) -> &C {
+        &self.clock
+    }
+
+    /// Time until the next message may be posted.
+    pub fn wait(&self) -> Duration {
+        self.next().saturating_duration_since(self.clock.now())
     }
 
     /// Waits until the caller may post one message. Returns `false` at once if that is not before `stop_at`.

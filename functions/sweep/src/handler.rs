@@ -92,6 +92,14 @@ pub enum Extent {
     Light,
 }
 
+/// What a sweep does with the due events, after all its passes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Events {
+    Publish,
+    /// For a server: it calls the receivers itself, and a slow one must not delay its next sweep.
+    LeaveToCaller,
+}
+
 /// A branch is not read again within this time after a sweep of any server has read it. So each fifth sweep reads it, and at least one in
 /// each minute.
 fn branch_pause(period: Duration) -> Duration {
@@ -114,6 +122,11 @@ pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Re
 ///
 /// `period` is the time until the next sweep. It is zero for the sweep of an operator, which reads each branch and looks at each batch.
 pub fn run(relay: &Relay, extent: Extent, period: Duration, stop_at: Instant) -> BoxFuture<'_, SweepReport> {
+    run_with(relay, extent, Events::Publish, period, stop_at)
+}
+
+/// As [`run`], with a choice of who publishes the events.
+pub fn run_with(relay: &Relay, extent: Extent, events: Events, period: Duration, stop_at: Instant) -> BoxFuture<'_, SweepReport> {
     Box::pin(async move {
         let relay = &relay.until(stop_at);
         let mut report = SweepReport::default();
@@ -121,7 +134,11 @@ pub fn run(relay: &Relay, extent: Extent, period: Duration, stop_at: Instant) ->
         let work = async {
             let branches = noted(branches::list(relay, branch_pause(period)).await, &mut report)?;
             is_token_due = branches.iter().any(Branch::begins_period);
-            passes(relay, extent, period, &branches, &mut report, stop_at).await
+            passes(relay, extent, period, &branches, &mut report, stop_at).await?;
+            if events == Events::Publish {
+                report.effects.add(relay.publish_events(stop_at).await?);
+            }
+            Ok::<(), StoreError>(())
         };
         if let Err(error) = relay.under_one_circuit(Box::pin(work)).await {
             report.problems.push(error.to_string());
@@ -143,7 +160,7 @@ pub fn run(relay: &Relay, extent: Extent, period: Duration, stop_at: Instant) ->
 
 /// Ends early only if the database is unavailable, because no other pass can work without it.
 ///
-/// The most urgent pass comes first, and events come last. Each pass has its part of the time, so that the next one can always run.
+/// The most urgent pass comes first. Each pass has its part of the time, so that the next one can always run.
 async fn passes(
     relay: &Relay,
     extent: Extent,
@@ -198,8 +215,6 @@ async fn passes(
 
     clean_up(relay, extent, report, until(PURGED)).await?;
     report.check_deadline(until(PURGED));
-
-    report.effects.add(relay.publish_events(stop_at).await?);
     Ok(())
 }
 

@@ -14,7 +14,8 @@ use pipeline::outbound::Outbound;
 use pipeline::relay::Relay;
 use serde_json::{Value, json};
 use shared::store::Store;
-use sweep::Extent;
+use sweep::{Events, Extent};
+use tokio::sync::Semaphore;
 use tokio::sync::mpsc::Receiver;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval_at, sleep};
@@ -68,7 +69,8 @@ pub fn start(background: &Arc<Background>, rhythm: &Rhythm, hints: Receiver<Stri
     let relay = background.relay();
     tasks.spawn(async move { pipeline::branch::follow_all(&relay.until(Instant::now() + INVOCATION)).await });
     tasks.spawn(every(Arc::clone(background), rhythm.round_every, |all, _| round(all, Order::scheduled())));
-    tasks.spawn(every(Arc::clone(background), period, move |all, run| sweep(all, extent(run), period)));
+    let publishing = Arc::new(Semaphore::new(1));
+    tasks.spawn(every(Arc::clone(background), period, move |all, run| sweep(all, extent(run), period, Arc::clone(&publishing))));
     tasks.spawn(every(Arc::clone(background), AUDIT_EVERY, move |all, _| look(all, audit.clone())));
     tasks.spawn(follow_up(Arc::clone(background), follow_ups));
     tasks.spawn(settle(Arc::clone(background), hints));
@@ -78,10 +80,20 @@ async fn round(background: Arc<Background>, order: Order) {
     claim_round::run_rounds(&background.relay(), order, Instant::now() + INVOCATION).await;
 }
 
-async fn sweep(background: Arc<Background>, extent: Extent, period: Duration) {
+/// Each sweep ends by publishing the due events, unless an earlier one still does that. The next sweep does not wait for a slow receiver.
+async fn sweep(background: Arc<Background>, extent: Extent, period: Duration, publishing: Arc<Semaphore>) {
     let begun = Instant::now();
-    ::sweep::run(&background.relay(), extent, period, begun + INVOCATION).await;
+    ::sweep::run_with(&background.relay(), extent, Events::LeaveToCaller, period, begun + INVOCATION).await;
     background.metrics.set_sweep_duration(begun.elapsed());
+
+    let Ok(turn) = publishing.try_acquire_owned() else { return };
+    let relay = background.relay();
+    background.tasks.spawn(async move {
+        if let Err(error) = relay.publish_events(Instant::now() + INVOCATION).await {
+            tracing::warn!(event = "relay_unavailable", %error);
+        }
+        drop(turn);
+    });
 }
 
 async fn look(background: Arc<Background>, event: Value) {

@@ -231,10 +231,17 @@ impl Server {
             notifiers.insert(receiver, Notifier::new(config).map_err(anyhow::Error::msg)?);
         }
         let notifies = queue.is_some() || !notifiers.is_empty();
-        let outbound = Within { queue, notifiers, rounds: follow_up, hints: hint.clone(), takes_webhooks: settings.takes_webhooks };
+        let tasks = Tasks::default();
+        let outbound = Within {
+            queue,
+            notifiers,
+            rounds: follow_up,
+            hints: hint.clone(),
+            takes_webhooks: settings.takes_webhooks,
+            tasks: tasks.clone(),
+        };
         metrics.set_takes_webhooks(settings.takes_webhooks);
-        let background =
-            Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics, tasks: Tasks::default() });
+        let background = Arc::new(Background { store: admit.store.clone(), forge, outbound: Arc::new(outbound), metrics, tasks });
         let read = settings.hints_queue.as_ref().map(Queue::connect);
         let hints_queue = settings.hints_queue.map_or_else(|| Queue::within(hint), Queue::connect);
         let webhook = WebhookState { queue: hints_queue, ..WebhookState::new(settings.webhook).map_err(anyhow::Error::msg)? };

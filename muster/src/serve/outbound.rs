@@ -1,18 +1,19 @@
 //! Sends the events of a server's relay to a queue, a chat and a program, if they are configured, and starts follow-up rounds in the process.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::time::Duration;
 
 use adapters::outbound::Cloud;
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use notify::Notifier;
-use pipeline::outbound::{LOOKS_AFTER_S, Outbound, QueueState, Receiver, reminder};
+use pipeline::outbound::{LOOKS_AFTER_S, Outbound, Pass, QueueState, Receiver, Undelivered, reminder};
 use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep_until};
 
-/// Time for all messages to one address in one pass of the relay, which is shorter than its lease. The sweep sends the rest.
-const NOTICES_LIMIT: Duration = Duration::from_secs(15);
+use super::tasks::Tasks;
+
 /// Without webhooks, only a look shows that a batch without a pipeline has merged, or that a short pipeline has ended.
 const EARLY_LOOKS_AFTER_MS: [u64; 6] = [400, 900, 1_500, 2_500, 4_000, 6_500];
 
@@ -26,6 +27,23 @@ pub struct Within {
     /// Channel of the task that reads hints.
     pub hints: Sender<String>,
     pub takes_webhooks: bool,
+    pub tasks: Tasks,
+}
+
+impl Within {
+    /// A sweep's calls to a slow receiver take longer than a stopping server waits. So they end with the call that is running.
+    async fn post(&self, notifier: &Notifier, events: &[(String, String)], pass: Pass) -> Vec<Result<(), Undelivered>> {
+        let mut posting = pin!(notifier.publish(events, pass));
+        if pass == Pass::Hurried {
+            return posting.await;
+        }
+
+        if let Some(results) = self.tasks.unless_stopping(&mut posting).await {
+            return results;
+        }
+        notifier.stop();
+        posting.await
+    }
 }
 
 #[async_trait]
@@ -35,14 +53,10 @@ impl Outbound for Within {
         queue.into_iter().chain(self.notifiers.keys().copied()).collect()
     }
 
-    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+    async fn publish(&self, to: Receiver, events: &[(String, String)], pass: Pass) -> Vec<Result<(), Undelivered>> {
         match (self.notifiers.get(&to), &self.queue) {
-            // Rounds and settlements publish their events themselves, and must not wait for a silent receiver each time.
-            (Some(notifier), _) => match notifier.silence() {
-                Some(why) => vec![Err(why); events.len()],
-                None => notifier.post(events, std::time::Instant::now() + NOTICES_LIMIT).await,
-            },
-            (None, Some(queue)) => queue.publish(to, events).await,
+            (Some(notifier), _) => self.post(notifier, events, pass).await,
+            (None, Some(queue)) => queue.publish(to, events, pass).await,
             (None, None) => Vec::new(),
         }
     }

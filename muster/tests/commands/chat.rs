@@ -90,7 +90,7 @@ impl Chat {
     async fn invoke(&self, notifier: &Notifier<Self>, events: &[Value]) -> Vec<Value> {
         let records = events.iter().enumerate().map(|(at, event)| json!({ "messageId": at.to_string(), "body": event.to_string() }));
         let records = json!({ "Records": records.collect::<Vec<_>>() });
-        let answer = notify::handle(notifier, records, self.now() + Duration::from_secs(27)).await.expect("an answer");
+        let answer = notify::handle(notifier, None, records, self.now() + Duration::from_secs(27)).await.expect("an answer");
         answer.batch_item_failures.iter().map(|one| events[one.item_identifier.parse::<usize>().expect("a position")].clone()).collect()
     }
 

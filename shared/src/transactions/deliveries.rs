@@ -49,7 +49,11 @@ pub struct Delivery {
     /// RFC 3339: when the effect was caused.
     #[mysql(deserialize_with = "model::columns::rfc3339")]
     pub created_at: String,
-    /// This attempt included.
+    /// Time since then.
+    pub age_s: u64,
+    /// Passes of the relay that have leased it, this one included. A pass raises the row's version twice.
+    pub passes: u64,
+    /// This attempt included. A pass that has not performed the effect does not count.
     pub attempts: u32,
     /// Of an event: one bit for each receiver that has accepted it.
     pub taken_by: u8,
@@ -86,13 +90,14 @@ const FIND_DUE_EVENTS: &str = "/* deliveries.find_due_events */ \
 const FIND_NEW_EVENTS: &str = "/* deliveries.find_new_events */ \
     SELECT dedup_key FROM outbox FORCE INDEX (idx_undelivered) \
     WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND due_at <= CURRENT_TIMESTAMP(6) \
-      AND attempts = 0 ORDER BY due_at, dedup_key LIMIT ?";
+      AND attempts = 0 AND last_error IS NULL ORDER BY due_at, dedup_key LIMIT ?";
 
 /// Rows locked by one statement. The list has a fixed length, because a join with JSON_TABLE does not allow `SKIP LOCKED`.
 const LOCKED_AT_ONCE: usize = 100;
 
 const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts, taken_by \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts + 1 AS attempts, taken_by, \
+        GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))) AS age_s, (version + 1) DIV 2 AS passes \
     FROM outbox FORCE INDEX (PRIMARY) WHERE dedup_key IN (\
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
         ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, \
@@ -103,7 +108,8 @@ const LOCK_FREE_DUE_ROWS: &str = "/* deliveries.lock_free_due_rows */ \
 
 /// After an unanswered COMMIT: the rows that this pass has leased already. Their attempt is counted.
 const READ_LEASED_ROWS: &str = "/* deliveries.read_leased_rows */ \
-    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts, taken_by \
+    SELECT dedup_key, kind, partition_key, batch_id, operation_id, payload, created_at, attempts, taken_by, \
+        GREATEST(0, TIMESTAMPDIFF(SECOND, created_at, CURRENT_TIMESTAMP(6))) AS age_s, version DIV 2 AS passes \
     FROM outbox FORCE INDEX (idx_due) WHERE delivered_at IS NULL AND given_up_at IS NULL AND lease_token = ? ORDER BY dedup_key";
 
 const LEASE_LOCKED_ROWS: &str = sql!(

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use adapters::outbound::{Outbound, QueueState, Receiver};
+use adapters::outbound::{Outbound, Pass, QueueState, Receiver, Undelivered};
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use serde_json::{Value, json};
@@ -34,12 +34,12 @@ impl Outbound for Spool {
         vec![Receiver::Queue]
     }
 
-    async fn publish(&self, _: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+    async fn publish(&self, _: Receiver, events: &[(String, String)], _: Pass) -> Vec<Result<(), Undelivered>> {
         self.stop_points.pass("queue: publish: before");
         let lines: String = events.iter().map(|(_, body)| format!("{body}\n")).collect();
         let appended = self.append(&lines);
         self.stop_points.pass("queue: publish: after");
-        vec![appended; events.len()]
+        vec![appended.map_err(Undelivered::Refused); events.len()]
     }
 
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {

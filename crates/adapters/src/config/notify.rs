@@ -58,6 +58,8 @@ pub struct NotifyConfig {
     pub public_url: Option<String>,
     /// `EVENTS_SIGNING_KEY`. Only the address of a program has keys.
     pub signing_keys: Vec<SigningKey>,
+    /// `SOURCE_QUEUE_URL`: the queue from which a function gets its events.
+    pub source_queue: Option<String>,
 }
 
 impl NotifyConfig {
@@ -79,7 +81,8 @@ impl NotifyConfig {
             }
 
             let events = USUAL_EVENTS.into_iter().chain(OTHER_EVENTS).map(str::to_owned).collect();
-            Self { url, form: Form::Json, events, public_url: None, signing_keys: signing_keys(reading) }
+            let source_queue = reading.optional("SOURCE_QUEUE_URL");
+            Self { url, form: Form::Json, events, public_url: None, signing_keys: signing_keys(reading), source_queue }
         })
     }
 
@@ -112,7 +115,8 @@ impl NotifyConfig {
         if let Some(wrong) = public_url.as_ref().filter(|url| !is_web(url) || url.contains(['?', '#', ' '])) {
             reading.refuse(format!("PUBLIC_URL is {wrong:?}; give the address of Muster's page, such as https://muster.example.com"));
         }
-        Self { url, form: form.unwrap_or(Form::Json), events, public_url, signing_keys: Vec::new() }
+        let source_queue = reading.optional("SOURCE_QUEUE_URL");
+        Self { url, form: form.unwrap_or(Form::Json), events, public_url, signing_keys: Vec::new(), source_queue }
     }
 }
 

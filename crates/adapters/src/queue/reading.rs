@@ -1,12 +1,13 @@
-//! Reads messages from a queue, for a process that Lambda does not call with them.
+//! Reads messages from a queue, for a process that Lambda does not call with them, and returns messages to it.
 
 use std::time::Duration;
 
 use aws_config::timeout::TimeoutConfig;
 use aws_sdk_sqs::config::Builder;
-use aws_sdk_sqs::types::DeleteMessageBatchRequestEntry;
+use aws_sdk_sqs::types::{ChangeMessageVisibilityBatchRequestEntry, DeleteMessageBatchRequestEntry};
+use futures_util::stream::{self, StreamExt, TryStreamExt};
 
-use super::{BATCH_ENTRIES_MAX, Queue, QueueError};
+use super::{BATCH_ENTRIES_MAX, CALLS_AT_ONCE, Queue, QueueError};
 
 /// Longest wait that SQS allows a reader.
 const WAIT_S: i32 = 20;
@@ -49,5 +50,30 @@ impl Queue {
         let entries = entries.map_err(|why| self.refused(why.to_string()))?;
         let call = self.client().await.delete_message_batch().queue_url(self.url()).set_entries(Some(entries));
         call.send().await.map(drop).map_err(|error| self.explain(error))
+    }
+
+    /// Lets SQS deliver received messages again after these times, and not after its visibility time-out. Each pair has the receipt
+    /// handle of a message.
+    ///
+    /// # Errors
+    /// If the time of a message is not known to be changed.
+    pub async fn return_after(&self, messages: &[(&str, Duration)]) -> Result<(), QueueError> {
+        let calls: Vec<_> = messages.chunks(BATCH_ENTRIES_MAX).map(|chunk| self.change_visibility(chunk)).collect();
+        stream::iter(calls).buffer_unordered(CALLS_AT_ONCE).try_collect().await
+    }
+
+    async fn change_visibility(&self, messages: &[(&str, Duration)]) -> Result<(), QueueError> {
+        let mut call = self.client().await.change_message_visibility_batch().queue_url(self.url());
+        for (at, (receipt, wait)) in messages.iter().enumerate() {
+            let entry = ChangeMessageVisibilityBatchRequestEntry::builder().id(at.to_string()).receipt_handle(*receipt);
+            let entry = entry.visibility_timeout(wait.as_secs_f64().ceil() as i32).build();
+            call = call.entries(entry.map_err(|why| self.refused(why.to_string()))?);
+        }
+
+        let answer = call.send().await.map_err(|error| self.explain(error))?;
+        match answer.failed().first() {
+            Some(failed) => Err(self.refused(format!("{} {}", failed.code(), failed.message().unwrap_or_default()))),
+            None => Ok(()),
+        }
     }
 }

@@ -107,6 +107,8 @@ pub const METRICS: &[Metric] = &[
         .series("muster_deliveries_authentic_total", "Webhook calls with the right secret."),
     count("EffectsPostponed", &[("event", &["effect_postponed"])])
         .series("muster_effects_postponed_total", "Attempts of effects that are repeated later."),
+    count("EventsLate", &[("event", &["events_late"])])
+        .series("muster_events_late_total", "Passes that could not deliver an event that is older than five minutes."),
     published("RequestsAdmitted", &[("event", &["published"]), ("kind", &["request.admitted"])])
         .series("muster_requests_admitted_total", "Admitted requests."),
     published("BatchesClaimed", &[("event", &["published"]), ("kind", &["batch.claimed"])])

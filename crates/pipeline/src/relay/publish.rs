@@ -14,7 +14,7 @@ use shared::transactions::deliveries::Delivery;
 
 use super::approvals::Approvals;
 use super::{Performed, mentions, receivers};
-use crate::outbound::Outbound;
+use crate::outbound::{Outbound, Pass};
 
 /// States for which an event gives the reason.
 const WITH_REASON: [&str; 5] = ["REJECTED", "FAILED", "WITHDRAWN", "CLOSED", "BLOCKED"];
@@ -22,7 +22,12 @@ const WITH_REASON: [&str; 5] = ["REJECTED", "FAILED", "WITHDRAWN", "CLOSED", "BL
 const WITH_REPOSITORY: [&str; 4] = ["batch.review_needed", "review.due", "partition.paused", "partition.resumed"];
 
 /// Publishes the events and returns the result of each.
-pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Delivery>) -> Result<Vec<(Delivery, Performed)>, StoreError> {
+pub(super) async fn publish(
+    store: &Store,
+    sink: &dyn Outbound,
+    events: Vec<Delivery>,
+    pass: Pass,
+) -> Result<Vec<(Delivery, Performed)>, StoreError> {
     if events.is_empty() {
         return Ok(Vec::new());
     }
@@ -58,7 +63,7 @@ pub(super) async fn publish(store: &Store, sink: &dyn Outbound, events: Vec<Deli
         body(event, request, batch, members)
     };
     let bodies: Vec<String> = events.iter().map(body_of).collect();
-    Ok(receivers::send(sink, events, &bodies).await)
+    Ok(receivers::send(sink, events, &bodies, pass).await)
 }
 
 /// The code with which the request has ended, if the event has not stored it. After a change of state, the code belongs to the new state.

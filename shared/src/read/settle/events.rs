@@ -64,10 +64,11 @@ const READ_REPOSITORIES: &str = "/* events.read_repositories */ SELECT partition
 const READ_MEMBERS: &str = "/* events.read_members */ SELECT operation_id FROM merge_batch_member FORCE INDEX (PRIMARY) \
     WHERE batch_id = ? AND outcome IS NULL";
 
+/// The second lease of a row makes its version 4. `attempts` stays 0 while the receiver cannot be reached.
 const FIND_REFUSED_EVENT: &str = "/* events.find_refused */ SELECT last_error FROM outbox FORCE INDEX (idx_undelivered) \
-    WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND last_error IS NOT NULL AND attempts > 1 LIMIT 1";
+    WHERE delivered_at IS NULL AND given_up_at IS NULL AND effect_of IS NULL AND last_error IS NOT NULL AND version > 3 LIMIT 1";
 
-/// Why one of the waiting events is not published, after more than one attempt.
+/// Why one of the waiting events is not published, after more than one pass of the relay.
 pub async fn refusal(store: &Store) -> Result<Option<String>, StoreError> {
     store.first(FIND_REFUSED_EVENT, ()).await
 }

@@ -25,10 +25,11 @@ const DELIVER_LEASED_ROWS: &str = sql!(
 const POSTPONE_LEASED_ROWS: &str = sql!(
     "/* deliveries.postpone_leased_rows */ \
     UPDATE JSON_TABLE(?, '$[*]' COLUMNS (dedup_key {DEDUP_KEY} PATH '$.key', \
-        delay_s INT UNSIGNED PATH '$.delay_s', error VARCHAR(1024) PATH '$.error', taken_by INT UNSIGNED PATH '$.taken_by')) AS j \
+        delay_s INT UNSIGNED PATH '$.delay_s', error VARCHAR(1024) PATH '$.error', taken_by INT UNSIGNED PATH '$.taken_by', \
+        unused_attempts INT UNSIGNED PATH '$.unused_attempts')) AS j \
     STRAIGHT_JOIN outbox o FORCE INDEX (PRIMARY) ON o.dedup_key = j.dedup_key \
     SET o.due_at = CURRENT_TIMESTAMP(6) + INTERVAL j.delay_s SECOND, o.last_error = j.error, o.lease_token = NULL, o.leased_until = NULL, \
-        o.taken_by = j.taken_by, o.version = o.version + 1 \
+        o.attempts = o.attempts - j.unused_attempts, o.taken_by = j.taken_by, o.version = o.version + 1 \
     WHERE o.delivered_at IS NULL AND o.given_up_at IS NULL AND o.lease_token = ?"
 );
 
@@ -57,6 +58,12 @@ pub enum DeliveryOutcome {
         delay_s: u32,
         error: String,
         /// As [`Delivery::taken_by`](super::Delivery::taken_by), after this attempt.
+        taken_by: u8,
+    },
+    /// As `Postponed`, for an event that has not left Muster: the attempt does not count.
+    NotSent {
+        delay_s: u32,
+        error: String,
         taken_by: u8,
     },
     /// The relay had no time to perform it: it stays due, and the attempt does not count.
@@ -121,7 +128,7 @@ type Record = (&'static str, fn(&DeliveryOutcome) -> bool);
 
 const RECORDS: [Record; 4] = [
     (DELIVER_LEASED_ROWS, |outcome| matches!(outcome, DeliveryOutcome::Delivered)),
-    (POSTPONE_LEASED_ROWS, |outcome| matches!(outcome, DeliveryOutcome::Postponed { .. })),
+    (POSTPONE_LEASED_ROWS, |outcome| matches!(outcome, DeliveryOutcome::Postponed { .. } | DeliveryOutcome::NotSent { .. })),
     (RETURN_LEASED_ROWS, |outcome| matches!(outcome, DeliveryOutcome::Returned)),
     (GIVE_UP_LEASED_ROWS, |outcome| matches!(outcome, DeliveryOutcome::GivenUp { .. })),
 ];
@@ -131,7 +138,10 @@ impl DeliveryOutcome {
         match self {
             Self::Delivered | Self::Returned => json!({ "key": key }),
             Self::Postponed { delay_s, error, taken_by } => {
-                json!({ "key": key, "delay_s": delay_s, "error": clip(error), "taken_by": taken_by })
+                json!({ "key": key, "delay_s": delay_s, "error": clip(error), "taken_by": taken_by, "unused_attempts": 0 })
+            }
+            Self::NotSent { delay_s, error, taken_by } => {
+                json!({ "key": key, "delay_s": delay_s, "error": clip(error), "taken_by": taken_by, "unused_attempts": 1 })
             }
             Self::GivenUp { error } => json!({ "key": key, "error": clip(error) }),
         }

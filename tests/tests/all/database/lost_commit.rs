@@ -254,6 +254,7 @@ async fn leased_effects_are_recorded_once_after_a_lost_commit() {
         }
         assert_eq!(leased.len(), 2, "{cut:?}: leased for 90 seconds to one who does not know it");
         assert!(leased.iter().all(|event| event.taken_by == 4), "{cut:?}: a receiver would get an event twice");
+        assert!(leased.iter().all(|event| event.passes == 1), "{cut:?}: {leased:?}");
         assert_eq!(world.count("outbox WHERE kind = 'publish' AND attempts <> 1").await, 0, "{cut:?}");
         // Two kinds of results, because a single kind is recorded without a COMMIT.
         let outcomes = leased

@@ -58,6 +58,8 @@ async fn a_due_effect_is_leased_to_one_holder() {
         operation: None,
         payload: json!({}),
         created_at,
+        age_s: leased[0].age_s,
+        passes: 1,
         attempts: 1,
         taken_by: 0,
     };
@@ -255,6 +257,7 @@ async fn the_holder_of_an_expired_lease_cannot_record_a_result() {
     for outcome in [
         DeliveryOutcome::Delivered,
         DeliveryOutcome::Postponed { delay_s: 1, error: late(), taken_by: 0 },
+        DeliveryOutcome::NotSent { delay_s: 1, error: late(), taken_by: 0 },
         DeliveryOutcome::Returned,
         DeliveryOutcome::GivenUp { error: late() },
     ] {

@@ -2,12 +2,13 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use model::ids::PartitionKey;
 use muster_tests::journey::{Journey, stop_at};
 use muster_tests::{World, grant};
-use pipeline::outbound::{Outbound, QueueState, Receiver};
+use pipeline::outbound::{Outbound, Pass, QueueState, Receiver, Undelivered};
 use serde_json::{Value, json};
 use shared::read::settle::events::refusal;
 use shared::transactions::deliveries::{LeaseDeliveries, LeaseToken, Scope};
@@ -31,12 +32,12 @@ impl Outbound for Two {
         vec![Receiver::Chat, Receiver::Program]
     }
 
-    async fn publish(&self, to: Receiver, events: &[(String, String)]) -> Vec<Result<(), String>> {
+    async fn publish(&self, to: Receiver, events: &[(String, String)], _: Pass) -> Vec<Result<(), Undelivered>> {
         if to == Receiver::Chat && !self.is_chat_up.load(Ordering::SeqCst) {
             tokio::task::yield_now().await;
             let has_arrived = events.iter().all(|(id, _)| ids(&self.program).contains(id));
             assert!(has_arrived, "the program waits for the chat's answer");
-            return vec![Err("the chat is down".to_owned()); events.len()];
+            return vec![Err(Undelivered::NotSent { why: "the chat is down".to_owned(), wait: Duration::ZERO }); events.len()];
         }
 
         let accepted = if to == Receiver::Chat { &self.chat } else { &self.program };
@@ -105,6 +106,51 @@ async fn a_new_event_does_not_wait_behind_those_that_a_receiver_has_refused() {
 }
 
 #[tokio::test]
+async fn an_event_that_was_not_sent_uses_no_attempt_and_is_no_longer_new() {
+    let (journey, two) = with_two().await;
+    let request = journey.world.admitted(grant("ann", "db")).await;
+
+    publish_again(&journey).await;
+    publish_again(&journey).await;
+    assert_eq!(journey.world.count("outbox WHERE kind = 'publish' AND attempts = 0 AND delivered_at IS NULL").await, 1);
+    assert_eq!(ids(&two.program), [format!("request.admitted:{request}:1")]);
+
+    journey.world.sql("UPDATE outbox SET due_at = created_at", ()).await;
+    let leased = journey.world.run(&LeaseDeliveries { scope: Scope::NewEvents, most: 1, token: LeaseToken::random() }).await;
+    assert_eq!(leased, [], "a chat that is down would fill each lease of new events");
+}
+
+#[tokio::test]
+async fn an_event_is_given_up_only_after_a_day_and_many_passes() {
+    let (journey, _) = with_two().await;
+    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, last_error, version, created_at) VALUES \
+        ('old-and-often', 'publish', 'default', '{}', 'down', 2999, CURRENT_TIMESTAMP(6) - INTERVAL 25 HOUR), \
+        ('only-old', 'publish', 'default', '{}', 'down', 2997, CURRENT_TIMESTAMP(6) - INTERVAL 9 DAY), \
+        ('only-often', 'publish', 'default', '{}', 'down', 9999, CURRENT_TIMESTAMP(6) - INTERVAL 23 HOUR)";
+    journey.world.sql(rows, ()).await;
+
+    publish_again(&journey).await;
+
+    let given_up: Vec<String> = journey.world.rows("SELECT dedup_key FROM outbox WHERE given_up_at IS NOT NULL", ()).await;
+    assert_eq!(given_up, ["old-and-often"]);
+}
+
+#[tokio::test]
+async fn a_sweep_ends_after_one_pass_over_a_long_backlog() {
+    let (journey, two) = with_two().await;
+    let keys = json!((0..2_500).collect::<Vec<u32>>()).to_string();
+    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, last_error) \
+        SELECT CONCAT('old:', listed.number), 'publish', 'default', '{}', 'down' \
+        FROM JSON_TABLE(?, '$[*]' COLUMNS (number INT PATH '$')) AS listed";
+    journey.world.sql(rows, (keys,)).await;
+
+    let report = journey.relay.publish_events(stop_at()).await.expect("the database answers");
+
+    assert_eq!(ids(&two.program).len(), 2_500);
+    assert!(report.postponed <= 3_000, "{report:?}");
+}
+
+#[tokio::test]
 async fn a_lease_of_one_new_event_takes_the_oldest_that_waits() {
     let world = World::new().await;
     let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, due_at, delivered_at, given_up_at) VALUES \
@@ -121,19 +167,19 @@ async fn a_lease_of_one_new_event_takes_the_oldest_that_waits() {
 }
 
 #[tokio::test]
-async fn only_a_waiting_event_with_a_second_attempt_counts_as_refused() {
+async fn only_a_waiting_event_in_its_second_pass_counts_as_refused() {
     let world = World::new().await;
     let store = world.store_with(|_| {});
-    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, attempts, last_error, delivered_at, given_up_at) VALUES \
-        ('delivered', 'publish', 'default', '{}', 2, 'delivered', '2001-01-01', NULL), \
-        ('given-up', 'publish', 'default', '{}', 2, 'given up', NULL, '2001-01-01'), \
-        ('no-event', 'start_round', 'default', '{}', 2, 'no event', NULL, NULL), \
-        ('no-answer', 'publish', 'default', '{}', 2, NULL, NULL, NULL), \
-        ('refused', 'publish', 'default', '{}', 1, 'the chat is down', NULL, NULL)";
+    let rows = "INSERT INTO outbox (dedup_key, kind, partition_key, payload, version, last_error, delivered_at, given_up_at) VALUES \
+        ('delivered', 'publish', 'default', '{}', 4, 'delivered', '2001-01-01', NULL), \
+        ('given-up', 'publish', 'default', '{}', 4, 'given up', NULL, '2001-01-01'), \
+        ('no-event', 'start_round', 'default', '{}', 4, 'no event', NULL, NULL), \
+        ('no-answer', 'publish', 'default', '{}', 4, NULL, NULL, NULL), \
+        ('refused', 'publish', 'default', '{}', 3, 'the chat is down', NULL, NULL)";
     world.sql(rows, ()).await;
     assert_eq!(refusal(&store).await.expect("the database answers"), None);
 
-    world.sql("UPDATE outbox SET attempts = 2 WHERE dedup_key = 'refused'", ()).await;
+    world.sql("UPDATE outbox SET version = 4 WHERE dedup_key = 'refused'", ()).await;
 
     assert_eq!(refusal(&store).await.expect("the database answers").as_deref(), Some("the chat is down"));
 }

@@ -119,6 +119,9 @@ fn needed_by(template: &Value, binary: &str, function: &Value) -> BTreeSet<Right
             needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
         }
     }
+    if let Some(queue) = variables["SOURCE_QUEUE_URL"]["Ref"].as_str() {
+        needed.insert(("sqs:ChangeMessageVisibility".to_owned(), arn(queue)));
+    }
     for variable in ["MR_STATUS_QUEUE_URL", "EVENTS_QUEUE_URL"] {
         if let Some(queue) = variables[variable]["Ref"].as_str() {
             // The webhook sends hints, claim-round sends reminders, and the action `doctor` reads the attributes of both queues.
