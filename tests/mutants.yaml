@@ -762,6 +762,20 @@
   replacement: "part.unreadable_paths.iter().any(may_hide) && false"
   killers: [access::absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
+- id: R-equal-landed
+  what: "only a value that has landed proves a move"
+  file: crates/pipeline/src/branch/moves/equal.rs
+  text: "row.counts || unsettled"
+  replacement: "true || row.counts || unsettled"
+  killers: [values::recording::equal_files::a_value_that_has_not_landed_proves_no_move]
+
+- id: R-equal-own-value
+  what: "a new file with its own values gets nothing of an equal one"
+  file: crates/pipeline/src/branch/moves/equal.rs
+  text: "!had_value || has_own_value"
+  replacement: "!had_value || has_own_value && false"
+  killers: [values::recording::equal_files::an_equal_file_that_muster_has_written_gets_nothing_of_a_deleted_one]
+
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"
   file: functions/ops/src/access/absent.rs

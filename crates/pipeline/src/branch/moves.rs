@@ -1,6 +1,7 @@
 //! Finds the files that have moved, and stores each move. The same rules hold on each forge, so no forge is asked for its renames.
 
 mod carry;
+mod equal;
 mod halves;
 mod rename;
 mod replaced;
@@ -158,12 +159,12 @@ impl Search<'_> {
         }
     }
 
-    async fn pair_equal_files(&mut self) -> ForgeResult<()> {
+    async fn pair_equal_files(&mut self) -> Result<(), EffectError> {
         let first = self.rows.len();
         for (from, to) in self.left.take_equal() {
             self.add(Pair { from, to, evidence: MoveEvidence::SameContent });
         }
-        self.texts.doubt_equal_by_chance(self.comparison.after, &mut self.rows[first..]).await
+        self.doubt_equal_by_chance(first, &[]).await
     }
 
     async fn pair_edited_files(&mut self) -> ForgeResult<()> {

@@ -2,6 +2,7 @@
 
 mod commits;
 mod doubtful_moves;
+mod equal_files;
 mod first;
 mod layouts;
 mod moved_files;

@@ -53,7 +53,7 @@ impl Search<'_> {
             }
         }
         let edited = self.add_unchanged_copies(copies).await?;
-        self.texts.doubt_equal_by_chance(self.comparison.after, &mut self.rows[first..]).await?;
+        self.doubt_equal_by_chance(first, &recent).await?;
         self.add_edited_copies(edited).await?;
         self.add_halves(&own, &open);
 

@@ -49,9 +49,9 @@ impl<'t> Texts<'t> {
         .await
     }
 
-    /// These moves have kept the content, which `commit` has at the new paths. Makes those doubtful that only this content speaks for,
+    /// These moves have kept the content, which `commit` has at the new paths. Returns those that only this content speaks for,
     /// if it has no entry and no version.
-    pub async fn doubt_equal_by_chance(&self, commit: &str, moves: &mut [NewMove]) -> ForgeResult<()> {
+    pub async fn unproven<'m>(&self, commit: &str, moves: &'m mut [NewMove]) -> ForgeResult<Vec<&'m mut NewMove>> {
         let proves_move = |pair: &Pair, text: &str| {
             [&pair.from, &pair.to].into_iter().any(|path| outline(&self.places, path, text).has_entries_or_versions())
         };
@@ -60,13 +60,16 @@ impl<'t> Texts<'t> {
         let mut open: Vec<&mut NewMove> = moves.iter_mut().filter(needs_text).collect();
 
         let files: Vec<File> = open.iter().map(|row| (row.pair.to.clone(), row.blob_id.clone())).collect();
+        let mut proven = BTreeSet::new();
         each_text(self.project.at(&*self.relay.forge, commit), &files, |number, text| {
-            let pair = &mut open[number].pair;
-            if !text.is_ok_and(|text| proves_move(pair, &text)) {
-                pair.evidence = MoveEvidence::SimilarLines;
+            if text.is_ok_and(|text| proves_move(&open[number].pair, &text)) {
+                proven.insert(files[number].0.clone());
             }
         })
-        .await
+        .await?;
+
+        open.retain(|row| !proven.contains(&row.pair.to));
+        Ok(open)
     }
 }
 
