@@ -1769,7 +1769,7 @@ components:
       description: >-
         One change at one place in a file. Muster keeps every other byte. An edit whose result is already there succeeds. If
         Muster cannot apply an edit, it rejects only this request. The message names the file, the place and the cause.
-        An edit has exactly one of `add`, `remove`, `set` and `unset`.
+        An edit has exactly one of `add`, `remove`, `set` and `unset`. Muster ignores `null` in the members that an edit does not use.
       type: object
       additionalProperties: false
       required: [path]
@@ -1792,7 +1792,7 @@ components:
         remove:
           description: Item to remove from the list at `at`, in every occurrence. An object matches each item that contains its pairs.
         set:
-          description: New value of the key that `at` ends with.
+          description: New value of the key that `at` ends with. `null` is a value only in an edit without `add`, `remove` and `unset`.
         insist:
           description: Only for the action `change`. Muster takes the value as it is, although it looks like a mistake. It is `:=` of `muster set`.
           type: boolean
@@ -1805,7 +1805,8 @@ components:
         was:
           description: >-
             With `set` and `unset`, the value before the edit; `null` for none. If the file has another value, Muster rejects the
-            request. A text also matches a number or a boolean with the same characters.
+            request. A text also matches a number or a boolean with the same characters. Muster ignores `null` here if the edit also has
+            `null` for an unused `add`, `remove` or `set`.
         format:
           description: Format of the file, if its name does not show it. The last three are only for changes, and must be given.
           enum: [yaml, json, toml, hcl, lines, env, dockerfile, text]
@@ -2765,6 +2766,7 @@ components:
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
+        conflict: { $ref: "#/components/schemas/Conflict" }
     InvalidRequest:
       allOf:
         - $ref: "#/components/schemas/Problem"

@@ -129,8 +129,12 @@ impl Admitted {
 pub struct NewRequests<Item> {
     pub requests: Vec<Item>,
     /// Each item gets its answer, and nothing is stored.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, deserialize_with = "flag_or_null", skip_serializing_if = "std::ops::Not::not")]
     pub dry_run: bool,
+}
+
+fn flag_or_null<'de, D: serde::Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
+    Option::deserialize(from).map(Option::unwrap_or_default)
 }
 
 /// The answer of `POST /requests/batch`, in the order of the items.

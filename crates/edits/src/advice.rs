@@ -2,9 +2,6 @@
 
 use std::fmt;
 
-/// The requester can be a caller of the API, or a user of the command.
-pub(crate) const SEND_TEXT: &str = "put it in quotes in JSON, or write KEY=TEXT in the command";
-
 /// A stored refusal is only a text, in which the command finds the advice again. So each message takes these words from here.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Advice {
@@ -20,6 +17,11 @@ pub enum Advice {
     SubmitWhole,
     OtherFormat,
     Insist,
+    SendText,
+    SendNumber,
+    SendBoolean,
+    NameOneStep,
+    EditList,
 }
 
 impl fmt::Display for Advice {
@@ -37,6 +39,11 @@ impl fmt::Display for Advice {
             Self::SubmitWhole => "submit it whole",
             Self::OtherFormat => "not of the form NAME=VALUE",
             Self::Insist => "send \"insist\": true",
+            Self::SendText => "send a JSON string",
+            Self::SendNumber => "send a JSON number",
+            Self::SendBoolean => "send a JSON boolean",
+            Self::NameOneStep => "name it as one step of \"at\"",
+            Self::EditList => "send \"add\" or \"remove\"",
         })
     }
 }

@@ -19,8 +19,6 @@ pub struct UnfitValue {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Unfit {
     LikePath { key: String },
-    ReplacesBoolean,
-    ReplacesNumber,
     ReplacesImage { place: String },
     HasEmptyPart,
     LacksPart { part: String },
@@ -53,11 +51,6 @@ impl fmt::Display for UnfitValue {
                 Advice::NamePath,
                 Advice::ConfirmNewKey
             ),
-            Unfit::ReplacesBoolean => format!("the value is a boolean, and {quoted} is a text; write KEY:=true or KEY:=false"),
-            Unfit::ReplacesNumber => {
-                let number = if crate::number(text).is_some() { bare } else { "NUMBER" };
-                format!("the value is a number, and {quoted} is a text; write KEY:={number}")
-            }
             Unfit::ReplacesImage { place } => format!("{quoted} would replace the whole image; its tag is {place}.|tag"),
             Unfit::HasEmptyPart => format!("a part of {quoted} is empty; check the variable that gives it"),
             Unfit::LacksPart { part } => format!("{quoted} has no {part}; set the whole text"),

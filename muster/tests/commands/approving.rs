@@ -300,7 +300,8 @@ async fn a_mistyped_target_is_named_although_the_rules_refuse_it() {
     until("the sweep that reads the rules", async || (company.journey.world.count(stored).await == 1).then_some(())).await;
     company.run("ann", "grant ann@x.org billing", 0).await;
     let refused = company.run("ann", "grant ann@x.org biling", 3).await.err;
-    assert!(refused.ends_with("by ann@x.org\nDid you mean billing?\n"), "{refused}");
+    has(&refused, &["by ann@x.org, who may ask for the targets billing", "\nDid you mean billing?\n"]);
+    assert!(!refused.contains("operators"), "{refused}");
 }
 
 #[tokio::test]

@@ -92,7 +92,7 @@ async fn a_text_that_does_not_get_the_expected_type_is_refused_or_named() {
     let outside = tempfile::tempdir().expect("a folder");
     let set = async |words: &[&str]| run_in(outside.path(), &[&["--url", &server.url, "set", SHOP], words].concat()).await;
 
-    assert_fails(&set(&["replicas=three"]).await, 1, r#"replicas: the value is a number, and "three" is a text"#);
+    assert_fails(&set(&["replicas=three"]).await, 1, "is a text; send a JSON number (on the command line: write KEY:=NUMBER)");
     assert_fails(&set(&["enabled=yes", "--sequence", "1", "--json"]).await, 1, "the value is a boolean");
     assert_eq!(journey.world.count("operation").await, 0);
 
@@ -190,7 +190,7 @@ async fn set_shows_its_diff_and_explains_wrong_input_without_a_server() {
         (&["eu/shop.yaml", "tag=v2"], 1, "is a symbolic link"),
         (&["chart.yaml", "tag=v2"], 1, "line 2 is part of a template"),
         (&["shop.yaml", "g++=12"], 0, "would be added: apps/production/shop.yaml: g++"),
-        (&["shop.yaml", "tag+=a"], 1, "write 'tag[+]=TEXT'"),
+        (&["shop.yaml", "tag+=a"], 1, "write 'KEY[+]=TEXT'"),
         (&["shop.yaml", "all[+]=a", "all[-]=a"], 2, "set twice"),
         (&["shop.yaml", "all[+]=a", "--was", "b"], 2, "cannot have a condition"),
         (&["shop.yaml", "tag=v2", "--was", "v0"], 1, "the value is v1, not v0"),

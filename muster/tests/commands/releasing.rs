@@ -156,7 +156,7 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("v: |\n  a\n", "a.yaml v=b\nc", "as JSON: KEY:="),
         ("on: true\n", "a.yaml on=0", "write KEY:=true or KEY:=false"),
         ("canary = true\n", "a.toml canary=No", "is a boolean"),
-        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas:=\"3\"", "write KEY:=3"),
+        ("apiVersion: v1\nreplicas: 2\n", "a.yaml replicas:=\"3\"", "write KEY:=NUMBER"),
         ("image: {tag: v1}\n", "a.yaml image.tag={{.Tag}}", "has a template, which was not replaced"),
         ("image: k:v1\n", "a.yaml image=k:{{.Tag}}", "has a template"),
         ("image: k:v1\n", "a.yaml image.|name=k:v2", "can be a name"),

@@ -373,6 +373,7 @@ async fn two_selectors_that_may_mean_one_item_are_both_named_with_the_cure() {
     shop.deploy("sources[chart=redis].at=v900 --sequence 900").await;
     let line = "set FILE sources[ref=values].at=v12 --sequence 12";
     shop.expect("job", line, 1, "whether sources[ref=values].at and sources[chart=redis].at are the same place").await;
+    shop.expect("job", line, 1, "(on the command line: add --subject NAME)").await;
     shop.expect("job", &format!("{line} --subject values --wait"), 0, "MERGED").await;
     shop.expect("olga", "set FILE sources[chart=redis].at=v1 --hold", 0, "").await;
     shop.expect("job", line, 8, "select both in the same way").await;

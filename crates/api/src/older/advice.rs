@@ -11,6 +11,11 @@ pub enum Advice {
     NewKey,
     AllowPath,
     NoLimit,
+    SendReason,
+    OwnNumbers,
+    Overwrite,
+    OtherKey,
+    Release,
 }
 
 /// The words with which each advice was first released. They stay when a message gets other words.
@@ -28,10 +33,20 @@ const RELEASED: &[(Advice, &str)] = &[
     (Advice::Edit(OfEdit::SubmitWhole), "submit it whole"),
     (Advice::Edit(OfEdit::OtherFormat), "not of the form NAME=VALUE"),
     (Advice::Edit(OfEdit::Insist), "send \"insist\": true"),
+    (Advice::Edit(OfEdit::SendText), "send a JSON string"),
+    (Advice::Edit(OfEdit::SendNumber), "send a JSON number"),
+    (Advice::Edit(OfEdit::SendBoolean), "send a JSON boolean"),
+    (Advice::Edit(OfEdit::NameOneStep), "name it as one step of \"at\""),
+    (Advice::Edit(OfEdit::EditList), "send \"add\" or \"remove\""),
     (Advice::NameRole, "attributes.role is missing"),
     (Advice::NewKey, "this Idempotency-Key"),
     (Advice::AllowPath, "of the allowed_prefixes"),
     (Advice::NoLimit, "give null for no limit"),
+    (Advice::SendReason, "send \"reason\""),
+    (Advice::OwnNumbers, "its own numbers with \"subject_id\""),
+    (Advice::Overwrite, "with \"overwrite\": true"),
+    (Advice::OtherKey, "and another idempotency key"),
+    (Advice::Release, "once the hold is released"),
 ];
 
 pub fn advice_in(message: &str) -> Vec<Advice> {

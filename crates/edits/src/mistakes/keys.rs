@@ -47,7 +47,7 @@ impl EditSite<'_> {
         }
         let dotted = describe::place(left);
         if left.len() > 1 && self.keys(last).any(|other| other == dotted) {
-            return Some(format!("the file has one key with dots there; write it with its double quotes: '{dotted:?}'"));
+            return Some(format!("the file has one key with dots there; {}: {dotted:?}", Advice::NameOneStep));
         }
         let is_near = |other: &&str| {
             let is_alike = key.len().abs_diff(other.len()) <= 2 && key.len().max(other.len()) >= SLIP_CHARS_MIN;
@@ -61,8 +61,8 @@ impl EditSite<'_> {
             let deeper = self.deeper_key(key).or_else(|| self.deeper_key(&key.to_lowercase()));
             return deeper.or_else(|| self.joined_keys(key)).or_else(|| self.steps_as_key(found, key));
         };
-        if let Some(sign @ ("+" | "-")) = key.strip_prefix(near) {
-            return Some(format!("there is no key {key:?}; for an item of the list, write '{near}[{sign}]=TEXT'"));
+        if matches!(key.strip_prefix(near), Some("+" | "-")) {
+            return Some(format!("there is no key {key:?}; for an item of the list {near:?}, {}", Advice::EditList));
         }
         Some(format!("there is no key {key:?}, but there is {near:?}; correct the key, or {} if it is right", Advice::Create))
     }

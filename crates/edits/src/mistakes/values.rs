@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 use super::EditSite;
-use crate::advice::SEND_TEXT;
 use crate::images::KeyKind;
 use crate::locate::values_of;
 use crate::read::items_of;
@@ -95,7 +94,8 @@ impl EditSite<'_> {
     fn tag_as_number(&self, key: &str, new: &Value) -> Option<String> {
         let is_tag = matches!(self.tree.nodes[self.old?].kind, Kind::Text(_)) && is_tag_or_version(key);
         let is_number = new.is_number() || crate::written(new).is_some();
-        let why = || format!("the value is a text, and the new one is a number; {SEND_TEXT}; or confirm {}", Advice::ConfirmNumber);
+        let why =
+            || format!("the value is a text, and the new one is a number; {}, or confirm {}", Advice::SendText, Advice::ConfirmNumber);
         (is_tag && is_number && self.edit.was.is_none()).then(why)
     }
 
@@ -106,9 +106,9 @@ impl EditSite<'_> {
         let lacks_part = new.ends_with([':', '@']) || new.contains(":@") || new.starts_with(':') && is_image_key;
         let is_only_tag = self.part.is_none() && !new.contains([':', '/']) && new.contains(|c: char| c.is_ascii_digit());
         if is_plain && is_boolean(old) && (is_boolean(new) || new == "0" || new == "1") {
-            Some(Unfit::ReplacesBoolean.of(new))
+            Some(Cause::Mistake(format!("the value is a boolean, and the new one is a text; {}", Advice::SendBoolean)))
         } else if is_plain && self.loses_number(key, old, new) {
-            Some(Unfit::ReplacesNumber.of(new))
+            Some(Cause::Mistake(format!("the value is a number, and the new one is a text; {}", Advice::SendNumber)))
         } else if !new.contains(char::is_whitespace) && (is_image && lacks_part || new.ends_with("?ref=") || new.ends_with("@sha256:")) {
             Some(Unfit::HasEmptyPart.of(new))
         } else if self.edit.was.is_none() && is_only_tag && is_image_key && has_tag(old) && !old.starts_with(new) {

@@ -1,6 +1,5 @@
 //! Variables of the form `NAME=VALUE`: the lines of a `.env` file, and the `ARG` instructions of a Dockerfile. Every value is a text.
 
-use crate::advice::SEND_TEXT;
 use crate::layout::Dialect;
 use crate::rewrite::{Change, Parent, Writer};
 use crate::source::{Comments, Source};
@@ -111,7 +110,7 @@ impl Writer for Variables {
 pub(crate) fn one_line(tree: &Tree, id: Id) -> Result<&str, Cause> {
     match &tree.nodes[id].kind {
         Kind::Text(text) if !text.contains(char::is_control) => Ok(text),
-        _ => Err(Cause::NotWritable { reason: format!("each value of this file is a text on one line; {SEND_TEXT}") }),
+        _ => Err(Cause::NotWritable { reason: format!("each value of this file is a text on one line; {}", Advice::SendText) }),
     }
 }
 

@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use super::json::{self, Members};
 use super::limits::NESTING_MAX;
 use super::text::other_than_json;
+use super::unused::remove_unused;
 use super::writes::{Base, FileChange, FileEdit, Writes};
 use super::{OrderOptions, PRIORITY_MAX, REASON_MAX, WrittenIn};
 use crate::decide::route::{NO_TARGET, no_target_in};
@@ -81,6 +82,9 @@ const MEMBERS: [&str; 19] = [
 impl<'j> Body<'j> {
     /// An error means that the text is no JSON object. Errors in single members are added to `problems`.
     pub fn read(text: &'j str, problems: &mut Vec<InputError>) -> Result<Self, String> {
+        if text.trim_start().starts_with('[') {
+            return Err("the body is a list; send one request as an object, or several to /requests/batch".to_owned());
+        }
         let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a request: {why}"), str::to_owned);
         let Members(members) = serde_json::from_str(text).map_err(unread)?;
         let mut fields = Fields::new("", &MEMBERS, members, problems);
@@ -368,6 +372,9 @@ fn without_sent_text(error: &str) -> String {
 fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<(FileEdit, bool)> {
     let name = format!("change.edits[{at}]");
     let mut edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
+    if let Some(members) = edit.as_object_mut() {
+        remove_unused(members);
+    }
     let insist = edit.as_object_mut().and_then(|members| members.remove("insist"));
     let file = FileEdit::deserialize(edit).map_err(|why| without_sent_text(&why.to_string()));
     let file = keep(problems, file.map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;

@@ -18,6 +18,7 @@ mod stored;
 pub mod subject;
 mod text;
 mod undo;
+mod unused;
 mod value_checks;
 mod writes;
 mod written_in;

@@ -60,6 +60,32 @@ fn empty_fields_count_as_missing() {
 }
 
 #[test]
+fn null_counts_as_missing_unless_it_is_the_value_of_an_edit() {
+    let read = |members: &str| {
+        let change = format!(r#"{{"edits":[{{"path":"a.yaml",{members}}}]}}"#);
+        let body = format!(r#"{{"subject_id":"a","action":"change","change":{change}}}"#);
+        let request = Request::parse(body.as_bytes()).expect("valid");
+        serde_json::json!(request.change.expect("a change").writes().edits[0].edit)
+    };
+    let options = r#""by":null,"format":null,"document":null,"in_text":null,"create":null,"any_case":null,"order":null,"anchors":null"#;
+
+    for (sent, meant) in [
+        (r#""at":["k"],"add":null,"remove":null,"set":2,"unset":null,"was":null,"insist":null"#, r#"{"at":["k"],"set":2}"#),
+        (r#""at":["k"],"add":null,"remove":null,"set":2,"was":1"#, r#"{"at":["k"],"set":2,"was":1}"#),
+        (r#""at":["k"],"add":null,"remove":null,"set":null,"unset":true,"was":null"#, r#"{"at":["k"],"unset":true}"#),
+        (r#""at":null,"add":"x","remove":null,"set":null,"was":null"#, r#"{"add":"x"}"#),
+        (r#""remove":"x","was":null"#, r#"{"remove":"x"}"#),
+        (r#""at":["k"],"set":null"#, r#"{"at":["k"],"set":null}"#),
+        (r#""at":["k"],"set":null,"unset":null,"was":null"#, r#"{"at":["k"],"set":null,"was":null}"#),
+        (r#""at":["k"],"set":2,"unset":null,"was":null"#, r#"{"at":["k"],"set":2,"was":null}"#),
+    ] {
+        let meant: serde_json::Value = serde_json::from_str(meant).expect("JSON");
+        assert_eq!(read(sent), meant, "{sent}");
+        assert_eq!(read(&format!("{sent},{options}")), meant, "{sent}");
+    }
+}
+
+#[test]
 fn an_error_names_the_wrong_field_and_what_to_send() {
     for (member, said) in [
         (r#""expires_at":"""#, "expires_at is empty; omit it for an access without an end"),
@@ -75,12 +101,18 @@ fn an_error_names_the_wrong_field_and_what_to_send() {
         (r#""change":{"files":[{"path":"x","content":7}]}"#, "change.files[0].content: invalid type"),
         (r#""change":{"edits":["db.password=hunter2"]}"#, "change.edits[0]: invalid type: string, expected a map"),
         (r#""change":{"files":["db.password=hunter2"]}"#, "change.files[0]: invalid type: string, expected"),
+        (r#""change":{"edits":[{"path":"x","at":"a.b","set":1}]}"#, r#""at" is not a list; send each key as one item, as in ["image", "#),
+        (r#""change":{"edits":[{"path":"x","add":1,"create":"yes"}]}"#, r#""create": invalid type: string, expected a boolean"#),
+        (r#""change":{"edits":[{"path":"x","add":1,"order":"up"}]}"#, r#""order": unknown variant `up`"#),
+        (r#""change":{"edits":[{"path":"x","at":["a"],"add":null,"set":null}]}"#, "exactly one of"),
+        (r#""change":{"edits":[{"path":"x","add":1,"wass":null}]}"#, "unknown field `wass`"),
         (r#""change":"db.password=hunter2""#, "change is of another type; send an object"),
         (r#""change":{"edits":[{"path":"x.yaml","add":"a","add":"b"}]}"#, "change.edits[0] has the member \"add\" twice"),
     ] {
         let all = problems_of(&format!(r#"{{"subject_id":"a","target_key":"t","action":"grant",{member}}}"#));
         assert!(all.len() == 1 && all[0].contains(said), "{member}: {all:?}");
     }
+    assert_eq!(problems_of(" [{}]"), ["the body is a list; send one request as an object, or several to /requests/batch"]);
     assert_eq!(problems_of("{}"), ["subject_id is missing", "target_key is missing", "action is missing"]);
 }
 

@@ -78,9 +78,21 @@ impl TryFrom<Map<String, Value>> for FileEdit {
             Some(Value::String(path)) => path,
             _ => return Err("path is missing, or no text".into()),
         };
-        let edit = Edit::deserialize(Value::Object(members)).map_err(|why| format!("edit of {path:?}: {why}"))?;
+        if members.get("at").is_some_and(|at| !at.is_array()) {
+            return Err(format!("edit of {path:?}: \"at\" is not a list; send each key as one item, as in [\"image\", \"tag\"]"));
+        }
+
+        let edit = serde_path_to_error::deserialize(Value::Object(members));
+        let edit = edit.map_err(|error| format!("edit of {path:?}: {}", with_member(&error)))?;
         Ok(Self { path, edit })
     }
+}
+
+/// The errors of serde about a value do not name its member.
+fn with_member(error: &serde_path_to_error::Error<serde_json::Error>) -> String {
+    let why = error.inner().to_string();
+    let is_about_value = why.starts_with("invalid ") || why.starts_with("unknown variant");
+    if is_about_value { format!("\"{}\": {why}", error.path()) } else { why }
 }
 
 impl From<FileEdit> for Map<String, Value> {

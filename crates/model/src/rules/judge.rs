@@ -1,6 +1,6 @@
 //! Finds the rule that decides about a request, or says why no rule allows it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 use serde_json::{Map, Value};
@@ -15,6 +15,8 @@ use crate::state::Action;
 const ROLE: &str = "role";
 /// Most rules that one refusal names.
 const NAMED_MAX: usize = 3;
+/// Most targets that one refusal names.
+const TARGETS_MAX: usize = 10;
 
 /// A request, completed with the attributes and the end that its access keeps, and the time at which it is judged.
 #[derive(Debug, Clone)]
@@ -61,19 +63,46 @@ impl Rules {
             match self.mismatch(rule, identity, asked) {
                 // This is no condition: without a reason, a request must not reach a later rule.
                 None if rule.needs_reason && request.reason.is_none() => {
-                    return Err(format!("the rule {} needs a reason; say why you ask, with --reason or the member reason", rule.name));
+                    return Err(format!("the rule {} needs a reason; send \"reason\", and say why you ask", rule.name));
                 }
                 None => return rule.if_decidable(identity, asked),
                 Some(Mismatch::Action | Mismatch::Target) => {}
                 Some(mismatch) => near.push((rule, mismatch)),
             }
         }
+
+        let has_rule_for_target = near.iter().any(|(_, mismatch)| !matches!(mismatch, Mismatch::Caller(_)));
+        let own_targets = if has_rule_for_target { None } else { self.other_targets(identity, request) };
+        if own_targets.is_some() {
+            // A rule of other callers for all targets also fits a mistyped target.
+            near.retain(|(rule, _)| !is_any(&rule.targets));
+        }
+
         let nearest = near.iter().map(|(_, mismatch)| mismatch).max().map(std::mem::discriminant);
         let named = near.iter().filter(|(_, mismatch)| Some(std::mem::discriminant(mismatch)) == nearest).take(NAMED_MAX);
         let reasons = self
             .of_several_rules(identity, asked)
             .unwrap_or_else(|| named.map(|(rule, mismatch)| format!("; the rule {} {mismatch}", rule.name)).collect());
-        Err(format!("no rule allows this {} of {} by {}{reasons}", request.action, request.target, identity.name()))
+        // The command takes each part after a semicolon for a rule, so the targets stand before the first one.
+        let targets = own_targets.map(|targets| format!(", who may ask for {targets}")).unwrap_or_default();
+        Err(format!("no rule allows this {} of {} by {}{targets}{reasons}", request.action, request.target, identity.name()))
+    }
+
+    /// The targets of the rules that let this caller ask for this action, in words. `None`: there is no such rule.
+    fn other_targets(&self, identity: &Identity, request: &Request) -> Option<String> {
+        let is_own = |rule: &&Rule| {
+            rule.actions.contains(&request.action)
+                && rule.break_glass == request.is_break_glass
+                && self.names(rule, identity, request.action, &request.target)
+        };
+        let targets: BTreeSet<&str> = self.rules.iter().filter(is_own).flat_map(|rule| &rule.targets).map(Pattern::as_str).collect();
+
+        match targets.len() {
+            0 => None,
+            1 => Some(format!("the target {}", listed(targets))),
+            2..=TARGETS_MAX => Some(format!("the targets {}", listed(targets))),
+            count => Some(format!("the targets {} and {} more", listed(targets.iter().take(TARGETS_MAX)), count - TARGETS_MAX)),
+        }
     }
 
     /// Whether each rule says the same about both files. The subject of a change usually begins with its path.

@@ -11,6 +11,7 @@ const REJECTIONS: &[(&str, &str, &str)] = &[
     (": the list already has ", ", which differs from ", "; change its keys"),
     (": the value is ", ", not ", " as when the rollback was planned"),
     (": the list already has ", ", so that item would be left out; add ", "=VALUE as one item"),
+    // Only releases up to 0.6.0 write these two.
     (": the value is a number, and ", " is a text; write KEY:=", ""),
     one_value(": the value is a boolean, and ", " is a text; write KEY:=true"),
     one_value(": there is no such key, and ", " looks like the path of a file"),

@@ -18,7 +18,7 @@ use super::{EffectError, Relay};
 use crate::forge::ProjectRef;
 use crate::history::{Changer, History};
 
-const ADVICE: &str = "to replace that value, send the change again with --overwrite";
+const ADVICE: &str = "to replace that value, send the change again with \"overwrite\": true";
 const ADVICE_WITHOUT_FILE: &str = "the file is moved or deleted; if it has moved, send the change again with its new path";
 
 /// What the rules of order do to the members of a batch.
@@ -161,7 +161,7 @@ async fn judged(
     change: &mut Change,
 ) -> Result<Result<Vec<Mark>, Refusal>, EffectError> {
     if let Some(hold) = held_by(own, all) {
-        return Ok(Err((HELD, format!("{}; after `muster release`, start a new job", held_in_words(own, hold)))));
+        return Ok(Err((HELD, format!("{}; once the hold is released, start a new job", held_in_words(own, hold)))));
     }
     let changed = changed_since_landing(history, own, all, change).await?;
     let split = Split::of(own, all, |mark, place, met| {

@@ -215,13 +215,9 @@ fn held(action: Action, status: Option<AccessStatus>, operation: Option<&Operati
              check both names; if the entry is outside the places, send \"change\" with the changes that remove it"
                 .to_owned()
         }
-        (Action::Revoke, Some(status)) if status.is_reappliable() => format!(
-            "the access is {status}, so there is nothing to revoke; if it is on the target branch again, an operator can record that with \
-             `muster adopt`; a revoke then removes it"
-        ),
+        (Action::Revoke, Some(status)) if status.is_reappliable() => format!("the access is {status}, so there is nothing to revoke"),
         (_, Some(AccessStatus::Active)) => {
-            "the access is already ACTIVE with the same content and end; to change or extend it, send the new content or the new end; if \
-             the target branch differs, an operator can record that with `muster adopt`"
+            "the access is already ACTIVE with the same content and end; to change or extend it, send the new content or the new end"
                 .to_owned()
         }
         (Action::Grant, Some(AccessStatus::Revoking)) => {

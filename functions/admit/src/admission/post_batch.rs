@@ -221,7 +221,12 @@ fn key_in(item: &RawValue) -> Option<String> {
 }
 
 fn read(text: &str) -> Result<NewRequests<&RawValue>, Problem> {
-    let unread = |why| other_than_json(text).map_or_else(|| format!("the body is not a batch of requests: {why}"), str::to_owned);
+    const FORM: &str = r#"send {"requests": […]}"#;
+    let unread = |why| match other_than_json(text) {
+        _ if text.trim_start().starts_with('[') => format!("the body is a list; {FORM}"),
+        Some(other_format) => other_format.to_owned(),
+        None => format!("the body is not a batch of requests: {why}; {FORM}"),
+    };
     let batch: NewRequests<&RawValue> =
         serde_json::from_str(text).map_err(|why| problems::invalid(vec![InputError::general(unread(why))]))?;
     match batch.requests.len() {

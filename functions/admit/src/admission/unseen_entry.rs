@@ -68,7 +68,7 @@ impl Unread {
             } else {
                 return None;
             };
-            let advice = "Send the request again in a moment. If this lasts, `muster status` shows the cause";
+            let advice = "Send the request again in a moment. If this lasts, an operator can see the cause with `muster status`";
             return Some(problems::try_again(&format!("{why}. {advice}")));
         }
 
@@ -86,8 +86,8 @@ impl Unread {
         let names: Vec<String> = self.partitions.get(&member.request.target.folded())?.iter().map(name).collect();
         Some(problems::try_again(&format!(
             "Muster knows no such access, but could not read the repository {} in time, which may have its entry. Check the names of \
-             the person and the target. If this lasts, `muster doctor` shows the cause, and `muster partition remove` retires a \
-             repository that is gone",
+             the person and the target. If this lasts, an operator can see the cause with `muster doctor`, and retire a \
+             repository that is gone with `muster partition remove`",
             names.join(" and ")
         )))
     }

@@ -3,6 +3,7 @@
 use api::ops::checks::{Check, DoctorAnswer, Findings};
 use api::ops::orders;
 
+use super::options::with_hints;
 use super::send::ask;
 use super::words::counted;
 use crate::client::failure::Failure;
@@ -41,7 +42,7 @@ pub fn show_problems(found: &Findings, screen: &Screen) {
             continue;
         };
         screen.state(&format!("{}: {}: {problem}", state(check), check.name));
-        check.todo.iter().for_each(|todo| screen.say(&format!("  → {todo}")));
+        check.todo.iter().for_each(|todo| screen.say(&format!("  → {}", with_hints(todo))));
     }
     if passed == found.checks.len() {
         screen.say(&format!("All {} passed.", counted(passed, "check")));

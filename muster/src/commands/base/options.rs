@@ -54,10 +54,20 @@ fn hint(advice: Advice) -> &'static str {
         Advice::Edit(OfEdit::SubmitWhole) => "use `muster submit`",
         Advice::Edit(OfEdit::OtherFormat) => "for a file with another format, add --format",
         Advice::Edit(OfEdit::Insist) => "write KEY:=JSON",
+        Advice::Edit(OfEdit::SendText) => "write KEY=TEXT",
+        Advice::Edit(OfEdit::SendNumber) => "write KEY:=NUMBER",
+        Advice::Edit(OfEdit::SendBoolean) => "write KEY:=true or KEY:=false",
+        Advice::Edit(OfEdit::NameOneStep) => "keep its double quotes, as in '\"a.b\"=TEXT'",
+        Advice::Edit(OfEdit::EditList) => "write 'KEY[+]=TEXT' or 'KEY[-]=TEXT'",
         Advice::NameRole => "add --role",
         Advice::NewKey => "change this --key",
         Advice::AllowPath => "see --allow",
         Advice::NoLimit => "give none",
+        Advice::SendReason => "add --reason",
+        Advice::OwnNumbers => "add --subject NAME",
+        Advice::Overwrite => "add --overwrite",
+        Advice::OtherKey => "leave out the old --key",
+        Advice::Release => "`muster release` ends a hold",
     }
 }
 
@@ -108,6 +118,14 @@ pub fn named(failure: &Failure, names: &Names) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use model::state::Action;
+
+    #[test]
+    fn the_cure_of_a_lost_change_gets_its_options() {
+        let said = super::with_hints(shared::read::admit::rewritten::cure(Action::Change));
+        assert!(said.ends_with("(on the command line: add --overwrite; leave out the old --key)"), "{said}");
+    }
+
     #[test]
     fn a_name_that_looks_like_a_field_stays_as_the_user_wrote_it() {
         let errors = ["attributes.role has no place in the target \"attributes.db\"", "file \"subject_id a\" is named twice"];

@@ -151,7 +151,7 @@ impl Options {
         let target = &to.target;
         let later = screen.id(facts.operation_id.as_deref().unwrap_or_default());
         match failure.name() {
-            "stale-sequence" if facts.without_value.is_some() => failure.then("Start a new job with a higher number, or set these keys by another command."),
+            "stale-sequence" if facts.without_value.is_some() => options::named(&failure, options::OF_REQUEST).then("Start a new job with a higher number, or set these keys by another command."),
             "stale-sequence" if facts.sequence == body.sequence => {
                 let message = format!(
                     "this job is late, so nothing was changed: a later change was sent after its first run\n\
@@ -178,7 +178,7 @@ impl Options {
             // The rules name the target, which the user has not typed.
             "not-allowed" if is_no_target(target) => {
                 let message = api::older::refusals::without_target(failure.message(), target);
-                failure.reworded(message)
+                failure.reworded(options::with_hints(&message))
             }
             _ => options::named(&failure, options::OF_REQUEST),
         }

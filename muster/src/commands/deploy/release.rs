@@ -18,6 +18,7 @@ use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::ids::{Candidate, check_length, only};
+use crate::commands::base::options;
 use crate::commands::base::orders::Signed;
 use crate::commands::base::repository::{Destination, Files, Label, Served, WhichBranch};
 use crate::commands::base::send::order;
@@ -176,7 +177,8 @@ async fn end(client: &Client, served: &Served, ids: BTreeSet<String>, reason: Op
     let mut said = BTreeSet::new();
     for id in ids {
         let query = reason.iter().map(|reason| ("reason", reason.clone())).collect();
-        let mut ended = call(client, Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) }).await?;
+        let release = Call { method: Method::DELETE, query, ..Call::get(format!("/holds/{id}")) };
+        let mut ended = call(client, release).await.map_err(|failure| options::named(&failure, &[]))?;
         for hold in &mut ended {
             served.add_label(&mut hold.json);
             let line = format!("Released {}: {}", Label::of(&hold.json).after(&hold.path), keys(hold));

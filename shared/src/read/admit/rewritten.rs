@@ -81,6 +81,6 @@ pub fn cure(action: Action) -> &'static str {
     match action {
         Action::Revoke => "to remove the access, revoke it again",
         Action::Grant => "to get the access, ask for it again",
-        Action::Change => "to land the value, start a new job, or send it with --overwrite and without the old --key",
+        Action::Change => "to land the value, start a new job, or send it with \"overwrite\": true and another idempotency key",
     }
 }

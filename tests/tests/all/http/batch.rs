@@ -151,6 +151,17 @@ async fn one_call_admits_at_most_a_thousand_requests() {
 }
 
 #[tokio::test]
+async fn a_list_as_the_body_is_shown_the_right_form_and_null_is_no_dry_run() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    let items = json!([item("a", "carol", "db")]);
+
+    assert_eq!(post(&api, &items).await.body["errors"], json!([r#"the body is a list; send {"requests": […]}"#]));
+    assert_eq!(statuses(&post(&api, &json!({ "requests": items, "dry_run": null })).await), [201]);
+    assert_eq!(world.count("operation").await, 1);
+}
+
+#[tokio::test]
 async fn an_item_that_is_too_large_does_not_affect_the_others() {
     let world = World::new().await;
     let api = Api::of(&world);

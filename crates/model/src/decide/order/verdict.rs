@@ -82,7 +82,7 @@ impl<'m> Split<'m> {
     /// The cure, if a later value may be that of another item or document.
     pub fn doubt(&self) -> Option<String> {
         let doubt = self.overtaken.iter().find_map(|one| one.by.doubt_in_words(&[one.own]))?;
-        Some(format!("{doubt}; if they differ, select both in the same way, or give this job its own numbers with --subject NAME"))
+        Some(format!("{doubt}; if they differ, select both in the same way, or give this job its own numbers with \"subject_id\""))
     }
 
     /// The places that would have neither their value nor a later one if the change does not land, in words.

@@ -157,8 +157,8 @@ mod tests {
     #[test]
     fn a_refusal_quotes_a_value_unless_it_is_secret() {
         for (text, at, new, expected) in [
-            ("port: 80", json!(["port"]), "81", "the value is a number, and \"81\" is a text; write KEY:=81"),
-            ("password: 73914682", json!(["password"]), "58203917", "and (not shown) is a text; write KEY:=(not shown)"),
+            ("port: 80", json!(["port"]), "81", "the value is a number, and the new one is a text; send a JSON number"),
+            ("password: 73914682", json!(["password"]), "58203917", "and the new one is a text; send a JSON number"),
             ("password: hunter2x", json!(["password"]), "hun/ter3:", "a part of (not shown) is empty; check the variable that gives it"),
             ("password: hunter2x", json!(["password", "|tag"]), "v2", "written there: (not shown) has no tag; set the whole text"),
             ("image: shop", json!(["image", "|tag"]), "v2", "written there: \"shop\" has no tag; set the whole text"),
@@ -166,6 +166,23 @@ mod tests {
             let (refusal, own) = refused(text, json!({ "at": at, "set": new }));
             let said = without_secret(refusal, text, &own, &Patterns::default()).to_string();
             assert!(said.ends_with(expected), "{said}");
+        }
+    }
+
+    #[test]
+    fn a_secret_is_found_in_the_sentences_that_only_older_releases_store() {
+        let patterns = Patterns { secret: vec!["a.yaml:door".to_owned()], plain: Vec::new() };
+        for (stored, expected) in [
+            ("number, and \"4711\" is a text; write KEY:=4711", "number, and (not shown) is a text; write KEY:=(not shown)"),
+            ("number, and \"4711x\" is a text; write KEY:=NUMBER", "number, and (not shown) is a text; write KEY:=NUMBER"),
+            (
+                "boolean, and \"off\" is a text; write KEY:=true or KEY:=false",
+                "boolean, and (not shown) is a text; write KEY:=true or KEY:=false",
+            ),
+        ] {
+            let [stored, expected] = [stored, expected].map(|end| format!("a.yaml: door: the value is a {end}"));
+            assert!(quotes_value(&stored), "{stored}");
+            assert_eq!(rejection(&stored, &patterns), expected);
         }
     }
 
@@ -181,8 +198,6 @@ mod tests {
             (Cause::ChangedSincePlan { found: "4711".into(), expected: "47110".into() }, "4711"),
             (Cause::OtherValues { found: "4711".into(), expected: "47110".into() }, "4711"),
             (half_of_option.cause, "4711"),
-            (set("port: 80", &["port"], "4711"), "4711"),
-            (set("open: true", &["open"], "off"), "off"),
             (set("port: 80", &["apps/env"], "4711/v.yaml"), "4711"),
             (set("image: shop:v1", &["image"], "shop4711:"), "4711"),
             (set("image: shop:v1", &["image"], "v4711"), "4711"),

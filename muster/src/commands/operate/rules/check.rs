@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::example::{Example, Imagined};
 use super::warnings::warnings;
 use crate::client::failure::{Failure, Kind};
+use crate::commands::base::options;
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::PLACES_FILE;
 use crate::commands::base::survey::choice::Choice;
@@ -80,7 +81,7 @@ pub fn check(check: &Check, screen: &Screen) -> Result<(), Failure> {
         request.iter().for_each(|request| show(request, screen));
     });
     match request.map(|request| request.decision) {
-        Some(Decision::Refused { refusal }) => Err(Failure::new(Kind::No, refusal).shown()),
+        Some(Decision::Refused { refusal }) => Err(Failure::new(Kind::No, options::with_hints(&refusal)).shown()),
         _ => Ok(()),
     }
 }

@@ -67,6 +67,26 @@ async fn every_way_to_write_is_checked_alone_and_in_a_batch() {
 }
 
 #[tokio::test]
+async fn a_refusal_of_a_target_names_the_targets_of_the_caller() {
+    let world = with_rules().await;
+    let rules = "rules:
+  - {name: all, callers: operators, actions: grant, targets: '*'}
+  - {name: vault, callers: 'group:keepers', actions: grant, targets: vault}
+  - {name: own, callers: everyone, actions: grant, targets: [wiki, 'db-*'], roles: guest}
+  - {name: leave, callers: everyone, actions: revoke, targets: mail}";
+    world.set_rules(rules).await;
+
+    for (target, end) in [
+        ("wikki", ", who may ask for the targets db-*, wiki"),
+        ("vault", ", who may ask for the targets db-*, wiki; the rule vault is for group:keepers"),
+        ("wiki", "; the rule own needs one of the roles guest"),
+    ] {
+        let refusal = reason(world.ask(&person(ANN), grant_with(ANN, target, json!({}))).await);
+        assert_eq!(refusal, format!("no rule allows this grant of {target} by {ANN}{end}"));
+    }
+}
+
+#[tokio::test]
 async fn a_rule_does_not_allow_its_exceptions() {
     let world = with_rules().await;
     world.set_rules("rules: [{name: deploy, callers: everyone, paths: access/, except: access/db/}]").await;
