@@ -3,15 +3,18 @@
 usage: portal.py whoami
        portal.py grant TICKET TARGET PERSON
        portal.py grant-all TICKET TARGET PERSON...
+       portal.py revoke TICKET TARGET PERSON
        portal.py listen PORT
 """
 
 import contextlib
+import hashlib
 import http.server
+import json
 import os
 import sys
 import time
-from typing import NoReturn
+from typing import Any, NoReturn
 
 import httpx
 from muster_client import AuthenticatedClient, models
@@ -20,8 +23,10 @@ from standardwebhooks import Webhook, WebhookVerificationError
 
 PAUSES_S = (1, 2, 4, 8, 16, 32)
 READER = models.AttributesType0.from_dict({"role": "reader"})
-# Without this, an access that is about to expire keeps its end, and Muster answers already_so.
+# This also removes an existing expiry. Without it, Muster answers already_so for an access that is about to expire.
 NEVER = models.ExpiryType1.NEVER
+OPEN = (models.RequestStatus.WAITING, models.RequestStatus.IN_BATCH)
+ENDED = "has lost the access since this ticket; use a new ticket"
 
 
 class Retrying(httpx.HTTPTransport):
@@ -73,20 +78,47 @@ def whoami(client: AuthenticatedClient) -> None:
     print(me.name)
 
 
+def key_of(*parts: str) -> str:
+    """The same parts give the same Idempotency-Key. A header takes only ASCII, but a name can have any letter."""
+    return hashlib.sha256(json.dumps(parts).encode()).hexdigest()
+
+
 def grant(client: AuthenticatedClient, ticket: str, target: str, person: str) -> None:
     body = models.NewRequest(
         action=models.Action.GRANT, subject_id=person, target_key=target, attributes=READER, expires_at=NEVER, approval_ref=ticket
     )
-    answer = post_request.sync(client=client, body=body, idempotency_key=f"{ticket}:{target}:{person}")
+    answer = post_request.sync(client=client, body=body, idempotency_key=key_of("grant", ticket, target, person))
 
     if isinstance(answer, models.Admitted):
-        follow_request(client, answer.operation_id)
+        operation_id = answer.operation_id
     elif isinstance(answer, models.Proposed):
         print(f"Proposal {answer.proposal_id} waits for {', '.join(answer.approvers)}", flush=True)
-        follow_request(client, follow_proposal(client, answer.proposal_id))
-    elif answer is None or answer.to_dict().get("conflict") != "already_so":
+        operation_id = follow_proposal(client, answer.proposal_id)
+    elif isinstance(answer, models.BindingHeld) and answer.conflict == models.Conflict.ALREADY_SO:
+        operation_id = None
+    else:
         stop_at(answer)
+
+    # A repeated key gets the first request, which stays MERGED after a revoke.
+    if operation_id and not follow_request(client, operation_id).access_exists:
+        sys.exit(f"{person} {ENDED}")
     print(f"{person} has access to {target}")
+
+
+def revoke(client: AuthenticatedClient, ticket: str, target: str, person: str) -> None:
+    body = models.NewRequest(action=models.Action.REVOKE, subject_id=person, target_key=target, approval_ref=ticket)
+    answer = post_request.sync(client=client, body=body, idempotency_key=key_of("revoke", ticket, target, person))
+
+    if isinstance(answer, models.Admitted):
+        if follow_request(client, answer.operation_id).access_exists:
+            sys.exit(f"{person} has got the access again since this ticket; use a new ticket")
+    elif isinstance(answer, models.BindingHeld) and answer.conflict == models.Conflict.ALREADY_SO:
+        # A misspelt name has no access either, but the real person keeps it.
+        if answer.unknown_subject:
+            sys.exit(f"Muster has never seen {person}; check the spelling")
+    elif not isinstance(answer, models.RevokedProposal):
+        stop_at(answer)
+    print(f"{person} has no access to {target}")
 
 
 def follow_proposal(client: AuthenticatedClient, proposal_id: str) -> str:
@@ -100,21 +132,27 @@ def follow_proposal(client: AuthenticatedClient, proposal_id: str) -> str:
     stop_at(proposal)
 
 
-def follow_request(client: AuthenticatedClient, operation_id: str) -> None:
-    while isinstance(request := get_request.sync(operation_id, client=client), models.Request):
-        if request.status == models.RequestStatus.MERGED:
-            return
-        if request.status not in (models.RequestStatus.WAITING, models.RequestStatus.IN_BATCH):
-            sys.exit(f"The request is {request.status} ({request.code}): {request.message}")
+def follow_request(client: AuthenticatedClient, operation_id: str) -> models.Request:
+    """Returns the request when it is MERGED."""
+    while (request := read_request(client, operation_id)).status in OPEN:
         time.sleep(1)
-    stop_at(request)
+    if request.status != models.RequestStatus.MERGED:
+        sys.exit(f"The request is {request.status} ({request.code}): {request.message}")
+    return request
+
+
+def read_request(client: AuthenticatedClient, operation_id: str) -> models.Request:
+    request = get_request.sync(operation_id, client=client)
+    if not isinstance(request, models.Request):
+        stop_at(request)
+    return request
 
 
 def grant_all(client: AuthenticatedClient, ticket: str, target: str, persons: list[str]) -> None:
     """It does not wait, because the events say how each request ends."""
     items = [
         models.NewBatchItem(
-            idempotency_key=f"{ticket}:{target}:{person}",
+            idempotency_key=key_of("grant", ticket, target, person),
             action=models.Action.GRANT,
             subject_id=person,
             target_key=target,
@@ -130,21 +168,66 @@ def grant_all(client: AuthenticatedClient, ticket: str, target: str, persons: li
 
     has_refusal = False
     for person, result in zip(persons, answer.results, strict=True):
-        if not result.problem:
-            print(f"{person}: accepted")
-        elif result.problem.to_dict().get("conflict") == "already_so":
-            print(f"{person}: has it already")
-        else:
-            print(f"{person}: {result.problem.detail}")
-            has_refusal = True
+        is_good, words = judge_item(client, result)
+        print(f"{person}: {words}")
+        has_refusal |= not is_good
     if has_refusal:
-        sys.exit("Muster has not accepted each request")
+        sys.exit("Some persons do not get the access")
+
+
+def judge_item(client: AuthenticatedClient, result: models.PostBatchResponse200ResultsItem) -> tuple[bool, str]:
+    """Whether the person has the access or can still get it, and the words for the user."""
+    if result.problem:
+        if result.problem.conflict == models.Conflict.ALREADY_SO:
+            return True, "has it already"
+        return False, result.problem.detail
+    if isinstance(result.request, models.Proposed):
+        return True, f"waits for approval by {', '.join(result.request.approvers)}"
+    if not isinstance(result.request, models.Admitted):
+        stop_at(result)
+    if result.request.withdraw_requested:
+        return False, "the request was withdrawn"
+    if result.request.status in OPEN:
+        return True, "accepted"
+
+    # The key is repeated, and its request has ended.
+    request = read_request(client, result.request.operation_id)
+    if request.status != models.RequestStatus.MERGED:
+        return False, f"the request is {request.status} ({request.code}): {request.message}"
+    return (True, "has it already") if request.access_exists else (False, ENDED)
+
+
+class Mirror:
+    """Who has which access, by the events. A real portal stores this in its database, in one transaction for each event."""
+
+    def __init__(self) -> None:
+        self.seen: set[str] = set()
+        # The newest merged grant or revoke of each person and target.
+        self.newest: dict[tuple[str, str], dict[str, Any]] = {}
+
+    def take(self, event: dict[str, Any]) -> None:
+        if event["id"] in self.seen or not event["type"].startswith(("request.", "proposal.")):
+            return
+        self.seen.add(event["id"])
+
+        # A person's commit has merged before Muster sees it, so its only event is request.admitted.
+        is_by_hand = event["type"] == "request.admitted" and event["status"] == "MERGED"
+        kind = "request.merged" if is_by_hand else event["type"]
+        line = f"{kind} {event['action']} {event['subject_id']} {event['target_key']} {event.get('code', '')}".strip()
+
+        if kind == "request.merged" and event["action"] != "change":
+            access = (event["subject_id"].lower(), event["target_key"].lower())
+            # After an outage, a grant can arrive after its revoke. All times have one format, so their texts sort correctly.
+            if access in self.newest and event["at"] < self.newest[access]["at"]:
+                print(f"outdated: {line}", flush=True)
+                return
+            self.newest[access] = event
+        print(line, flush=True)
 
 
 def listen(port: int) -> None:
     webhook = Webhook(os.environ["EVENTS_SIGNING_KEY"])
-    # A real portal stores these ids in its database, together with what each event changes.
-    seen: set[str] = set()
+    mirror = Mirror()
 
     class Events(http.server.BaseHTTPRequestHandler):
         def do_POST(self) -> None:
@@ -155,12 +238,7 @@ def listen(port: int) -> None:
                 self.send_error(401)
                 return
 
-            if event["id"] not in seen and event["type"].startswith(("request.", "proposal.")):
-                # A person's commit has merged before Muster sees it, so its only event is request.admitted.
-                is_by_hand = event["type"] == "request.admitted" and event["status"] == "MERGED"
-                kind = "request.merged" if is_by_hand else event["type"]
-                print(kind, event["action"], event["subject_id"], event["target_key"], event.get("code", ""), flush=True)
-                seen.add(event["id"])
+            mirror.take(event)
             self.send_response_only(204)
             self.end_headers()
 
@@ -177,6 +255,8 @@ def main() -> None:
             grant(connect(), ticket, target, person)
         case ["grant-all", ticket, target, *persons]:
             grant_all(connect(), ticket, target, persons)
+        case ["revoke", ticket, target, person]:
+            revoke(connect(), ticket, target, person)
         case ["listen", port]:
             listen(int(port))
         case _:

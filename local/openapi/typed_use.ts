@@ -4,6 +4,7 @@ import type { operations } from "./muster";
 
 type Body<Name extends "postRequest" | "postBatch" | "postOps"> = operations[Name]["requestBody"]["content"]["application/json"];
 type Conflict = operations["postRequest"]["responses"][409]["content"]["application/problem+json"];
+type ItemResult = operations["postBatch"]["responses"][200]["content"]["application/json"]["results"][number];
 type Request = operations["getRequest"]["responses"][200]["content"]["application/json"];
 
 const grant: Body<"postRequest"> = { action: "grant", subject_id: "ann", target_key: "billing-db", attributes: { role: "reader" } };
@@ -25,6 +26,10 @@ export const mistake: Body<"postRequest"> = { ...grant, action: "give" };
 
 export function isGranted(conflict: Conflict): boolean {
   return conflict.conflict === "already_so" && conflict.type === "/problems/binding-held" && conflict.binding?.status === "ACTIVE";
+}
+
+export function isDone(result: ItemResult): boolean {
+  return result.problem?.conflict === "already_so" && !result.problem.unknown_subject;
 }
 
 export function approversIfMerged(request: Request): string[] | undefined {

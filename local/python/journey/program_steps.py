@@ -1,5 +1,7 @@
 """The steps that follow docs/guides/SERVICE.md with its example program. They run against both deployments, after those of steps.py."""
 
+import base64
+import hmac
 import json
 import os
 import pathlib
@@ -7,6 +9,7 @@ import shutil
 import subprocess
 import sys
 import threading
+import time
 import urllib.error
 import urllib.parse
 import urllib.request
@@ -56,6 +59,14 @@ def status_of_event(site: Deployment, headers: dict[str, str], body: bytes) -> i
         return error.code
 
 
+def post_signed(site: Deployment, event: dict[str, str]) -> None:
+    body, now = json.dumps(event), str(int(time.time()))
+    key = base64.b64decode(site.signing_key().removeprefix("whsec_"))
+    signature = base64.b64encode(hmac.digest(key, f"{event['id']}.{now}.{body}".encode(), "sha256")).decode()
+    headers = {"webhook-id": event["id"], "webhook-timestamp": now, "webhook-signature": f"v1,{signature}"}
+    same(status_of_event(site, headers, body.encode()), 204)
+
+
 @step
 def the_portal_gets_a_generated_client_and_listens(site: Deployment) -> None:
     portal = in_portal(site, site.portal())
@@ -83,8 +94,9 @@ def the_calls_of_the_guide_land_once_although_an_answer_is_lost(site: Deployment
 
         # Cy has had this access since an earlier step.
         gateway.loses_next_answer = True
-        results = behind_gateway.run("bash", "-c", guide.command("portal.py grant-all").strip() + " cy@example.com")
-        same(results.splitlines(), ["ida@example.com: accepted", "jo@example.com: accepted", "cy@example.com: has it already"])
+        results = behind_gateway.run("bash", "-c", guide.command("portal.py grant-all").strip() + " jörg@example.com cy@example.com")
+        accepted = [f"{name}@example.com: accepted" for name in ("ida", "jo", "jörg")]
+        same(results.splitlines(), [*accepted, "cy@example.com: has it already"])
 
         granting = start(site, portal, guide.command("portal.py grant "), "grant")
         [waits] = printed(site, "grant")
@@ -108,3 +120,40 @@ def the_portal_verifies_its_events_and_refuses_a_changed_one(site: Deployment) -
     headers, body = site.to_portal.last_call
     same(status_of_event(site, headers, body), 204)
     same(status_of_event(site, headers, body.replace(b'"default"', b'"another"')), 401)
+
+
+@step
+def the_portal_keeps_a_revoke_that_arrives_before_its_grant(site: Deployment) -> None:
+    merged = {"type": "request.merged", "status": "MERGED", "subject_id": "kim", "target_key": "wiki"}
+    for action, second in [("revoke", 2), ("grant", 1), ("grant", 3)]:
+        post_signed(site, merged | {"id": f"late-{second}", "action": action, "at": f"2027-01-31T09:00:0{second}.000000Z"})
+
+    lines = [line for line in printed(site, "events") if " kim " in line]
+    same(lines, ["request.merged revoke kim wiki", "outdated: request.merged grant kim wiki", "request.merged grant kim wiki"])
+
+
+@step
+def the_portal_reports_only_the_accesses_that_git_has(site: Deployment) -> None:
+    portal = in_portal(site, site.portal())
+    grant, revoke = (guide.command(f"portal.py {action} ") for action in ("grant", "revoke"))
+    portal.run("bash", "-c", revoke.replace("hal@", "hla@"), exits=1, says="never seen hla@example.com")
+
+    with site.without_rounds():
+        revoking = subprocess.Popen(["bash", "-c", f"exec {revoke}"], cwd=portal.folder, env=portal.variables, stdout=subprocess.PIPE)
+        site.running.callback(stop, revoking)
+        eventually("the revoke", lambda: site.portal().answer("list --subject hal@example.com --status waiting"))
+    site.person("olga").muster("round")
+    same(revoking.communicate(timeout=LIMIT_S)[0], b"hal@example.com has no access to billing-db\n")
+    site.repository.report_on_head("deploy", "success")
+    assert "hal@example.com" not in site.repository.text(BILLING)
+
+    # The name is known, so a second revoke is a success.
+    portal.run("bash", "-c", revoke.replace("ticket-44", "ticket-45"), says="has no access")
+    for repeated in (grant, grant.replace(" grant ", " grant-all ")):
+        portal.run("bash", "-c", repeated, exits=1, says="has lost the access")
+
+    # This name is no valid text of a header.
+    portal.run("python", "portal.py", "grant", "ticket-43", "wiki", "jörg@example.com", says="jörg@example.com has access")
+
+    portal.run("python", "portal.py", "grant-all", "ticket-46", "billing-db", "lea@example.com", says="waits for approval by bob")
+    portal.run("python", "portal.py", "revoke", "ticket-47", "billing-db", "lea@example.com", says="has no access")
