@@ -180,7 +180,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
                 tracing::error!(event = "alarm", alarm = "merged_other_content", batch = %batch.id, members = members.len());
             }
             implied::record(store, batch, &members).await?;
-            let has_passed = observed.has_passed(batch);
+            let has_passed = observed.has_passed(&*relay.forge, batch);
             if has_passed {
                 convictions::end_outage(store, batch).await?;
             }

@@ -86,13 +86,25 @@ pub fn choose(candidates: &[Candidate], paths: &BTreeMap<OperationId, Vec<Touche
     choose_among(candidates, paths, limits, turn, |one| !one.waits_for_reader)
 }
 
-/// The candidates that a round could take alone, because no older one touches their places.
-pub fn unblocked<'c>(candidates: &'c [Candidate], paths: &BTreeMap<OperationId, Vec<Touched>>) -> Vec<&'c Candidate> {
+/// The candidates that a round could take alone, because no older one touches their places. An older one that `is_passed` does not count.
+pub fn unblocked<'c>(
+    candidates: &'c [Candidate],
+    paths: &BTreeMap<OperationId, Vec<Touched>>,
+    is_passed: impl Fn(&Candidate) -> bool,
+) -> Vec<&'c Candidate> {
     let mut by_age: Vec<&Candidate> = candidates.iter().collect();
     by_age.sort_by_key(|candidate| candidate.admission());
 
     let mut reserved = Reserved::default();
-    by_age.retain(|candidate| reserve(&mut reserved, paths.get(&candidate.operation)) && !candidate.waits_for_reader);
+    by_age.retain(|candidate| {
+        let touched = paths.get(&candidate.operation);
+        let is_free = if is_passed(candidate) {
+            touched.into_iter().flatten().all(|place| !reserved.touches(place))
+        } else {
+            reserve(&mut reserved, touched)
+        };
+        is_free && !candidate.waits_for_reader
+    });
     by_age
 }
 

@@ -31,7 +31,7 @@ pub struct LostBatch {
 
 /// Whether the partition is paused because of lost batches.
 pub fn has_paused(partition: &Partition) -> bool {
-    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.cause == PauseCause::LostBatches)
+    partition.pause_in_force().is_some_and(|pause| pause.cause == PauseCause::LostBatches)
 }
 
 /// The lost batches of a partition that is paused for them, or those that no read has reached yet; the newest first. Writes nothing.

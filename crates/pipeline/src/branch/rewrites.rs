@@ -39,7 +39,7 @@ enum Fate {
 
 /// Whether the partition is paused because of a force-push.
 pub fn has_paused(partition: &Partition) -> bool {
-    partition.pause.as_ref().is_some_and(|pause| pause.holds && pause.cause == PauseCause::LostMerges)
+    partition.pause_in_force().is_some_and(|pause| pause.cause == PauseCause::LostMerges)
 }
 
 pub(super) async fn check(relay: &Relay, moved: &Moved<'_>, recent: &[RecentBatch], skipped: &mut Vec<String>) -> Result<(), EffectError> {
@@ -159,7 +159,7 @@ async fn report(store: &Store, partition: &Partition, batch: BatchId, head: &str
     tracing::error!(event = "alarm", alarm = "lost_merges", partition = %key, %batch, requests = requests.len(), head);
     tell_of_revokes(key, &requests);
     if !has_paused(partition) && !lost_batches::has_paused(partition) {
-        let earlier = partition.pause.as_ref().filter(|pause| pause.holds).map(|pause| pause.reason.as_str());
+        let earlier = partition.pause_in_force().map(|pause| pause.reason.as_str());
         let command = Command::new("pause", Principal::muster(), with_earlier(LOST_MERGES_REASON, earlier));
         let _ = store.run(&Pause { partition: key.clone(), rounds: Rounds::PausedFor(PauseCause::LostMerges), command }).await?;
     }

@@ -31,9 +31,11 @@ impl Observed {
 
     /// Whether the pipeline has passed this merged batch. A person can merge it while its pipeline fails or hangs. Muster merges only
     /// after a pass, but the checks can then run again for the same commit on the target branch.
-    pub fn has_passed(&self, batch: &Batch) -> bool {
+    pub fn has_passed(&self, forge: &dyn Forge, batch: &Batch) -> bool {
         match self.facts.as_ref().map(|facts| facts.pipeline) {
-            Some(PipelineState::Underway) => batch.merge_attempt_age_s.is_some(),
+            // Such a forge merges by itself if the project has no pipelines.
+            Some(PipelineState::Absent) if forge.has_auto_merge() => true,
+            Some(PipelineState::Absent | PipelineState::Underway) => batch.merge_attempt_age_s.is_some(),
             Some(pipeline) => !pipeline.has_ended_badly(),
             None => true,
         }

@@ -172,7 +172,7 @@ async fn stop_rounds(store: &Store, breaches: &Breaches, command: &Command) -> R
             continue;
         }
         // An operator's pause is replaced: it may let revokes pass, and `resume --all` ends it.
-        let present = partition.pause.as_ref().filter(|pause| pause.holds);
+        let present = partition.pause_in_force();
         if !present.is_some_and(|pause| pause.cause.is_fault() && pause.until.is_none() && !pause.spares_revokes) {
             let command = command.causing("pause", &with_earlier(&reason, present.map(|pause| pause.reason.as_str())));
             let transaction = Pause { partition: partition.key.clone(), rounds: Rounds::PausedFor(PauseCause::Fault), command };

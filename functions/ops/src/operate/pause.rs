@@ -121,7 +121,7 @@ pub async fn resume(relay: &Relay, mut fields: Fields) -> Answered {
 }
 
 fn is_paused(partition: &Partition) -> bool {
-    partition.pause.as_ref().is_some_and(|pause| pause.holds)
+    partition.pause_in_force().is_some()
 }
 
 async fn run(relay: &Relay, transaction: Pause) -> Answered {

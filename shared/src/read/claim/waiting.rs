@@ -184,6 +184,8 @@ pub struct Seen {
     pub has_only_holds: bool,
     /// The pipeline may fail for everybody, so the round takes one request.
     pub tests_pipeline: bool,
+    /// In an outage: the requests that need not follow another one.
+    pub may_have_trial: Vec<OperationId>,
 }
 
 impl Seen {
@@ -243,7 +245,7 @@ pub(crate) async fn look<R: Rows + Send>(
         let mut touched = BTreeMap::new();
         add_paths(rows, &holds, &mut touched).await?;
         let chosen = choose(&holds, &touched, limits, turn);
-        return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true, tests_pipeline });
+        return Ok(Seen { candidates: holds, touched, chosen, limits, has_only_holds: true, tests_pipeline, may_have_trial: Vec::new() });
     }
     let mut window = (usual_size * WINDOW_FACTOR).min(WINDOW_MAX);
     let mut touched: BTreeMap<OperationId, Vec<Touched>> = BTreeMap::new();
@@ -265,7 +267,7 @@ pub(crate) async fn look<R: Rows + Send>(
         // The repair of the target branch may be among the unread requests.
         let is_last_choice = chosen.members.iter().any(|one| one.waits_for_target);
         if chosen.is_full && !is_last_choice && !chosen.members.iter().any(may_overtake) || is_all || window == LOOKED_AT_MAX {
-            return Ok(Seen { candidates, touched, chosen, limits, has_only_holds: false, tests_pipeline });
+            return Ok(Seen { candidates, touched, chosen, limits, has_only_holds: false, tests_pipeline, may_have_trial: Vec::new() });
         }
         window = LOOKED_AT_MAX;
     }

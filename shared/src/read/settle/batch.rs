@@ -145,7 +145,7 @@ const READ_BATCH: &str = sql!(
            p.job_retries, p.convictions, p.outage_since IS NOT NULL AS is_trial, p.log_lines, \
            claimed.members, claimed.infra_attempts, claimed.unfinished_fails, claimed.lone_failures \
     FROM (SELECT COUNT(*) AS members, CAST(COALESCE(MAX(infra_attempts), 0) AS UNSIGNED) AS infra_attempts, \
-        CAST(COALESCE(MAX(unfinished_fails), 0) AS UNSIGNED) AS unfinished_fails, \
+        CAST(COALESCE(MIN(unfinished_fails), 0) AS UNSIGNED) AS unfinished_fails, \
         CAST(COALESCE(MAX(lone_failures), 0) AS UNSIGNED) AS lone_failures FROM merge_batch_request WHERE batch_id = ?) claimed \
     CROSS JOIN merge_batch b JOIN merge_partition p ON p.partition_key = b.partition_key WHERE b.id = ?"
 );

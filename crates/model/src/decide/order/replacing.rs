@@ -50,13 +50,20 @@ fn may_need(later: &[&Mark], older: &[&Mark]) -> bool {
     })
 }
 
-/// Whether the later change has the same result if it lands before the older one. The older one then skips the shared places.
+/// Whether the files end the same if the later change lands before the older one, which then skips the shared places.
 pub fn may_go_before(later: &[&Mark], older: &[&Mark]) -> bool {
     let has_whole_file = later.iter().chain(older).any(|mark| mark.places.is_none());
     let needs_older = each_place(later).any(|(path, _, own)| {
         each_place(older).any(|(old_path, _, old)| old_path == path && (own.expects.is_some() || old.creates && !own.creates))
     });
-    !has_whole_file && !needs_older
+    // No part of the older change would land if it cannot skip a place.
+    let cannot_skip = |(path, place, old): (&str, ChangedPlace<'_>, PlaceTerms)| {
+        let mut touching = each_place(later).filter(|(own_path, own, _)| *own_path == path && own.touches(place));
+        touching.any(|(_, own, _)| !own.covers(place) || old.expects.is_some())
+    };
+    let stops_older = !covers(later, older) && each_place(older).any(cannot_skip);
+
+    !has_whole_file && !needs_older && !stops_older
 }
 
 /// The rulings about each change that the new one meets. If a place has a still later value, the new change may skip the place, so it

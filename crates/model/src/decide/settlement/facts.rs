@@ -11,7 +11,7 @@ pub struct BatchState {
     /// Highest number of infrastructure failures of any member.
     pub infra_attempts: u64,
     pub infra_attempts_max: u64,
-    /// Pipelines that did not finish have used up the attempts of a member. So each further one counts as failed.
+    /// Pipelines that did not finish have used up the attempts of all members. So each further one counts as failed.
     pub unfinished_fails: bool,
     /// Another partition has merged into the branch since this batch began, or may just have done so.
     pub sibling_merged: bool,

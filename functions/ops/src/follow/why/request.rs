@@ -1,7 +1,7 @@
 //! Explains to an operator what a request waits for.
 
 use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
-use api::{Why, WhyFacts, series_in_words};
+use api::{PIPELINE_FAILS, Why, WhyFacts, series_in_words};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
 use model::decide::settlement::PIPELINE_FAILED;
@@ -108,6 +108,9 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
     let wait = Wait::of_request(situation, request.revokes());
     Ok(match (wait, &situation.batch) {
         (Wait::Pause(pause), _) if pause.is_outage() => {
+            if let Some(why) = behind_trial(store, request).await? {
+                return Ok(why);
+            }
             let until = pause.next_trial_at.clone().filter(|time| situation.has_failed_alone && !situation.has_passed(time));
             let own_turn = match &until {
                 Some(time) => format!("this request has failed alone, and a scheduled round repeats such a request at {time}"),
@@ -155,6 +158,22 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             if is_taken { next_round(store, request, situation, &plan).await? } else { passed_over(request, &plan) }
         }
     })
+}
+
+/// In an outage, the request gets no trial while it must follow an earlier request. `None`: it need not.
+async fn behind_trial(store: &Store, request: &RequestView) -> Result<Option<Why>, StoreError> {
+    let id = &request.operation_id;
+    let Some(plan) = plan(store, &PartitionKey::parse(&request.partition)?).await? else { return Ok(None) };
+    if plan.seen.may_have_trial.contains(id) {
+        return Ok(None);
+    }
+    let place = plan.seen.candidates.iter().position(|candidate| candidate.operation == *id);
+    let Some((earlier, path)) = place.and_then(|place| conflict(&plan, place)) else { return Ok(None) };
+
+    let earlier = &earlier.operation;
+    let reason = format!("{PIPELINE_FAILS}, and request {id} must follow the earlier request {earlier} in {path:?}");
+    let next = format!("repair the pipeline; if it works, request {earlier} is bad, so withdraw it");
+    Ok(Some(held("path_conflict", json!({ "operation_id": earlier }), Some(&request.created_at), reason, next)))
 }
 
 async fn next_round(store: &Store, request: &RequestView, situation: &Situation, plan: &Plan) -> Result<Why, StoreError> {

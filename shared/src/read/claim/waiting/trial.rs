@@ -8,7 +8,6 @@ use model::decide::order::{Stage, complete_marks};
 use model::decide::outage::{ForTrial, Kind, Trials, choose_trial};
 use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
-use model::request::Touched;
 use model::rows::FromRow;
 use serde_json::json;
 
@@ -18,9 +17,11 @@ use crate::packet::CHUNK;
 use crate::read::marks::READ_MARKS_BESIDE;
 use crate::sql::sql;
 
+/// Release 0.6.0 does not count a failed trial, so the code of the last batch also shows one.
 const READ_LAST_TRIES: &str = sql!(
     "/* claim.read_last_tries */ SELECT request.operation_id, request.action = {Action::Change} AS is_change, \
-        request.batch_id IS NOT NULL AS was_in_batch, {HAS_FAILED_ALONE} AS has_failed_alone, request.updated_at AS waits_since \
+        request.batch_id IS NOT NULL AS was_in_batch, request.updated_at AS waits_since, \
+        {HAS_FAILED_ALONE} OR request.code <=> 'pipeline_fails_everybody' AS has_failed_alone \
     FROM JSON_TABLE(?, '$[*]' COLUMNS (operation_id {UUID} PATH '$')) AS asked \
     STRAIGHT_JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = asked.operation_id \
     STRAIGHT_JOIN merge_batch_request waiting FORCE INDEX (uk_operation_id) ON waiting.operation_id = asked.operation_id"
@@ -50,17 +51,23 @@ pub(super) async fn look<R: Rows + Send>(
     let all = if claimable == Claimable::All { oldest(rows, READ_OLDEST_WAITING, partition, may_be_red).await? } else { Vec::new() };
     let tries = last_tries(rows, holds.iter().chain(&revokes).chain(&all).map(|request| &request.operation).collect()).await?;
 
-    // As in other rounds, a revoke or a hold waits only for its own kind.
+    let is_change = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.is_change);
+    let has_failed_alone = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.has_failed_alone);
+
+    // As in other rounds, a revoke or a hold waits only for its own kind. No hold waits for one that has failed alone: it would
+    // displace each trial, and never get one.
     let mut touched = BTreeMap::new();
     let mut free: BTreeMap<OperationId, (Candidate, Kind)> = BTreeMap::new();
     for (requests, kind) in [(&holds, Kind::Hold), (&revokes, Kind::Revoke), (&all, Kind::Other)] {
         add_paths(rows, requests, &mut touched).await?;
-        for candidate in unblocked(requests, &touched) {
+        for candidate in unblocked(requests, &touched, |other| kind == Kind::Hold && has_failed_alone(other)) {
             free.entry(candidate.operation.clone()).or_insert((candidate.clone(), kind));
         }
     }
-    let mut blocked = behind_failed_changes(&all, &touched, &tries);
-    blocked.retain(|change| !free.contains_key(&change.operation));
+
+    // A change may be the repair of an older one that has failed alone.
+    let repairs = unblocked(&all, &touched, |older| is_change(older) && has_failed_alone(older));
+    let blocked = repairs.into_iter().filter(|repair| is_change(repair) && !free.contains_key(&repair.operation)).cloned().collect();
     for candidate in going_first(rows, blocked).await? {
         free.insert(candidate.operation.clone(), (candidate, Kind::Other));
     }
@@ -72,12 +79,21 @@ pub(super) async fn look<R: Rows + Send>(
         ForTrial { kind: *kind, was_in_batch, has_failed_alone, waits_for_target: candidate.waits_for_target, waits_since }
     };
     let position = choose_trial(&free.values().map(for_trial).collect::<Vec<_>>(), trials);
+    let may_have_trial = free.keys().cloned().collect();
     let member = position.and_then(|at| free.into_values().nth(at)).map(|(candidate, _)| candidate);
 
     let suspect_of = member.as_ref().and_then(|member| member.suspect).map(|suspect| suspect.of);
     let chosen = Chosen { is_full: member.is_some(), members: Vec::from_iter(member), suspect_of };
     let candidates = if claimable == Claimable::All { all } else { [revokes, holds].concat() };
-    Ok(Seen { candidates, touched, chosen, limits: ClaimLimits { max_requests: 1, ..limits }, has_only_holds: false, tests_pipeline: true })
+    Ok(Seen {
+        candidates,
+        touched,
+        chosen,
+        limits: ClaimLimits { max_requests: 1, ..limits },
+        has_only_holds: false,
+        tests_pipeline: true,
+        may_have_trial,
+    })
 }
 
 async fn last_tries<R: Rows + Send>(rows: &mut R, operations: Vec<&OperationId>) -> Result<LastTries, StoreError> {
@@ -87,15 +103,6 @@ async fn last_tries<R: Rows + Send>(rows: &mut R, operations: Vec<&OperationId>)
         tries.extend(read.into_iter().map(|last| (last.operation_id.clone(), last)));
     }
     Ok(tries)
-}
-
-/// The changes that wait for no other requests than changes that have failed alone. Such a change may be their repair.
-fn behind_failed_changes(all: &[Candidate], touched: &BTreeMap<OperationId, Vec<Touched>>, tries: &LastTries) -> Vec<Candidate> {
-    let is_change = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.is_change);
-    let has_failed_alone = |request: &Candidate| tries.get(&request.operation).is_some_and(|last| last.has_failed_alone);
-
-    let others: Vec<Candidate> = all.iter().filter(|request| !(is_change(request) && has_failed_alone(request))).cloned().collect();
-    unblocked(&others, touched).into_iter().filter(|request| is_change(request)).cloned().collect()
 }
 
 /// Those of these changes that do not need the result of an older change of their places. The round then judges the older one by the

@@ -143,17 +143,72 @@ async fn a_fix_of_one_key_passes_the_bad_change_of_two_keys() {
 async fn a_change_that_expects_the_older_value_keeps_its_place() {
     let journey = shop_in_outage().await;
     let older = sent(&journey, set("shop", &[("tag", "v2"), ("replicas", "two")])).await;
-    assert_eq!(round(&journey).await, Some(vec![older]));
+    assert_eq!(round(&journey).await, Some(vec![older.clone()]));
     let edit = json!({ "path": SHOP, "at": ["tag"], "was": "v2", "set": "v3" });
     let body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": { "edits": [edit] } });
-    sent(&journey, request(&body)).await;
+    let newer = sent(&journey, request(&body)).await;
     assert_eq!(round(&journey).await, None);
+    assert_eq!(order(&journey, "why", json!({ "operation_id": newer })).await["why"]["holder"]["operation_id"], older.as_str());
 
     repair(&journey);
     skip_to_trial(&journey).await;
     rounds(&journey).await;
 
     assert_eq!(file(&journey, SHOP), "tag: v3\nreplicas: two\n");
+}
+
+#[tokio::test]
+async fn a_change_does_not_pass_an_older_one_that_could_not_skip_its_key() {
+    let journey = shop_in_outage().await;
+    let edits = json!([{ "path": SHOP, "at": ["tag"], "was": "v1", "set": "v2" }, { "path": SHOP, "at": ["replicas"], "set": "two" }]);
+    let body = json!({ "subject_id": "shop", "target_key": "production", "action": "change", "change": { "edits": edits } });
+    let older = sent(&journey, request(&body)).await;
+    assert_eq!(round(&journey).await, Some(vec![older]));
+    repair(&journey);
+
+    sent(&journey, set("shop", &[("tag", "v3")])).await;
+    skip_to_trial(&journey).await;
+    rounds(&journey).await;
+
+    assert_eq!(file(&journey, SHOP), "tag: v3\nreplicas: two\n");
+}
+
+#[tokio::test]
+async fn a_fix_that_has_failed_before_the_repair_is_repeated_too() {
+    let journey = Journey::new().await;
+    push(&journey, &[(SHOP, "tag: v1\nreplicas: one\n")]).await;
+    let other = in_outage(&journey).await;
+    let _ = journey.world.run(&muster_tests::withdraw(&other)).await;
+    stay_in_pause(&journey).await;
+    sent(&journey, set("shop", &[("tag", "broken"), ("replicas", "two")])).await;
+    let fix = sent(&journey, set("shop", &[("tag", "v3")])).await;
+    assert_eq!(rounds(&journey).await, [1, 1]);
+    fail_content(&journey, "broken");
+
+    for _ in 0..2 {
+        skip_to_trial(&journey).await;
+        round(&journey).await.expect("a batch");
+    }
+
+    assert_eq!(journey.status_of(&fix).await, "MERGED");
+}
+
+#[tokio::test]
+async fn an_older_hold_behind_a_failed_one_gets_its_trial_and_displaces_none() {
+    let journey = shop_in_outage().await;
+    let older = rollback(&journey).await;
+    let mut hold = set("shop", &[("tag", "v0.1")]);
+    hold.subject = muster_tests::subject("another person");
+    hold.order.hold = true;
+    let newer = sent(&journey, hold).await;
+    assert_eq!(round(&journey).await, Some(vec![newer]));
+    journey
+        .world
+        .sql("UPDATE merge_partition SET freeze_windows = 'Mon 00:00-Thu 00:00, Thu 00:00-Mon 00:00', freeze_time_zone = 'UTC'", ())
+        .await;
+    journey.world.sql("UPDATE place_mark SET passes_freeze = 1", ()).await;
+
+    assert_eq!(round(&journey).await, Some(vec![older]));
 }
 
 /// The revoke has failed so often that its next pause lasts six hours.
