@@ -137,7 +137,7 @@ async fn prepare(relay: &Relay, partition: &PartitionKey, stop_at: Instant) -> b
 }
 
 fn tell(round: &Round) {
-    tracing::info!(event = "round", partition = %round.partition, outcome = round.outcome.as_str(), batch = ?round.batch_id, members = round.members.len());
+    tracing::info!(event = "round", partition = %round.partition, outcome = round.outcome.as_str(), batch = round.batch_id.map(tracing::field::display), members = round.members.len());
     if round.outcome != "claimed" {
         return;
     }

@@ -24,11 +24,14 @@ const READ_NEWEST_BATCHES: &str = "/* convictions.read_newest_batches */ \
     SELECT id, has_passed, code, is_unfinished, suspect_of IS NULL AS begins_search, created_at \
     FROM merge_batch FORCE INDEX (idx_partition_created) WHERE partition_key = ? ORDER BY created_at DESC, id DESC LIMIT ?";
 
-/// Saves a statement for each of the other partitions.
+/// The open partitions whose newest batch has not passed. It saves a statement for each of the others.
 const LIST_PARTITIONS_WITHOUT_PASS: &str = "/* failures.list_partitions_without_pass */ \
-    SELECT settings.partition_key FROM merge_partition settings WHERE settings.closed_at IS NULL AND ( \
-        SELECT batch.has_passed FROM merge_batch batch FORCE INDEX (idx_partition_created) \
-        WHERE batch.partition_key = settings.partition_key AND batch.settled_at IS NOT NULL ORDER BY batch.created_at DESC LIMIT 1) = 0";
+    SELECT DISTINCT newest.partition_key FROM ( \
+        SELECT partition_key, MAX(created_at) AS created_at FROM merge_batch FORCE INDEX (idx_partition_created) GROUP BY partition_key \
+    ) newest \
+    STRAIGHT_JOIN merge_batch batch FORCE INDEX (idx_partition_created) \
+        ON batch.partition_key = newest.partition_key AND batch.created_at = newest.created_at AND batch.has_passed = 0 \
+    STRAIGHT_JOIN merge_partition settings FORCE INDEX (PRIMARY) ON settings.partition_key = newest.partition_key AND settings.closed_at IS NULL";
 
 const READ_BATCHES_BEFORE: &str = "/* failures.read_batches_before */ \
     SELECT id, has_passed, code, is_unfinished, suspect_of IS NULL AS begins_search, created_at \

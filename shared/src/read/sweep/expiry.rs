@@ -59,10 +59,11 @@ const LIST_FAILED_REVOKES: &str = sql!(
             OR o.code = 'pipeline_failed' \
                 AND EXISTS (SELECT 1 FROM merge_batch passed FORCE INDEX (idx_partition_created) \
                     WHERE passed.partition_key = o.partition_key AND passed.has_passed = 1 AND passed.created_at > last_failure.created_at) \
-                AND NOT EXISTS (SELECT 1 FROM merge_batch between_failures FORCE INDEX (PRIMARY) \
+                AND NOT EXISTS (SELECT 1 FROM merge_batch between_failures FORCE INDEX (idx_partition_created) \
                     WHERE between_failures.partition_key = o.partition_key AND between_failures.has_passed = 1 \
-                        AND between_failures.id < last_failure.id AND between_failures.id > ( \
-                            SELECT MAX(earlier.batch_id) FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
+                        AND between_failures.created_at < last_failure.created_at AND between_failures.created_at > ( \
+                            SELECT MAX(failure.created_at) FROM merge_batch_member earlier FORCE INDEX (idx_operation) \
+                            STRAIGHT_JOIN merge_batch failure FORCE INDEX (PRIMARY) ON failure.id = earlier.batch_id \
                             WHERE earlier.operation_id = o.operation_id AND earlier.batch_id < last_failure.id \
                                 AND earlier.outcome = {MemberOutcome::Failed}))) \
     ORDER BY o.operation_id LIMIT ? OFFSET ?"
