@@ -297,7 +297,7 @@ def reads_problems_in_the_words_of_the_page(page: Page) -> None:
         ({"status": "REJECTED", "code": "edit_refused", "message": missing}, "the file does not exist"),
         ({"status": "CLOSED", **superseded}, re.compile(r"^A newer request sets the same keys\.$")),
         ({**withdrawn, "code": "target_red", "explanation": "the branch is broken"}, re.compile(r"^The branch is broken\.$")),
-        ({**withdrawn, "code": "pipeline_failed", "explanation": "a job of the pipeline failed"}, None),
+        ({**withdrawn, "code": "pipeline_failed", "explanation": "the pipeline failed"}, None),
     ):
         answer(page, f"/{path}$", {**request, "code": None, "explanation": None, "message": None, **members})
         page.goto(f"{page.url.split('#')[0]}#/{path.replace('requests', 'request')}")

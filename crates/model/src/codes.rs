@@ -50,7 +50,7 @@ pub const SENTENCES: &[(&str, &str)] = &[
     ("closed_by_person", "a person closed the batch on the forge without a merge"),
     ("commit_refused", "the forge refused the content of the commit"),
     ("empty", "all requests of the batch were rejected before the commit"),
-    ("pipeline_failed", "a job of the pipeline failed"),
+    ("pipeline_failed", "the pipeline failed"),
     // The request does not fit the target branch.
     ("base_mismatch", "a file is not in the state that the request expects"),
     ("base_missing", "the request would replace an existing file, and does not say which content it expects there"),

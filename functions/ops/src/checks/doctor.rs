@@ -167,14 +167,14 @@ fn failing_pipeline(partition: &Partition, failed: Option<&FailedPipelines>) -> 
     let series = series.map(|failed| format!("{} pipelines have failed since {}, and none has passed", failed.count, failed.since));
 
     let Some(outage) = &partition.outage else {
-        return Some(Check::warning(name, series?, "read the last failed job; if no request is its cause, repair the pipeline"));
+        return Some(Check::warning(name, series?, "read the last failed pipeline; if no request is its cause, repair the pipeline"));
     };
     let problem = match series {
         Some(series) => format!("{series}; {}", outage.reason),
         None => format!("since {}, {}", outage.since.to_rfc3339(), outage.reason),
     };
     let todo = format!(
-        "repair the pipeline; Muster then continues with the next new request, within 15 minutes, or after `muster round --partition {key}`"
+        "repair the pipeline; when no batch runs, Muster tries a request within 15 minutes, or after `muster round --partition {key}`"
     );
     Some(Check::failed(name, problem, todo))
 }

@@ -272,7 +272,7 @@ mod tests {
             json!({ "action": "begin_fail", "reason": "pipeline_failed: http://ci/1", "after": { "fail_code": "pipeline_failed" } });
         assert_eq!(
             row(&Record::deserialize(failed).expect("a record"), &Screen::new(crate::screen::Output::Json))[5],
-            "a job of the pipeline failed: http://ci/1"
+            "the pipeline failed: http://ci/1"
         );
     }
 }

@@ -1,7 +1,7 @@
 //! Explains to an operator what a request waits for.
 
 use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
-use api::{PIPELINE_FAILS, Why, WhyFacts, series_in_words};
+use api::{PIPELINE_FAILS, Paused, Why, WhyFacts, series_in_words};
 use model::decide::claim_set::Candidate;
 use model::decide::reserved::Reserved;
 use model::decide::settlement::PIPELINE_FAILED;
@@ -107,7 +107,7 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
     }
     let wait = Wait::of_request(situation, request.revokes());
     Ok(match (wait, &situation.batch) {
-        (Wait::Pause(pause), _) if pause.is_outage() => {
+        (Wait::Pause(pause), None) if pause.is_outage() => {
             if let Some(why) = behind_trial(store, request).await? {
                 return Ok(why);
             }
@@ -122,7 +122,7 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
             let why = held(wait.operator_code(), json!({ "paused_by": pause.by }), since.as_deref(), pause.reason.clone(), next);
             Why { facts: Some(WhyFacts { paused: Some(pause.clone()), until, ..WhyFacts::default() }), ..why }
         }
-        (Wait::Pause(pause), _) => {
+        (Wait::Pause(pause), _) if !pause.is_outage() => {
             let end = pause.until.as_ref().map(|until| format!("it ends at {until}, or ")).unwrap_or_default();
             let reason = format!("the rounds of partition {partition} are paused by {}: {}", pause.by, pause.reason);
             let since = why::paused_since(store, partition).await?;
@@ -143,7 +143,9 @@ async fn waiting(relay: &Relay, request: &RequestView, situation: &Situation) ->
         }
         (_, Some((holder, details))) => {
             let why = batch::active(relay, situation, holder, details).await?;
-            let reason = format!("the slot of partition {partition} is occupied: {}", why.reason);
+            let outage =
+                if situation.paused.as_ref().is_some_and(Paused::is_outage) { format!("{PIPELINE_FAILS}, and ") } else { String::new() };
+            let reason = format!("{outage}the slot of partition {partition} is occupied: {}", why.reason);
             let occupied = held("slot_occupied", json!({ "batch_id": holder.batch_id }), why.since.as_deref(), reason, why.next);
             Why { pending: why.pending, facts: why.facts, ..occupied }
         }

@@ -91,7 +91,9 @@ async fn why_names_no_time_that_has_passed() {
     assert!(due["facts"]["until"].is_null() && !due["next"].to_string().contains(" at 2"), "{due}");
 
     journey.forge.set_pipeline(PipelinePlan::Hang);
-    journey.claimed().await;
+    let trial = journey.claimed().await;
+    let behind = why(&journey, &deploy(&journey, "mail").await).await;
+    assert_eq!((&behind["code"], &behind["holder"]["batch_id"]), (&json!("slot_occupied"), &json!(trial)));
     assert!(why(&journey, &waiting).await["next"].to_string().contains("the batch fails at 2"));
     journey.world.sql("UPDATE merge_batch SET progress_at = progress_at - INTERVAL 1 DAY", ()).await;
     let overdue = why(&journey, &waiting).await["next"].to_string();
