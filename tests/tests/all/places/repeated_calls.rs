@@ -1,7 +1,12 @@
 //! A batch call has two requests for one access, and is sent again.
 
+use std::sync::Arc;
+
+use adapters::rounds::Rounds;
 use model::state::FailCause;
+use muster_tests::deadline::within;
 use muster_tests::{begin_fail, fail, revoke, with_role, withdraw};
+use pipeline::branch::follow_all;
 use shared::transactions::admit::{Admissions, Terms};
 
 use super::by_hand::{adopted, edit};
@@ -190,4 +195,25 @@ async fn a_repeated_batch_call_changes_nothing() {
         assert_eq!(role_in(&text, &case.person), expected, "{case:?}");
     }
     journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn items_that_wait_for_a_read_of_the_branch_keep_their_order() {
+    let journey = adopted("").await;
+    let (runner, mut asked) = tokio::sync::mpsc::channel(8);
+    let mut api = Api::of(&journey.world);
+    api.state.rounds = Some(Arc::new(Rounds::within(runner)));
+    api.state.admissions = Admissions::new(api.state.store.clone(), Terms { doubts_stored_names: true, ..Terms::default() }, None);
+    let case = Case { person: "ann".into(), before: Before::Never, roles: [None, Some("reader")] };
+    let reading = async {
+        within("the call for a round", asked.recv()).await;
+        follow_all(&journey.relay).await;
+    };
+
+    let (first, ()) = tokio::join!(send(&api, &case), reading);
+    assert_eq!(first[0]["conflict"], "already_so", "{first:?}");
+    finish(&journey).await;
+
+    assert_eq!(send(&api, &case).await, first);
+    assert_eq!(journey.binding_of("ann", "core").await, "ACTIVE");
 }
