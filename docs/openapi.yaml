@@ -2763,6 +2763,7 @@ components:
       properties:
         type: { type: string, format: uri-reference, pattern: "^/problems/" }
         unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
+        unknown_target: { $ref: "#/components/schemas/UnknownTarget" }
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
@@ -2823,6 +2824,9 @@ components:
         In each `binding-held` of a revoke. True if Muster has never had a request, an access or a link with this name, for any target.
         The name may be misspelt.
       type: boolean
+    UnknownTarget:
+      description: In each `binding-held` of a revoke. True if Muster has never seen this target. The name may be misspelt.
+      type: boolean
     BindingHeld:
       description: >-
         The state of the access does not allow this action. You can grant REJECTED and CLOSED accesses again. You can change the
@@ -2833,6 +2837,7 @@ components:
           properties:
             type: { type: string, enum: [/problems/binding-held] }
             unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
+            unknown_target: { $ref: "#/components/schemas/UnknownTarget" }
             conflict: { $ref: "#/components/schemas/Conflict" }
             binding:
               description: >-

@@ -116,6 +116,8 @@ def revoke(client: AuthenticatedClient, ticket: str, target: str, person: str) -
         # A misspelt name has no access either, but the real person keeps it.
         if answer.unknown_subject:
             sys.exit(f"Muster has never seen {person}; check the spelling")
+        if answer.unknown_target:
+            sys.exit(f"Muster has never seen {target}; check the spelling")
     elif not isinstance(answer, models.RevokedProposal):
         stop_at(answer)
     print(f"{person} has no access to {target}")

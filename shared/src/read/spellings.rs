@@ -131,6 +131,18 @@ pub async fn unknown_subjects<'s>(store: &Store, subjects: &[&'s SubjectId]) -> 
     Ok(subjects.iter().copied().filter(|subject| !readings(subject).iter().any(is_known)).collect())
 }
 
+/// Those of these targets that Muster has not stored in any spelling.
+pub async fn unknown_targets<'t>(store: &Store, targets: &[&'t TargetKey]) -> Result<BTreeSet<&'t TargetKey>, StoreError> {
+    if targets.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let list: Vec<_> = targets.iter().map(|name| json!({ "kind": TARGET, "folded": name.folded() })).collect();
+    let rows = store.rows::<SpellingRow>(READ_STORED, (json!(list).to_string(),)).await?;
+    let stored: BTreeSet<String> = rows.into_iter().map(|(_, folded, ..)| folded).collect();
+    Ok(targets.iter().copied().filter(|target| !stored.contains(&target.folded())).collect())
+}
+
 /// The other stored names of persons that contain this name.
 pub async fn longer_names(store: &Store, subject: &SubjectId) -> Result<Vec<String>, StoreError> {
     store.rows(READ_LONGER_NAMES, (subject.folded(), subject.folded())).await

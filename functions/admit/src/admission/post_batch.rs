@@ -18,7 +18,7 @@ use shared::transactions::admit::{FoldedAccess, Member, MemberAnswer, Terms, acc
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, post_request, unknown_subject, unseen_entry};
+use crate::admission::{offboarded, post_request, unknown_names, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -133,9 +133,11 @@ async fn admit_part(
     let refused = members
         .iter()
         .zip(&mut decided)
-        .filter_map(|(member, answer)| Some((member.request.action, &member.request.subject, answer.as_mut().err()?)))
+        .filter_map(|(member, answer)| {
+            Some((member.request.action, &member.request.subject, &member.request.target, answer.as_mut().err()?))
+        })
         .collect();
-    unknown_subject::mark(state, refused).await;
+    unknown_names::mark(state, refused).await;
     for (at, answer) in positions.into_iter().zip(decided) {
         answers[at] = Some(answer);
     }

@@ -16,7 +16,7 @@ use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
 
 use crate::AdmitState;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, unknown_subject, unseen_entry};
+use crate::admission::{offboarded, unknown_names, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -46,13 +46,14 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
     let action = request.action;
     let notice = notice(&request);
     let subject = request.subject.clone();
+    let target = request.target.clone();
     let warnings = request.warnings.clone();
     let outcome = redact::holder(state, caller, decide(state, caller.member(key, request)).await?).await?;
     note(&outcome, api_request.as_deref());
     state.start_round(&outcome).await;
     let mut answer = answer_for(outcome, action, notice);
     if let Err(problem) = &mut answer {
-        unknown_subject::mark(state, vec![(action, &subject, problem)]).await;
+        unknown_names::mark(state, vec![(action, &subject, &target, problem)]).await;
     }
     let Accepted { status, location, mut body } = answer?.with_warnings(warnings);
     offboarded::mark(state, caller, vec![(action, &subject, &mut body)]).await;
