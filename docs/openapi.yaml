@@ -2764,6 +2764,7 @@ components:
         type: { type: string, format: uri-reference, pattern: "^/problems/" }
         unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
         unknown_target: { $ref: "#/components/schemas/UnknownTarget" }
+        duplicate: { type: boolean, description: "True if this is the stored refusal of a batch item's key. The access may have changed since." }
         title: { type: string }
         status: { type: integer }
         detail: { type: string }

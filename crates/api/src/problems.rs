@@ -65,6 +65,9 @@ pub struct Facts {
     /// The limit is that of open proposals, so no round makes room.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub needs_decisions: bool,
+    /// This is the stored refusal of a repeated key, so the access may have changed since.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub duplicate: bool,
 }
 
 /// The member `conflict` of an admission's 409: what its caller should do.

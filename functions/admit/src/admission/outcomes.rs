@@ -34,12 +34,14 @@ const KEY_REUSED: &str = "this Idempotency-Key was sent before with another requ
 
 /// `notice` says what happens at the end of a grant.
 pub(crate) fn answer_for(outcome: AdmitOutcome, action: Action, notice: Option<&str>) -> Result<Accepted, Problem> {
+    let is_duplicate = matches!(outcome, AdmitOutcome::Overtaken { is_duplicate: true, .. });
     let outcome = match outcome {
-        AdmitOutcome::Overtaken { refusal } if is_final(&refusal, action) => *refusal,
+        AdmitOutcome::Overtaken { refusal, .. } if is_final(&refusal, action) => *refusal,
         other => other,
     };
     let conflict = conflict(&outcome, action);
     in_words(outcome, action, notice).map_err(|problem| {
+        let problem = if is_duplicate { problem.with("duplicate", true) } else { problem };
         if problem.kind.status == StatusCode::CONFLICT.as_u16() { problem.with("conflict", json!(conflict)) } else { problem }
     })
 }
@@ -249,7 +251,7 @@ mod tests {
     #[test]
     fn a_conflict_says_what_its_caller_should_do() {
         let held = |status| AdmitOutcome::BindingHeld { status, operation: None };
-        let overtaken = |refusal| AdmitOutcome::Overtaken { refusal: Box::new(refusal) };
+        let overtaken = |refusal| AdmitOutcome::Overtaken { refusal: Box::new(refusal), is_duplicate: false };
         let stale = |is_merged| AdmitOutcome::StaleSequence { sequence: 2, operation: OperationId::new(), is_merged };
         for (action, outcome, expected) in [
             (Action::Grant, held(Some(AccessStatus::Active)), json!("already_so")),

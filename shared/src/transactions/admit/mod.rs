@@ -170,7 +170,7 @@ outcomes! {
         /// A revoke found no access, and ended the open proposal for it.
         RevokedProposal { proposal: ProposalId } = "revoked_proposal",
         /// The request was refused, and a later item of its batch call was accepted for the same access. The key keeps this outcome.
-        Overtaken { refusal: Box<AdmitOutcome> } = "overtaken",
+        Overtaken { refusal: Box<AdmitOutcome>, is_duplicate: bool } = "overtaken",
         TooManyProposals { open_max: u64 } = "too_many_proposals",
         NotAllowed { reason: String } = "not_allowed",
         /// The rules were not confirmed for too long.

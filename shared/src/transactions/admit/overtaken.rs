@@ -59,7 +59,7 @@ pub(super) fn keep_refusals(members: &[Member], answers: &mut [AdmitOutcome], st
             && !used_keys.contains(&member.key)
         {
             state.revoke_keys.add_overtaken(member, later, serde_json::to_string(answer)?);
-            *answer = AdmitOutcome::Overtaken { refusal: Box::new(answer.clone()) };
+            *answer = AdmitOutcome::Overtaken { refusal: Box::new(answer.clone()), is_duplicate: false };
         }
     }
     Ok(())

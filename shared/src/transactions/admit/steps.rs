@@ -124,7 +124,7 @@ pub(super) fn decide<'m>(members: &'m [Member], state: &mut StoredState, terms: 
         let key = (member.principal.as_str(), member.key.as_str());
         let earlier = match (state.known.get(&at), keys.get(&key)) {
             (Some(KnownKey { payload_hash, refusal: Some(refusal), .. }), _) if *payload_hash == member.request.payload_hash() => {
-                Some(AdmitOutcome::Overtaken { refusal: Box::new(refusal.clone()) })
+                Some(AdmitOutcome::Overtaken { refusal: Box::new(refusal.clone()), is_duplicate: true })
             }
             (Some(known), _) => Some(repeated(member, &known.payload_hash, known.answer.clone())),
             (None, Some((twin, first))) => Some(repeated(member, &twin.request.payload_hash(), first.clone())),

@@ -138,7 +138,12 @@ async fn send(api: &Api, case: &Case) -> Vec<Value> {
     let answer = api.send(&event(ALICE, "POST", "/requests/batch", "", Some(&json!({ "requests": items }).to_string()))).await;
     let results = answer.body["results"].as_array().expect("results");
     assert!(results.iter().all(|result| matches!(result["http_status"].as_u64(), Some(200 | 201 | 409))), "{case:?}: {results:?}");
-    results.iter().map(|result| result.get("problem").unwrap_or(&result["request"]["operation_id"]).clone()).collect()
+    let without_mark = |result: &Value| {
+        let Some(mut problem) = result.get("problem").cloned() else { return result["request"]["operation_id"].clone() };
+        problem.as_object_mut().expect("a problem").remove("duplicate");
+        problem
+    };
+    results.iter().map(without_mark).collect()
 }
 
 fn must_wait(answer: &Value) -> bool {

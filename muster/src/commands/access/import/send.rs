@@ -171,6 +171,8 @@ fn judge(row: &mut Row, after: &str, result: &RowAnswer) -> Next {
             row.proposal_id = Some(proposal_id.clone());
             row.ends(Outcome::Unchanged, "there was no access; the revoke ends its open proposal as REFUSED");
         }
+        // A stored refusal does not say how the access is now.
+        None if result.problem.as_ref().is_some_and(|problem| problem.facts.duplicate) => return Next::KeyAfter(after.to_owned()),
         None => return judge_refusal(row, result),
     }
     Next::Done
