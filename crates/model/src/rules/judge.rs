@@ -93,7 +93,8 @@ impl Rules {
         let is_own = |rule: &&Rule| {
             rule.actions.contains(&request.action)
                 && rule.break_glass == request.is_break_glass
-                && self.names(rule, identity, request.action, &request.target)
+                // To own the requested target does not make the caller an owner of this rule's targets.
+                && rule.callers.iter().any(|callers| callers.include(identity, || false))
         };
         let targets: BTreeSet<&str> = self.rules.iter().filter(is_own).flat_map(|rule| &rule.targets).map(Pattern::as_str).collect();
 
