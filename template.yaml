@@ -2373,6 +2373,32 @@ Resources:
       EvaluationPeriods: 3
       DatapointsToAlarm: 1
       Threshold: 1
+  # The metric EventsLate needs a function that runs. This alarm rings if notify or program takes no message from its queue.
+  EventsDelayedAlarm:
+    Type: AWS::CloudWatch::Alarm
+    Condition: NotLocal
+    Properties:
+      <<: [*to-topic, *from-threshold]
+      AlarmName: !Sub ${AWS::StackName}-events-delayed
+      AlarmDescription: "Events wait too long for notify or program. See docs/RUNBOOK.md#events-delayed"
+      Metrics:
+        - Id: told
+          Label: events-delayed
+          Expression: MAX([FILL(notices, 0), FILL(program, 0)])
+          ReturnData: true
+        - Id: notices
+          ReturnData: false
+          MetricStat:
+            <<: &oldest { Period: 60, Stat: Maximum }
+            Metric:
+              <<: &age { Namespace: AWS/SQS, MetricName: ApproximateAgeOfOldestMessage }
+              Dimensions: [{ Name: QueueName, Value: !GetAtt NoticesQueue.QueueName }]
+        - Id: program
+          ReturnData: false
+          MetricStat: { <<: *oldest, Metric: { <<: *age, Dimensions: [{ Name: QueueName, Value: !GetAtt ProgramQueue.QueueName }] } }
+      EvaluationPeriods: 5
+      DatapointsToAlarm: 1
+      Threshold: 600
   EventsDeadLettersAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:

@@ -39,7 +39,9 @@ class Retrying(httpx.HTTPTransport):
                 if answer.status_code != 429 and answer.status_code < 500:
                     return answer
                 answer.close()
-                pause_s = max(pause_s, int(answer.headers.get("Retry-After", 0)))
+                # A proxy may send a date instead of seconds.
+                if (asked_s := answer.headers.get("Retry-After", "")).isdigit():
+                    pause_s = max(pause_s, int(asked_s))
             time.sleep(pause_s)
         return super().handle_request(request)
 

@@ -171,7 +171,7 @@ impl Relay {
             let mut report = RelayReport::default();
             // The events that wait for one receiver must not delay the new events of another.
             if self.has_several_receivers() {
-                report.add(self.publish_new_events(deadline).await?);
+                report.add(self.publish_due(Scope::NewEvents, Pass::Sweep { deadline }, deadline).await?);
             }
             report.add(self.publish_due(Scope::Events, Pass::Sweep { deadline }, deadline).await?);
             Ok(report)

@@ -21,6 +21,8 @@ pub enum Answer {
     Accepted,
     /// The receiver works, and refuses this message.
     Refused(String),
+    /// A program answers 500. It often has a defect that concerns only one event, but its database may also be down.
+    Defect(String),
     /// The receiver is down, or it fails only for this message. A gateway answers 502 in both cases.
     Failed(String),
     TooSlow(String),
@@ -76,8 +78,7 @@ fn meaning(config: &NotifyConfig, response: &Response) -> Answer {
     match status {
         StatusCode::REQUEST_TIMEOUT => Answer::Failed(error),
         _ if status.is_client_error() => Answer::Refused(error),
-        // A program often has a defect that concerns only one event.
-        StatusCode::INTERNAL_SERVER_ERROR if config.is_for_program() => Answer::Refused(error),
+        StatusCode::INTERNAL_SERVER_ERROR if config.is_for_program() => Answer::Defect(error),
         _ => Answer::Failed(error),
     }
 }

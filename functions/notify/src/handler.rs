@@ -191,6 +191,12 @@ impl<C: Clock> Notifier<C> {
             }
             Answer::Unreachable(error) => return Err(failures.note_unreachable(now, &error)),
             Answer::Refused(error) => Undelivered::Refused(error),
+            Answer::Defect(error) => {
+                if tried == Try::Repeated {
+                    failures.count(tried, begun, &error);
+                }
+                Undelivered::Refused(error)
+            }
             Answer::AsksToWait(error, _) => Undelivered::Failed(error),
             Answer::Failed(error) => {
                 failures.count(tried, begun, &error);
