@@ -187,6 +187,19 @@ async fn events_that_a_working_program_refuses_delay_no_other() {
 }
 
 #[tokio::test]
+async fn a_program_that_answers_500_gets_each_new_event_and_three_repetitions_in_a_sweep() {
+    let program = Program::failing("", Fault::Status(500));
+    let outbox = Outbox::with(&program, &many("old", 30)).await;
+
+    let mut calls = Vec::new();
+    for _ in 0..3 {
+        calls.push(outbox.sweep().await.len());
+    }
+
+    assert_eq!(calls, [30, 3, 3]);
+}
+
+#[tokio::test]
 async fn a_receiver_that_is_down_gets_three_events_in_a_sweep() {
     for fault in UNCLEAR_FAULTS {
         let program = Program::failing("", fault);

@@ -21,13 +21,14 @@ use crate::running::{Server, muster, run};
 
 const SCRAPER: &str = "the-token-of-the-scraper";
 /// These alarms watch services of AWS, not Muster.
-const ONLY_ON_AWS: [&str; 8] = [
+const ONLY_ON_AWS: [&str; 9] = [
     "database-connections",
     "database-cpu",
     "database-memory",
     "database-storage",
     "events-dead-letters",
     "function-throttles",
+    "events-delayed",
     "hints-delayed",
     "mr-status-dead-letters",
 ];

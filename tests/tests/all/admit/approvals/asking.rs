@@ -87,6 +87,21 @@ async fn a_refusal_of_a_target_names_the_targets_of_the_caller() {
 }
 
 #[tokio::test]
+async fn a_refusal_does_not_name_the_targets_of_other_owners() {
+    let world = with_rules().await;
+    let rules = format!(
+        "rules:
+  - {{name: wiki, callers: 'group:writers', actions: grant, targets: wiki, approvers: ['{ANN}']}}
+  - {{name: payroll, callers: owners, actions: grant, targets: payroll-db, approvers: [pat@example.com]}}"
+    );
+    world.set_rules(&rules).await;
+
+    let refusal = reason(world.ask(&person(ANN), grant_with(ANN, "wiki", json!({}))).await);
+
+    assert!(!refusal.contains("payroll"), "{refusal}");
+}
+
+#[tokio::test]
 async fn a_rule_does_not_allow_its_exceptions() {
     let world = with_rules().await;
     world.set_rules("rules: [{name: deploy, callers: everyone, paths: access/, except: access/db/}]").await;
