@@ -2677,7 +2677,7 @@ components:
                       by: { type: string }
                       until: { $ref: "#/components/schemas/TimeOrNull" }
                       except: { type: string, enum: [revokes], description: Rounds still claim revokes. }
-                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges`, `pipeline_fails` or `fault`. Omitted if the reason is hidden, or if the pause has no recorded cause." }
+                      cause: { type: string, description: "`operator`, `removal`, `lost_batches`, `lost_merges`, `pipeline_fails` or `fault`. Omitted if the reason is hidden." }
                       next_trial_at: { type: string, format: date-time, description: "Only with `pipeline_fails`: from this time on, a round repeats a request that has failed alone. Other requests do not wait for it. If one passes, the pause ends." }
                   - type: "null"
               failed_pipelines:

@@ -139,7 +139,7 @@ pub struct Paused {
     /// `revokes` if revokes are still claimed during the pause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except: Option<String>,
-    /// `None`: the pause or the answer is from 0.3.0 or earlier, or the caller may not read the reason.
+    /// `None`: the answer is from an older release, or the caller may not read the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<PauseCause>,
     /// Only while the pipeline fails for everybody: from this time on, a round repeats a request that has failed alone.

@@ -153,7 +153,7 @@ async fn the_status_shows_waiting_running_and_late_work() {
     assert!((70..100).contains(&default["oldest_waiting_age_s"].as_u64().expect("an age")), "{default}");
     assert!((90..120).contains(&default["active_batch"]["age_s"].as_u64().expect("an age")), "{default}");
     assert_eq!((&default["active_batch"]["status"], &default["active_batch"]["step"]), (&json!("RUNNING"), &json!("claimed")));
-    assert_eq!(busy["partitions"][1]["paused"], json!({ "reason": "freeze", "by": "olga", "until": null }));
+    assert_eq!(busy["partitions"][1]["paused"], json!({ "reason": "freeze", "cause": "operator", "by": "olga", "until": null }));
     assert_eq!(busy["outbox"]["given_up"], 1);
     assert_eq!(busy["outbox"]["undelivered"], busy["outbox"]["overdue"]);
     assert!((50..80).contains(&busy["outbox"]["lag_s"].as_u64().expect("a lag")), "{busy}");
