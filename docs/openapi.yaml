@@ -2763,7 +2763,7 @@ components:
       properties:
         type: { type: string, format: uri-reference, pattern: "^/problems/" }
         unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
-        unknown_target: { $ref: "#/components/schemas/UnknownTarget" }
+        unknown_target: { $ref: "#/components/schemas/TargetIsUnknown" }
         duplicate: { type: boolean, description: "True if this is the stored refusal of a batch item's key. The access may have changed since." }
         title: { type: string }
         status: { type: integer }
@@ -2825,7 +2825,7 @@ components:
         In each `binding-held` of a revoke. True if Muster has never had a request, an access or a link with this name, for any target.
         The name may be misspelt.
       type: boolean
-    UnknownTarget:
+    TargetIsUnknown:
       description: In each `binding-held` of a revoke. True if Muster has never seen this target. The name may be misspelt.
       type: boolean
     BindingHeld:
@@ -2838,7 +2838,7 @@ components:
           properties:
             type: { type: string, enum: [/problems/binding-held] }
             unknown_subject: { $ref: "#/components/schemas/UnknownSubject" }
-            unknown_target: { $ref: "#/components/schemas/UnknownTarget" }
+            unknown_target: { $ref: "#/components/schemas/TargetIsUnknown" }
             conflict: { $ref: "#/components/schemas/Conflict" }
             binding:
               description: >-
