@@ -43,7 +43,8 @@ const READ_SITUATION: &str = sql!(
         'no_progress_until', DATE_FORMAT(batch.progress_at + INTERVAL settings.no_progress_s SECOND, {RFC_3339}), \
         'total_until', DATE_FORMAT(batch.runs_since + INTERVAL settings.total_s SECOND, {RFC_3339})) END, ",
     active_batch!(),
-    " FROM merge_partition settings \
+    ", settings.pause_reason IS NOT NULL OR settings.outage_since IS NOT NULL OR settings.freeze_windows IS NOT NULL \
+    FROM merge_partition settings \
     LEFT JOIN merge_batch batch FORCE INDEX (uk_active_slot) ON batch.partition_key = settings.partition_key AND batch.active_slot = 1 \
     LEFT JOIN merge_batch_request waiting ON waiting.operation_id = ? WHERE settings.partition_key = ?"
 );
@@ -79,20 +80,25 @@ const LIST_WAITING_HOLDS: &str = "/* waits.list_waiting_holds */ \
 pub async fn situation(store: &Store, partition: &str, operation: Option<&OperationId>) -> Result<Situation, StoreError> {
     const NAME: &str = "waits.read_situation";
     let params = (BUDGET_AGE_MAX_S, operation, operation, partition);
-    let row = store.first::<(String, _, String, _)>(READ_SITUATION, params).await?;
-    let Some(((facts, details, batch, merge_request), stored)) = row.zip(also_if_removed(store, partition).await?) else {
-        return Err(StoreError::corrupt(format!("the partition {partition} does not exist")));
-    };
+    let missing = || StoreError::corrupt(format!("the partition {partition} does not exist"));
+    let row = store.first::<(String, _, String, _, bool)>(READ_SITUATION, params).await?;
+    let (facts, details, batch, merge_request, may_be_stopped) = row.ok_or_else(missing)?;
     let batch = match from_optional_json(NAME, details)? {
         Some(details) => Some((active_batch_from(&batch, merge_request)?, details)),
         None => None,
     };
-    let facts: Situation = from_json(NAME, &facts)?;
+    let facts = Situation { batch, ..from_json(NAME, &facts)? };
+    // Commands that wait ask each second, so the usual case needs no second statement.
+    if !may_be_stopped {
+        return Ok(facts);
+    }
+
+    let stored = also_if_removed(store, partition).await?.ok_or_else(missing)?;
     // A freeze concerns only a request that waits for a batch.
     let freeze = if operation.is_some() && !facts.is_member { stored.frozen() } else { Ok(None) };
     let is_in_freeze = matches!(freeze, Ok(Some(_)));
     let frozen = if facts.passes_freeze { None } else { freeze? };
-    Ok(Situation { paused: stored.paused(), frozen, is_in_freeze, batch, ..facts })
+    Ok(Situation { paused: stored.paused(), frozen, is_in_freeze, ..facts })
 }
 
 /// `None`: the request has ended, or waits for its requester.
