@@ -125,7 +125,11 @@ async fn a_wrong_edit_is_refused_with_the_option_that_helps() {
         ("image: k:v1\n", "a.yaml image=v2", "its tag is image.|tag"),
         ("image: k:v1\ndigest: sha256:aa\n", "a.yaml image=k:v2", "remove it with KEY-"),
         ("version: v1\ndigest: sha256:aa\n", "a.yaml version=v2", "remove it with KEY-"),
-        ("labels: {app.io/version: v1}\n", "a.yaml labels.app.io/version=v2 --create", "'\"app.io/version\"'"),
+        (
+            "labels: {app.io/version: v1}\n",
+            "a.yaml labels.app.io/version=v2 --create",
+            "\"app.io/version\" (on the command line: keep its double quotes",
+        ),
         (TWO, "a.yaml#App/ image.tag=v2", "is empty"),
         (TWO, "a.yaml#kiosk metadata.name=other", "selects its document"),
         (
