@@ -48,14 +48,29 @@ async fn an_outdated_branch_is_updated_if_it_must_be_up_to_date() {
 #[tokio::test]
 async fn a_request_lands_after_its_batch_with_a_broken_check_is_unblocked() {
     let site = Site::new().await;
+    site.grant("ann").await;
+    let batch = site.opened().await;
+    let _ = site.world.run(&muster_tests::block(batch.id)).await;
+    site.check().await;
+    site.repository.post_status(batch.head_sha.as_deref().expect("a commit"), Status::Error).await.expect("a status");
+    site.settle_until(&batch, "a block", |now| now.status == BatchStatus::Blocked).await;
+    site.order("unblock", json!({ "batch_id": batch.id })).await;
+    site.finish().await;
+    site.assert_landed(&["ann"]).await;
+}
+
+#[tokio::test]
+async fn a_broken_check_blocks_no_batch_after_the_last_attempt() {
+    let site = Site::new().await;
     site.set_partition(json!({ "infra_attempts": 1 })).await;
     site.grant("ann").await;
     let batch = site.opened().await;
     site.check().await;
+
     site.repository.post_status(batch.head_sha.as_deref().expect("a commit"), Status::Error).await.expect("a status");
-    site.settle_until(&batch, "a block", |now| now.status == BatchStatus::Blocked).await;
-    assert_eq!(site.codes().await, ["infra_attempts_exhausted"]);
-    site.order("unblock", json!({ "batch_id": batch.id })).await;
+    site.settle_until(&batch, "a failure", |now| now.status == BatchStatus::Failed).await;
+
+    assert_eq!(site.codes().await, ["failed_alone"]);
     site.finish().await;
     site.assert_landed(&["ann"]).await;
 }

@@ -32,7 +32,8 @@ const BEFORE_A_CODE: [&str; 14] = [
     "return Ok(Some((",
 ];
 /// In these files, every literal with an underscore that looks like a code is one.
-const ONLY_CODES: [&str; 2] = ["crates/model/src/decide/render", "crates/model/src/decide/settlement/facts.rs"];
+const ONLY_CODES: [&str; 3] =
+    ["crates/model/src/decide/render", "crates/model/src/decide/settlement/facts.rs", "crates/model/src/decide/settlement/unfinished.rs"];
 
 fn sources(folder: &Path, found: &mut Vec<(PathBuf, String)>) {
     for path in std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
