@@ -24,8 +24,8 @@ export function pipelineNotices(partitions) {
     const series = failed && failed.count >= SERIES_MIN
       && [`${failed.count} pipelines of ${partition} have failed since `, time(failed.since), ", and none has passed. "];
     if (!paused?.next_trial_at) return series && element("p", { class: "notice" }, series);
-    return element("p", { class: "notice bad" }, element("strong", {}, `A developer must repair the pipeline of ${partition}.`), " ", series,
-      linked(capitalized(paused.reason)), ". Muster tries one request at a time, and continues when one passes.");
+    return element("p", { class: "notice bad" }, element("strong", {}, `A developer must repair the pipeline of ${partition}.`),
+      " ", series, linked(capitalized(paused.reason)), ". Muster tries one request at a time, and continues when one passes.");
   });
 }
 

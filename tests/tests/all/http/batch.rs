@@ -80,9 +80,27 @@ async fn an_overtaken_key_keeps_its_refusal_also_in_a_single_call() {
     assert_eq!(statuses(&answer), [409, 201], "{answer:?}");
     assert_eq!((&problem["type"], &problem["conflict"]), (&json!("/problems/overtaken"), &json!("refused")));
     let _ = world.run(&succeed(world.claimed("round").await, "settler")).await;
-    assert_eq!(&api.post(ALICE, "a", &grant_body("carol")).await.body, problem);
+    let mut repeated = problem.clone();
+    repeated["duplicate"] = json!(true);
+    assert_eq!(api.post(ALICE, "a", &grant_body("carol")).await.body, repeated);
     assert_eq!(api.post(ALICE, "a", &grant_body("dave")).await.problem(), (422, "idempotency-key-reused".to_owned()));
     assert_eq!(api.post(ALICE, "new", &grant_body("carol")).await.status, 201);
+}
+
+#[tokio::test]
+async fn a_refused_revoke_tells_whether_muster_has_seen_the_target() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    api.grant(BOB, "carol").await;
+
+    for (name, target, is_unknown) in [("carol", "bd", true), ("dave", "db", false)] {
+        let mut revoke = json!({ "subject_id": name, "target_key": target, "action": "revoke" });
+        let alone = api.post(ALICE, name, &revoke).await.body;
+        assert_eq!((&alone["conflict"], &alone["unknown_target"]), (&json!("already_so"), &json!(is_unknown)), "{alone}");
+
+        revoke["idempotency_key"] = json!(name);
+        assert_eq!(post(&api, &json!({ "requests": [revoke] })).await.body["results"][0]["problem"], alone);
+    }
 }
 
 #[tokio::test]

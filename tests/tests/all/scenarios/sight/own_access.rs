@@ -69,17 +69,6 @@ async fn a_refused_revoke_tells_whether_muster_has_seen_the_name() {
 }
 
 #[tokio::test]
-async fn a_refused_revoke_tells_whether_muster_has_seen_the_target() {
-    let scene = Scene::new().await;
-    scene.asked(&portal(), &grant("gina", "db")).await;
-
-    for (name, target, is_unknown) in [("gina", "db-typo", true), ("sue", "db", false)] {
-        let answer = scene.post(&person("olga"), &revoke(name, target)).await;
-        assert_eq!((&answer.body["conflict"], &answer.body["unknown_target"]), (&json!("already_so"), &json!(is_unknown)), "{answer:?}");
-    }
-}
-
-#[tokio::test]
 async fn a_caller_who_may_not_revoke_learns_nothing_about_the_name() {
     let scene = Scene::new().await;
     scene.asked(&portal(), &grant("gina", "db")).await;
