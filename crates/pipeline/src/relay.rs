@@ -12,7 +12,6 @@ mod circuit;
 mod comment;
 pub mod description;
 mod draft;
-mod inherited;
 mod mentions;
 mod merge;
 mod message;

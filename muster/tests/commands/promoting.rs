@@ -1,6 +1,5 @@
 //! `muster deploys` and `muster promote`.
 
-mod inherited;
 mod layouts;
 mod one_sided;
 mod rendered;
