@@ -765,8 +765,8 @@
 - id: R-equal-landed
   what: "only a value that has landed proves a move"
   file: crates/pipeline/src/branch/moves/equal.rs
-  text: "row.counts || unsettled"
-  replacement: "true || row.counts || unsettled"
+  text: "row.counts || unsettled.contains(&row.batch_id)"
+  replacement: "true || row.counts || unsettled.contains(&row.batch_id)"
   killers: [values::recording::equal_files::a_value_that_has_not_landed_proves_no_move]
 
 - id: R-equal-own-value
