@@ -774,7 +774,7 @@
   file: crates/pipeline/src/branch/moves/equal.rs
   text: "!had_value || has_own_value"
   replacement: "!had_value || has_own_value && false"
-  killers: [values::recording::equal_files::an_equal_file_that_muster_has_written_gets_nothing_of_a_deleted_one]
+  killers: [values::recording::equal_files::a_copy_with_its_own_build_number_gets_nothing_of_a_deleted_file]
 
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"

@@ -173,3 +173,21 @@ async fn an_equal_file_that_muster_has_written_gets_nothing_of_a_deleted_one() {
         assert!(!is_late(&journey, enable(3, NEW)).await);
     }
 }
+
+#[tokio::test]
+async fn a_copy_with_its_own_build_number_gets_nothing_of_a_deleted_file() {
+    let journey = with_app().await;
+    landed(&journey, release(12, OLD)).await;
+    follow_all(&journey.relay).await;
+    commit(&journey, &[(NEW, Some(&app("r12")))]).await;
+    follow_all(&journey.relay).await;
+
+    // The second build makes the copy equal to the old file again.
+    landed(&journey, release(1, NEW)).await;
+    landed(&journey, numbered(2, &json!({ "edits": [{ "path": NEW, "at": ["release"], "set": "r12" }] }))).await;
+    follow_all(&journey.relay).await;
+    commit(&journey, &[(OLD, None)]).await;
+
+    assert_eq!(carried_moves(&journey).await, 0);
+    assert!(!is_late(&journey, release(3, NEW)).await);
+}
