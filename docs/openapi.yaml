@@ -1752,6 +1752,13 @@ components:
             the request, unless the present value of the key has that form too.
           type: array
           items: { type: integer, minimum: 0 }
+        expects:
+          description: >-
+            Only as the action `plan_promotion` gives it. Edits of other files of the environment, whose results these files must
+            already have. Of several for one key, one is enough. Otherwise Muster rejects the request.
+          type: array
+          maxItems: 1000
+          items: { $ref: "#/components/schemas/EntryEdit" }
         written_in:
           description: Only as `GET /values/rollback` gives it. For each edit, the commit from which its key gets its text.
           type: array
@@ -2191,6 +2198,7 @@ components:
         passed_over: { $ref: "#/components/schemas/ChangedValues", description: "The changes to whose values it does not return, because they failed to apply." }
         staying: { $ref: "#/components/schemas/ChangedValues", description: "With `path` alone, or with `service`: what came with the same merge, and stays." }
         requests_of_merge: { type: array, items: { type: string }, description: "With `path` and `staying`: the requests whose rollbacks undo all of it." }
+        environments: { type: array, items: { type: string }, description: "Only if it changes a shared file: all environments that get its values." }
         undoes_rollback: { type: boolean, description: It brings back a value that a rollback has just taken away. }
         approval:
           description: What the rules need if the caller sends it now. Omitted if they refuse it, and with `was_sent`.
@@ -2224,6 +2232,13 @@ components:
               target_key: { type: string }
               may_release: { type: boolean }
               has_failed: { type: boolean, description: "Its request is FAILED, so its values are not merged. Otherwise omitted." }
+              overrides:
+                description: Only after a release. The keys into which the rollback has written a value of `shared_path`. They stay.
+                type: array
+                items:
+                  type: object
+                  required: [key]
+                  properties: { key: { type: string }, shared_path: { type: string, description: Omitted if the caller may not read that file. } }
               holder: { type: string }
               reason: { $ref: "#/components/schemas/TextOrNull" }
               created_at: { $ref: "#/components/schemas/Time" }

@@ -205,6 +205,9 @@ pub struct HistoryEntry {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Rollback {
     pub values: Vec<ChangedValue>,
+    /// Only if it changes a shared file: all environments that get its values.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub environments: Vec<String>,
     /// The changes to whose values it does not return, because they failed to apply.
     #[serde(default)]
     pub passed_over: Vec<ChangedValue>,

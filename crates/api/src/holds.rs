@@ -26,6 +26,18 @@ pub struct Hold {
     /// Its request is FAILED, so its values are not merged.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_failed: bool,
+    /// Only in the answer of a release.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub overrides: Vec<KeptOverride>,
+}
+
+/// A key into which a rollback has written an inherited value. It outlives the hold.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeptOverride {
+    pub key: String,
+    /// The file whose value no longer counts. `None`: the caller may not read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared_path: Option<String>,
 }
 
 /// The state before and after the action `reset_sequence`.

@@ -200,7 +200,8 @@ fn set(tree: &mut Tree, index: &mut Index, spot: Spot, edit: &Edit, value: &Valu
             }
             let new = plant(tree, value, &[]);
             // The anchor of a single value stays in the text. `locate` has checked that its aliases may change.
-            if tree.text(id).is_some() && tree.text(new).is_some() {
+            let is_single = |id: Id| tree.text(id).is_some() || edit.anchored_value && tree.nodes[id].kind == Kind::Null;
+            if is_single(id) && is_single(new) {
                 tree.nodes[new].anchor = tree.nodes[id].anchor;
             } else {
                 refuse_shared_within(tree, id)?;

@@ -1,5 +1,7 @@
 //! Finds the place that an edit names, from the root of a document.
 
+use std::collections::BTreeSet;
+
 use crate::index::{Index, resolved};
 use crate::tree::{Id, Kind, Pair, Shape, Slot, Tree};
 use crate::{Action, Cause, Edit, Order, Step, describe, embedded, parts, selector};
@@ -217,6 +219,19 @@ fn values_by(tree: &Tree, mut index: Option<&mut Index>, map: Id, key: &str) -> 
         };
         pairs.into_iter().map(|pair| resolved(tree, pair.value)).collect()
     };
-    let merged = own(map, "<<").into_iter().flat_map(|merged| tree.live_items(merged).chain([merged]));
-    [map].into_iter().chain(merged).map(|map| own(map, key)).find(|found| !found.is_empty()).unwrap_or_default()
+
+    // A merged map can have a merge key too, and can be merged several times.
+    let mut open = vec![map];
+    let mut seen = BTreeSet::new();
+    while let Some(map) = open.pop() {
+        let found = own(map, key);
+        if !found.is_empty() {
+            return found;
+        }
+        let merged: Vec<Id> = own(map, "<<").into_iter().flat_map(|merged| tree.live_items(merged).chain([merged])).collect();
+        if !merged.is_empty() && seen.insert(resolved(tree, map)) {
+            open.extend(merged.into_iter().rev());
+        }
+    }
+    Vec::new()
 }

@@ -1,6 +1,6 @@
 //! Reads the values of a file, for code that looks for unknown entries.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use crate::change::identity;
 use crate::index::Index;
@@ -27,6 +27,25 @@ pub fn documents(path: &str, text: &str, format: Option<Format>) -> Result<Vec<V
 /// If the file cannot be read.
 pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
     read_with(path, text, format, |_| Ok(()), as_written)
+}
+
+/// Like [`documents_as_written`], with each YAML alias and each merge key replaced by what it repeats.
+///
+/// # Errors
+/// If the file cannot be read, or its aliases stand for too many values.
+pub fn documents_resolved(path: &str, text: &str) -> Result<Vec<Value>, Refusal> {
+    read_with(path, text, None, |tree| expand::within_limits(tree, &tree.documents), resolved)
+}
+
+/// Whether the place gets its value through a YAML alias or a merge key. Then only an edit of the anchor can change it.
+pub fn is_repeated(path: &str, text: &str, edit: &Edit) -> bool {
+    if !text.contains('*') {
+        return false;
+    }
+    let action = Action::Set("any".into());
+    let edit = Edit { action, was: None, create: true, anchors: true, anchored_value: true, ..edit.clone() };
+    let outcome = crate::apply(path, Some(text), &[vec![edit]]).outcomes.pop();
+    matches!(outcome, Some(Err(Refusal { cause: Cause::Shared | Cause::Inherited { .. }, .. })))
 }
 
 /// The value at the place of an edit, whatever its action is. `None`: the file does not have the place.
@@ -122,6 +141,33 @@ fn as_written(tree: &Tree, id: Id) -> Value {
     }
 }
 
+fn resolved(tree: &Tree, id: Id) -> Value {
+    match &tree.nodes[id].kind {
+        Kind::Alias(anchor) => tree.anchors.get(anchor).map_or(Value::Null, |id| resolved(tree, *id)),
+        Kind::List(items) => items.iter().map(|item| resolved(tree, *item)).collect(),
+        Kind::Map(pairs) => {
+            let pair = |pair: &Pair| Some((tree.text(pair.key)?.to_owned(), resolved(tree, pair.value)));
+            Value::Object(merged(pairs.iter().filter_map(pair).collect()))
+        }
+        Kind::Plain(_) | Kind::Text(_) | Kind::Null => as_written(tree, id),
+    }
+}
+
+/// The pairs of a map, with those of its merge key that it does not override.
+pub fn merged(mut members: Map<String, Value>) -> Map<String, Value> {
+    let defaults = match members.remove("<<") {
+        Some(Value::Array(several)) => several,
+        one => Vec::from_iter(one),
+    };
+    for map in defaults {
+        let Value::Object(map) = map else { continue };
+        for (key, value) in merged(map) {
+            members.entry(key).or_insert(value);
+        }
+    }
+    members
+}
+
 fn read_with(
     path: &str,
     text: &str,
@@ -157,6 +203,20 @@ mod tests {
         assert_eq!(documents("a.yaml", "--- 1\n--- 2\n", None).unwrap(), [json!(1), json!(2)]);
         assert!(documents("a.bin", "", None).unwrap_err().to_string().contains("format"));
         assert!(documents("a.json", "{", None).is_err());
+    }
+
+    #[test]
+    fn both_readers_follow_aliases_and_nested_merge_keys() {
+        let text = "a: &a {tag: 1.10, size: 1}\nb: &b {<<: *a, size: 2}\nc: {<<: [*b]}\nd: *a\n";
+        let read = documents_resolved("a.yaml", text).unwrap();
+        assert_eq!(json!([read[0]["c"], read[0]["d"]]), json!([{ "tag": "1.10", "size": 2 }, { "tag": "1.10", "size": 1 }]));
+
+        let place = |map: &str, key: &str| serde_json::from_value::<Edit>(json!({ "at": [map, key], "unset": true })).unwrap();
+        assert_eq!(value_at("a.yaml", text, &place("c", "tag")).unwrap(), crate::number("1.10"));
+        assert_eq!(value_at("a.yaml", text, &place("c", "size")).unwrap(), Some(json!(2)));
+        let repeated =
+            [("a", "tag"), ("b", "size"), ("b", "tag"), ("d", "tag")].map(|(map, key)| is_repeated("a.yaml", text, &place(map, key)));
+        assert_eq!(repeated, [false, false, true, true]);
     }
 
     #[test]

@@ -58,7 +58,8 @@ async fn ids_for(purpose: Purpose, at: At<'_>, places: &Places, members: &Member
     let whole = changes().flat_map(Change::all_files);
     let mut queries: Vec<PathQuery> =
         whole.map(|file| PathQuery { path: file.path.clone(), hash: matches!(file.base, Some(Base::Sha256(_))) }).collect();
-    let mut edited: BTreeSet<String> = changes().flat_map(Change::all_edits).map(|file| file.path.clone()).collect();
+    let mut edited: BTreeSet<String> =
+        changes().flat_map(|change| change.all_edits().chain(change.expects())).map(|file| file.path.clone()).collect();
     queries.extend(edited.iter().map(|path| PathQuery { path: path.clone(), hash: false }));
     queries.extend(folders_written(members).into_iter().map(|path| PathQuery { path, hash: false }));
     let sources = sources::of_wishes(at, places, &wishes_of(places, members)).await?;

@@ -91,8 +91,9 @@ async function confirmPlan(wanted, query, isFirstPlan = true) {
     return fill("#done", problem(error));
   }
   if (isLate()) return;
-  const { values, subject_id, target_key, change, approval, passed_over = [] } = plan;
+  const { values, subject_id, target_key, change, approval, passed_over = [], environments = [] } = plan;
   const notes = passed_over.map((one) => `This passes over ${one.key} ${one.new ?? "(not shown)"}, which failed to apply.`);
+  if (environments.length > 0) notes.push(`The file is shared, so this changes ${environments.join(", ")}.`);
   const verb = plan.undoes_rollback ? UNDO : wanted;
   if (verb === UNDO) notes.push("This brings back the value that a rollback has taken away.");
   if (!isChecked) notes.push("Muster could not check whether the target branch still has these values.");
@@ -174,10 +175,17 @@ function releasing(name, { path, partition }, ids, others) {
       field("Reason", reason, "(optional; for the audit)"),
     ], "End the hold", async () => {
       const query = new URLSearchParams({ reason: reason.value.trim() });
-      for (const id of ids) await call(`holds/${id}?${query}`, { method: "DELETE" });
+      /** @type {Hold[]} */
+      const ended = [];
+      for (const id of ids) {
+        const answer = await call(`holds/${id}?${query}`, { method: "DELETE" });
+        ended.push(...(await answer.json()).holds);
+      }
+      const kept = ended.flatMap((hold) => (hold.overrides ?? []).map(({ key, shared_path }) =>
+        ` ${hold.path} keeps ${key}, so ${shared_path ?? "the shared file"} no longer reaches ${hold.name}. To inherit it again, remove that key.`));
       const left = (await read("holds")).holds.filter((one) => one.path === path && one.partition === partition);
       const stay = left.map((one) => ` Another hold stays: ${one.holder} holds ${one.keys.join(", ") || "the file"}.`);
-      return `This hold of ${name} has ended.${stay.join("")}`;
+      return `This hold of ${name} has ended.${kept.join("")}${stay.join("")}`;
     });
   });
 }

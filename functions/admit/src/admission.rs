@@ -5,5 +5,6 @@ pub(crate) mod offboarded;
 pub(crate) mod outcomes;
 pub(crate) mod post_batch;
 pub(crate) mod post_request;
+mod read_files;
 mod unknown_names;
 pub(crate) mod unseen_entry;

@@ -1,5 +1,6 @@
 //! `muster deploys` and `muster promote`.
 
+mod inherited;
 mod layouts;
 mod one_sided;
 mod rendered;

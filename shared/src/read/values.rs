@@ -6,6 +6,7 @@ pub mod apply;
 mod asked;
 pub mod current;
 pub mod layouts;
+pub mod read_files;
 pub mod rollbacks;
 
 use std::cmp::Reverse;

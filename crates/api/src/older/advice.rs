@@ -16,6 +16,7 @@ pub enum Advice {
     Overwrite,
     OtherKey,
     Release,
+    SetAndHold,
 }
 
 /// The words with which each advice was first released. They stay when a message gets other words.
@@ -47,6 +48,7 @@ const RELEASED: &[(Advice, &str)] = &[
     (Advice::Overwrite, "with \"overwrite\": true"),
     (Advice::OtherKey, "and another idempotency key"),
     (Advice::Release, "once the hold is released"),
+    (Advice::SetAndHold, "as a change with \"hold\": true"),
 ];
 
 pub fn advice_in(message: &str) -> Vec<Advice> {

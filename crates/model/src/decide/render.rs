@@ -1,5 +1,6 @@
 //! Renders the changes of a batch on its start commit.
 
+mod conditions;
 mod encrypted;
 mod entries;
 mod misfit;
@@ -115,7 +116,10 @@ fn render_by_patterns(members: &[(OperationId, Change)], base: &BaseFiles, allow
     }
     // If a member is refused in one file, its edits of other files are removed, too. So the remaining members are rendered again.
     let (edited, changing, inverse) = loop {
-        let Edited { files, refused, changing, inverse } = edit(&left, base, patterns);
+        let Edited { files, mut refused, changing, inverse } = edit(&left, base, patterns);
+        if refused.is_empty() {
+            refused.extend(conditions::unmet(&left, base, &files, patterns));
+        }
         if refused.is_empty() {
             break (files, changing, inverse);
         }

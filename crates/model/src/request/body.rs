@@ -54,8 +54,11 @@ pub(super) struct BodyChange<'j> {
     pub written_in: Option<Vec<WrittenIn>>,
     pub keep_type: Option<Vec<usize>>,
     pub keep_form: Option<Vec<usize>>,
+    expects: Option<Vec<&'j RawValue>>,
 }
 
+/// An edit needs a condition for each other file of its environment.
+const EXPECTS_MAX: usize = 4 * EDITS_MAX;
 const MEMBERS_TOLD: usize = 50;
 const MEMBERS: [&str; 19] = [
     "idempotency_key",
@@ -152,13 +155,15 @@ impl<'j> Body<'j> {
         }
         let known = fields.problems.len();
         body.change = fields.given("change").and_then(|text| fields.object("change", text)).map(|Members(members)| {
-            let mut fields = Fields::new("change.", &["files", "edits", "written_in", "keep_type", "keep_form"], members, fields.problems);
+            let mut fields =
+                Fields::new("change.", &["files", "edits", "written_in", "keep_type", "keep_form", "expects"], members, fields.problems);
             BodyChange {
                 files: fields.list("files"),
                 edits: fields.list("edits"),
                 written_in: fields.list("written_in"),
                 keep_type: fields.list("keep_type"),
                 keep_form: fields.list("keep_form"),
+                expects: fields.list("expects"),
             }
         });
         // A member that could not be read has its own problem, and is not reported as missing.
@@ -331,7 +336,7 @@ pub(super) fn check_change(problems: &mut Vec<InputError>, body: BodyChange<'_>,
     let mut files: Vec<FileChange> = files.into_iter().enumerate().map(|(at, file)| check_file(problems, at, file)).collect();
     files.sort_by(|a, b| a.path.cmp(&b.path));
     let (edits, insists): (Vec<FileEdit>, Vec<bool>) =
-        edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, at, edit, action)).unzip();
+        edits.into_iter().enumerate().filter_map(|(at, edit)| check_edit(problems, &format!("change.edits[{at}]"), edit, action)).unzip();
     let writes = Writes { files, edits };
     check_paths(problems, &writes);
     (writes, (0..insists.len()).filter(|at| insists[*at]).collect())
@@ -368,16 +373,26 @@ fn without_sent_text(error: &str) -> String {
     }
 }
 
+/// `None`: the change has no conditions.
+pub(super) fn check_expects(problems: &mut Vec<InputError>, body: &BodyChange<'_>) -> Option<Vec<FileEdit>> {
+    let expects = body.expects.as_ref()?;
+    if expects.len() > EXPECTS_MAX {
+        problems.push(InputError::invalid("change.expects", format!("change.expects has more than {EXPECTS_MAX} items")));
+        return None;
+    }
+    let checked = |(at, edit): (usize, &&RawValue)| check_edit(problems, &format!("change.expects[{at}]"), edit, Some(Action::Change));
+    Some(expects.iter().enumerate().filter_map(checked).map(|(file, _)| file).collect())
+}
+
 /// The edit, and whether its sender insists on its value.
-fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action: Option<Action>) -> Option<(FileEdit, bool)> {
-    let name = format!("change.edits[{at}]");
-    let mut edit = keep(problems, json::read(&name, edit, NESTING_MAX).map_err(|why| InputError::invalid(&name, why)))?;
+fn check_edit(problems: &mut Vec<InputError>, name: &str, edit: &RawValue, action: Option<Action>) -> Option<(FileEdit, bool)> {
+    let mut edit = keep(problems, json::read(name, edit, NESTING_MAX).map_err(|why| InputError::invalid(name, why)))?;
     if let Some(members) = edit.as_object_mut() {
         remove_unused(members);
     }
     let insist = edit.as_object_mut().and_then(|members| members.remove("insist"));
     let file = FileEdit::deserialize(edit).map_err(|why| without_sent_text(&why.to_string()));
-    let file = keep(problems, file.map_err(|why| InputError::invalid(&name, format!("{name}: {why}"))))?;
+    let file = keep(problems, file.map_err(|why| InputError::invalid(name, format!("{name}: {why}"))))?;
     let mut own = Vec::from_iter(paths::check_path(&file.path).err());
     if insist.as_ref().is_some_and(|insist| !insist.is_boolean() || action != Some(Action::Change)) {
         own.push("\"insist\" is true or false, and only for the action \"change\"".to_owned());
@@ -387,7 +402,7 @@ fn check_edit(problems: &mut Vec<InputError>, at: usize, edit: &RawValue, action
     } else if file.edit.is_only_for_changes() {
         own.push(format!("the edit of {:?} has a format, a selector or anchors that only the action \"change\" may use", file.path));
     }
-    problems.extend(own.iter().map(|why| InputError::invalid(&name, format!("{name}: {why}"))));
+    problems.extend(own.iter().map(|why| InputError::invalid(name, format!("{name}: {why}"))));
     Some((file, insist == Some(Value::Bool(true))))
 }
 

@@ -1,6 +1,6 @@
 //! The change that a request makes on the target branch. Each action has its own kind.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
 use places::Attributes;
@@ -38,6 +38,8 @@ pub struct ValueChange {
     pub keep_type: Vec<usize>,
     /// The positions of the edits whose doubtful texts need a present value of the same form. Empty after a round has accepted them.
     pub keep_form: Vec<usize>,
+    /// Conditions on keys that it does not set: each is an edit whose result the file must have. Of several for one key, one is enough.
+    pub expects: Vec<FileEdit>,
 }
 
 /// The change that gives an access, or replaces an access in force.
@@ -128,6 +130,32 @@ impl Change {
         &self.writes().edits
     }
 
+    /// See [`ValueChange::expects`].
+    pub fn expects(&self) -> &[FileEdit] {
+        match self {
+            Self::Value(value) => &value.expects,
+            Self::Grant(_) | Self::Revoke(_) => &[],
+        }
+    }
+
+    /// The files with whose values a round compares the change: those of its conditions, and those from which a rollback has inherited.
+    pub fn read_paths(&self) -> BTreeSet<&str> {
+        let expected = self.expects().iter().map(|file| file.path.as_str());
+        expected.chain(self.written_in().iter().filter_map(WrittenIn::inherited_from)).collect()
+    }
+
+    pub(super) fn set_expects(&mut self, expects: Vec<FileEdit>) -> Result<(), String> {
+        let is_plain =
+            |file: &FileEdit| matches!(file.edit.action, edits::Action::Set(_) | edits::Action::Unset) && file.edit.was.is_none();
+        match self {
+            Self::Value(value) if value.written_in.is_empty() && expects.iter().all(is_plain) => {
+                value.expects = expects;
+                Ok(())
+            }
+            _ => Err("change.expects does not fit the request; send the change as the action plan_promotion gives it".to_owned()),
+        }
+    }
+
     /// The undoing edits that a round has found.
     pub fn undo(&self) -> &[FileEdit] {
         match self {
@@ -158,9 +186,11 @@ impl Change {
 
     /// Gives the files of a change of values their new paths. `paths`: by the old ones.
     pub fn move_files(&mut self, paths: &BTreeMap<String, String>) {
-        let Self::Value(ValueChange { writes, undo, written_in, .. }) = self else { return };
+        let Self::Value(ValueChange { writes, undo, written_in, expects, .. }) = self else { return };
+        written_in.iter_mut().for_each(|earlier| earlier.move_source(paths));
+
         let of_files = writes.files.iter_mut().map(|file| &mut file.path);
-        let of_edits = writes.edits.iter_mut().chain(undo).map(|file| &mut file.path);
+        let of_edits = writes.edits.iter_mut().chain(undo).chain(expects).map(|file| &mut file.path);
         for path in of_files.chain(of_edits).chain(written_in.iter_mut().map(|earlier| &mut earlier.path)) {
             if let Some(new) = paths.get(path.as_str()) {
                 path.clone_from(new);
@@ -171,7 +201,10 @@ impl Change {
     /// Bytes that the change adds to a round.
     pub fn bytes(&self) -> usize {
         let files = self.all_files().map(|file| file.path.len() + file.content.as_ref().map_or(0, String::len));
-        let edits = self.all_edits().map(|file| file.path.len() + serde_json::to_string(&file.edit).map_or(0, |text| text.len()));
+        let edits = self
+            .all_edits()
+            .chain(self.expects())
+            .map(|file| file.path.len() + serde_json::to_string(&file.edit).map_or(0, |text| text.len()));
         let listed = self.as_grant().and_then(|grant| grant.listed.as_ref());
         let entries = listed.map_or(0, |attributes| serde_json::to_string(attributes).map_or(0, |text| text.len()));
         files.sum::<usize>() + edits.sum::<usize>() + entries
@@ -218,6 +251,23 @@ mod tests {
         let stored = serde_json::to_value(&undone).unwrap();
         assert!(stored.is_object());
         assert_eq!(serde_json::from_value::<Writes>(stored).unwrap(), undone);
+    }
+
+    #[test]
+    fn a_release_that_knows_no_conditions_checks_them_as_edits() {
+        let edit = |edit| serde_json::from_value::<FileEdit>(edit).unwrap();
+        let writes = Writes::of_edits(vec![edit(json!({ "path": "own.yaml", "at": ["tag"], "set": "v2" }))]);
+        let expects =
+            [json!({ "path": "a.yaml", "at": ["tag"], "set": "v1" }), json!({ "path": "a.yaml", "at": ["digest"], "unset": true })];
+        let change = Change::Value(ValueChange { writes, expects: expects.map(edit).to_vec(), ..ValueChange::default() });
+        let stored = serde_json::to_string(&change).unwrap();
+        assert_eq!(Change::from_stored(Action::Change, &stored).unwrap(), change);
+
+        let as_edits: Writes = serde_json::from_str(&stored).unwrap();
+        for (text, lands) in [("tag: v1\n", true), ("tag: v3\n", false), ("tag: v1\ndigest: null\n", false), ("size: 1\n", false)] {
+            let applied = edits::apply("a.yaml", Some(text), &[as_edits.edits_by_path()["a.yaml"].clone()]);
+            assert_eq!((applied.outcomes[0].is_ok(), applied.text.as_deref()), (lands, Some(text)), "{text}");
+        }
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Makes a request from a body, and checks that its members fit together.
 
-use super::body::{Body, check_change, keep};
+use super::body::{Body, check_change, check_expects, keep};
 use super::{Change, NEVER, OrderOptions, PRIORITY_MAX, Request, can_expire, limits, subject, text_of, value_checks};
 use crate::ids::{InvalidId, RequestKey, SubjectId, TargetKey};
 use crate::input_error::InputError;
@@ -84,6 +84,7 @@ impl Request {
         let written_in = parsed.change.as_ref().and_then(|change| change.written_in.clone());
         let keep_type = parsed.change.as_ref().and_then(|change| change.keep_type.clone());
         let keep_form = parsed.change.as_ref().and_then(|change| change.keep_form.clone());
+        let expects = parsed.change.as_ref().and_then(|change| check_expects(&mut problems, change));
         let (writes, insisted) = parsed.change.map(|change| check_change(&mut problems, change, parsed.action)).unzip();
         let of_change = [
             ("hold", parsed.order.hold),
@@ -130,6 +131,9 @@ impl Request {
             }
             if let Some(positions) = keep_form {
                 change.set_keep_form(positions).map_err(|why| vec![InputError::invalid("change.keep_form", why)])?;
+            }
+            if let Some(expects) = expects {
+                change.set_expects(expects).map_err(|why| vec![InputError::invalid("change.expects", why)])?;
             }
             warnings = value_checks::check(change, &insisted.unwrap_or_default(), is_short_form)?;
         }

@@ -23,6 +23,9 @@ const LEFT_OUT: &str = "left_out";
 const KEEP_TYPE: &str = "keep_type";
 /// 0.5.0 ignores it, and writes the text.
 const KEEP_FORM: &str = "keep_form";
+/// The last edits with this `was` are conditions. 0.6.0 applies them, and keeps them when it stores the change again.
+/// Such an edit changes nothing if its result is there, and else rejects the request.
+const AS_PLANNED: &str = "as it was at the plan";
 
 /// The members of all kinds of changes. Each kind reads only its own. Released versions and payload hashes depend on these bytes.
 ///
@@ -91,7 +94,7 @@ impl From<Stored> for Writes {
 }
 
 impl From<Stored> for ValueChange {
-    fn from(Stored { files, edits, undo, entries, .. }: Stored) -> Self {
+    fn from(Stored { files, mut edits, undo, entries, .. }: Stored) -> Self {
         let members = match entries {
             Some(Entries::Listed(members)) => members,
             Some(Entries::Removed) | None => Attributes::new(),
@@ -100,7 +103,13 @@ impl From<Stored> for ValueChange {
         let left_out = members.get(LEFT_OUT).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
         let keep_type = members.get(KEEP_TYPE).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
         let keep_form = members.get(KEEP_FORM).and_then(|all| Vec::deserialize(all).ok()).unwrap_or_default();
-        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type, keep_form }
+
+        let is_condition = |file: &&FileEdit| matches!(&file.edit.was, Some(Some(was)) if *was == AS_PLANNED);
+        // A change writes something, so without files its first edit is no condition.
+        let count = edits.iter().skip(usize::from(files.is_empty())).rev().take_while(is_condition).count();
+        let mut expects = edits.split_off(edits.len() - count);
+        expects.iter_mut().for_each(|file| file.edit.was = None);
+        Self { writes: Writes { files, edits }, undo, left_out, written_in, keep_type, keep_form, expects }
     }
 }
 
@@ -143,7 +152,7 @@ impl From<RevokeChange> for Stored {
 impl From<Change> for Stored {
     fn from(change: Change) -> Self {
         match change {
-            Change::Value(ValueChange { writes, undo, left_out, written_in, keep_type, keep_form }) => {
+            Change::Value(ValueChange { mut writes, undo, left_out, written_in, keep_type, keep_form, mut expects }) => {
                 let mut members = Attributes::from_iter([
                     (WRITTEN_IN.to_owned(), json!(written_in)),
                     (LEFT_OUT.to_owned(), json!(left_out)),
@@ -151,6 +160,8 @@ impl From<Change> for Stored {
                     (KEEP_FORM.to_owned(), json!(keep_form)),
                 ]);
                 members.retain(|_, all| *all != json!([]));
+                expects.iter_mut().for_each(|file| file.edit.was = Some(Some(AS_PLANNED.into())));
+                writes.edits.append(&mut expects);
                 Self { undo, entries: (!members.is_empty()).then_some(Entries::Listed(members)), ..writes.into() }
             }
             Change::Grant(grant) => grant.into(),

@@ -1,5 +1,7 @@
 //! Where Git keeps the earlier text of a key. A rollback names a commit, so the database stores no text, and a caller can send none.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Change, FileEdit};
@@ -7,6 +9,7 @@ use crate::decide::order::ChangedPlace;
 use crate::decide::values::Kept;
 
 const BETWEEN_COMMITS: &str = "..";
+const BEFORE_PATH: char = ':';
 
 /// An item of `change.written_in`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +20,8 @@ pub struct WrittenIn {
     pub key: String,
     /// `EARLIER`, or `EARLIER..REPLACED` if the edit does not have the values. Release 0.3.0 rejects the second form. With a new member
     /// instead, it would take the rollback for ordinary edits.
+    ///
+    /// `EARLIER:PATH` if the file lacked the key in that commit, and inherited its value from PATH. Release 0.6.0 rejects this form.
     pub commit: String,
     #[serde(skip)]
     pub file: EarlierFile,
@@ -50,12 +55,33 @@ impl EarlierFile {
 
 impl WrittenIn {
     pub fn earlier_commit(&self) -> &str {
-        self.commit.split_once(BETWEEN_COMMITS).map_or(&self.commit, |(earlier, _)| earlier)
+        self.commits().split(BETWEEN_COMMITS).next().unwrap_or_default()
+    }
+
+    fn commits(&self) -> &str {
+        self.commit.split(BEFORE_PATH).next().unwrap_or_default()
+    }
+
+    /// The file whose value the key overrides after the rollback. `None`: the key gets its own earlier text.
+    pub fn inherited_from(&self) -> Option<&str> {
+        self.commit.split_once(BEFORE_PATH).map(|(_, path)| path)
+    }
+
+    pub(crate) fn inherited(file: &FileEdit, commit: &str, from: &str) -> Self {
+        let key = ChangedPlace(Some(&file.edit)).key();
+        Self { path: file.path.clone(), key, commit: format!("{commit}{BEFORE_PATH}{from}"), ..Self::default() }
+    }
+
+    /// Gives the file of [`Self::inherited_from`] its new path. `paths`: by the old ones.
+    pub(super) fn move_source(&mut self, paths: &BTreeMap<String, String>) {
+        if let Some(new) = self.inherited_from().and_then(|from| paths.get(from)) {
+            self.commit = format!("{}{BEFORE_PATH}{new}", self.commits());
+        }
     }
 
     /// `None`: the edit has both values itself.
     pub fn replaced_commit(&self) -> Option<&str> {
-        self.commit.split_once(BETWEEN_COMMITS).map(|(_, replaced)| replaced)
+        self.commits().split_once(BETWEEN_COMMITS).map(|(_, replaced)| replaced)
     }
 
     pub(crate) fn replace(&mut self, commit: &str) {

@@ -67,6 +67,10 @@ impl Relay {
         if !refused.is_empty() {
             left.to_mut().retain(|(operation, _)| refused.iter().all(|gone| gone.operation != *operation));
         }
+        for gone in Box::pin(self.check_inherited(scope, head, &left)).await? {
+            left.to_mut().retain(|(operation, _)| *operation != gone.operation);
+            refused.push(gone);
+        }
         loop {
             let (base, mut rendered) = first_rendering(project.at(&*self.forge, head), places, &left, allowed_prefixes, secrets).await?;
             let more = requirements::refused(&self.store, &rendered.learnt).await?;

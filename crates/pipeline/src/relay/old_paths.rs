@@ -90,6 +90,7 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
     }
 
     let new_paths: BTreeMap<String, String> = moved.iter().map(|(old, file)| (old.clone(), file.last.to.clone())).collect();
+    Box::pin(follow_read_files(relay, scope, head, &new_paths, members)).await?;
 
     // The commits of others are judged as if the files had always had their new paths.
     let mut following = members.clone();
@@ -118,10 +119,56 @@ pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, mem
     Ok(refused)
 }
 
+/// Gives the new paths to the files that the members read, but do not write. Such a file has no mark.
+async fn follow_read_files(
+    relay: &Relay,
+    scope: &DraftScope<'_>,
+    head: &str,
+    new_paths: &BTreeMap<String, String>,
+    members: &mut Members,
+) -> Result<(), EffectError> {
+    if members.iter().all(|(_, change)| change.read_paths().is_empty()) {
+        return Ok(());
+    }
+    let rule_sets = rules::rule_sets(&relay.store).await?;
+
+    for (operation, change) in members {
+        let mut paths = new_paths.clone();
+        paths.retain(|old, new| {
+            let is_only_read = change.read_paths().contains(old.as_str()) && !change.writes().paths().contains(&old.as_str());
+            // The admission has checked the right to read only for the old path.
+            is_only_read && rule_sets.iter().all(|set| set.rules.treat_alike(old, new))
+        });
+        if paths.is_empty() {
+            continue;
+        }
+
+        change.move_files(&paths);
+        let Some(batch) = scope.batch else { continue };
+        let redirect = RedirectChange {
+            batch,
+            operation: operation.clone(),
+            paths: BTreeMap::new(),
+            change: change.clone(),
+            head_sha: head.to_owned(),
+            next_partition: None,
+        };
+        store_redirect(relay, &redirect).await?;
+    }
+    Ok(())
+}
+
+async fn store_redirect(relay: &Relay, redirect: &RedirectChange) -> Result<(), EffectError> {
+    match relay.store.run(redirect).await? {
+        RedirectChangeOutcome::Redirected => Ok(()),
+        RedirectChangeOutcome::Preempted => Err(ForgeError::Busy { detail: "another process renders this batch".to_owned() }.into()),
+    }
+}
+
 /// The paths of the changes that a file has left at some time.
 async fn left_paths(relay: &Relay, head: At<'_>, members: &Members) -> Result<BTreeSet<String>, StoreError> {
     let changes = members.iter().map(|(_, change)| change).filter(|change| change.sets_values());
-    let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
+    let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths().into_iter().chain(change.read_paths())).collect();
     let earlier = moves::from_paths(&relay.store, &head.project.path, &head.project.target_branch, &paths).await?;
     Ok(earlier.into_iter().filter(FileMove::is_sure).map(|moved| moved.from).collect())
 }
@@ -206,10 +253,8 @@ impl OldPaths<'_> {
         let Some(batch) = self.scope.batch else { return Ok(checked) };
         let head_sha = self.head.commit.to_owned();
         let redirect = RedirectChange { batch, operation: operation.clone(), paths, change: change.clone(), head_sha, next_partition };
-        match self.relay.store.run(&redirect).await? {
-            RedirectChangeOutcome::Redirected => Ok(checked),
-            RedirectChangeOutcome::Preempted => Err(ForgeError::Busy { detail: "another process renders this batch".to_owned() }.into()),
-        }
+        store_redirect(self.relay, &redirect).await?;
+        Ok(checked)
     }
 
     /// The partition that would admit a change of these paths.

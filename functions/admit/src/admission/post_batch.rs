@@ -18,7 +18,7 @@ use shared::transactions::admit::{FoldedAccess, Member, MemberAnswer, Terms, acc
 use crate::AdmitState;
 use crate::admission::bounded::bounded;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, post_request, unknown_names, unseen_entry};
+use crate::admission::{offboarded, post_request, read_files, unknown_names, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -96,7 +96,7 @@ async fn admit_part(
     dry_run: bool,
 ) -> Vec<Option<ItemAnswer>> {
     let mut answers: Vec<Option<ItemAnswer>> = Vec::with_capacity(items.len());
-    let mut members = Vec::new();
+    let mut members: Vec<(usize, Member)> = Vec::new();
     for (at, item) in items.iter().enumerate() {
         answers.push(match member(caller, item) {
             Ok(member) => {
@@ -106,6 +106,14 @@ async fn admit_part(
             Err(problem) => Some(Err(problem)),
         });
     }
+
+    let requests: Vec<&request::Request> = members.iter().map(|(_, member)| &member.request).collect();
+    let refusals = Box::pin(read_files::refusals(state, caller, &requests)).await;
+    for ((at, _), refusal) in members.iter().zip(refusals) {
+        answers[*at] = refusal.map(Err);
+    }
+    members.retain(|(at, _)| answers[*at].is_none());
+
     let (positions, members): (Vec<usize>, Vec<Member>) = members.into_iter().unzip();
     let mut outcomes = admit_within(state, until, &members, state.admissions.terms(), dry_run).await;
     repeat_after_read(state, until, &members, dry_run, &mut outcomes).await;

@@ -16,7 +16,7 @@ use shared::transactions::admit::{AdmitOutcome, Member, admit_one};
 
 use crate::AdmitState;
 use crate::admission::outcomes::{Accepted, answer_for};
-use crate::admission::{offboarded, unknown_names, unseen_entry};
+use crate::admission::{offboarded, read_files, unknown_names, unseen_entry};
 use crate::caller::Caller;
 use crate::caller::redact;
 use crate::web::answer::{self, Answered};
@@ -43,6 +43,10 @@ pub(crate) async fn admit(state: &AdmitState, caller: &Caller, request: &Request
         (Ok(key), Ok(request)) => (key, request),
         (key, request) => return Err(problems::invalid(key.err().into_iter().chain(request.err().into_iter().flatten()).collect())),
     };
+    if let Some(problem) = Box::pin(read_files::refusals(state, caller, &[&request])).await.pop().flatten() {
+        return Err(problem);
+    }
+
     let action = request.action;
     let notice = notice(&request);
     let subject = request.subject.clone();

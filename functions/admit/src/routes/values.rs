@@ -3,6 +3,7 @@
 mod file;
 pub(crate) mod history;
 pub(crate) mod holds;
+mod inherited;
 mod list;
 pub(crate) mod rollback;
 mod service;

@@ -157,10 +157,18 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths
         Planned::NeedsFiles(more) => return Ok(Attempt::NeedsFiles(more)),
     };
 
-    let mut holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
-    holds.extend(marks.iter().filter(|mark| mark.is_failed_hold() && mark.is_hold_in_force(&marks)));
-    let doubts =
-        Doubts { store, reach: &*reach, present: &present, unmerged_holds: &holds, direction: order.direction(), allowed: order.allowed };
+    let holds: Vec<&Mark> = marks.iter().filter(|mark| mark.is_hold_in_force(&marks)).collect();
+    let mut unmerged_holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
+    unmerged_holds.extend(holds.iter().copied().filter(|mark| mark.is_failed_hold()));
+    let doubts = Doubts {
+        store,
+        reach: &*reach,
+        present: &present,
+        unmerged_holds: &unmerged_holds,
+        holds: &holds,
+        direction: order.direction(),
+        allowed: order.allowed,
+    };
     let mut services = Vec::new();
     for (service, mut plan) in plans {
         let is_only_elsewhere = plan.state == State::Missing && plan.presence == [false; 2];
@@ -266,10 +274,14 @@ fn plans(
 }
 
 fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {
+    let mut change = json!({ "edits": plan.edits });
+    if !plan.expects.is_empty() {
+        change["expects"] = json!(plan.expects);
+    }
     let request = (plan.state == State::Ready).then(|| PlannedRequest {
         subject_id: subject::shortened(&subject::of_edits(&plan.edits)),
         target_key: target.to_string(),
-        change: serde_json::to_string(&edits::AsWritten(&json!({ "edits": plan.edits }))).unwrap_or_default(),
+        change: serde_json::to_string(&edits::AsWritten(&change)).unwrap_or_default(),
     });
     PromotedService {
         service,

@@ -10,13 +10,17 @@ use model::input_error::InputError;
 use model::paths::check_path;
 use model::request::{Change, Request, exact_json, place_of};
 use model::rules::Identity;
+use model::rules::rights::Rights;
 use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
 use pipeline::forge::{ForgeError, ProjectRef};
-use pipeline::relay::{EffectError, Relay};
+use pipeline::relay::{DraftScope, EffectError, Relay};
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
+use shared::read::rules::rule_sets;
+use shared::read::values::layouts::Layouts;
+use shared::read::values::read_files;
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
@@ -40,6 +44,15 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
         Ok(partition) => partition,
         Err(refusal) => return Ok(refusal),
     };
+
+    // The result tells whether the change has the value that such a file had.
+    if let (Some(caller), Some(change)) = (caller, change.as_ref().filter(|change| !change.read_paths().is_empty())) {
+        let rights = Rights::new(caller, rule_sets(&relay.store).await?);
+        if let Some(path) = read_files::first_forbidden(&relay.store, &rights, &[(&target, change)]).await?.pop().flatten() {
+            return Ok(refused(NoValue::Forbidden, format!("{} may not read {path}, from which the value is inherited", caller.name())));
+        }
+    }
+
     let wanted = if has_key || place.is_some() { Wanted::EachKey(place.as_ref()) } else { Wanted::AnyKey };
     match Box::pin(trial(relay, &partition, path.as_deref().map(|path| (path, wanted)), change)).await {
         Ok(tried) => Ok(OpsAnswer::done(&tried)),
@@ -66,6 +79,12 @@ async fn trial(
     let mut paths: BTreeSet<String> = file.iter().map(|(path, _)| (*path).to_owned()).collect();
     if let Some(change) = &change {
         paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
+    }
+    // The plan of a rollback takes an inherited value from the history of its file.
+    if let Some(layout) = Layouts::read(&relay.store).await?.stored(partition.key.as_str()) {
+        let readers = layout.readers(&relay.store, &paths.iter().map(String::as_str).collect()).await?;
+        let others = readers.map(|readers| readers.paths).unwrap_or_default();
+        paths.extend(others);
     }
     let head = pipeline::branch::follow_history(relay, &project, &paths).await?;
 
@@ -100,6 +119,17 @@ async fn trial(
         let settings = &partition.settings;
         let (files, rendered) = first_rendering(at, &layout.places(), &members, &settings.allowed_prefixes, &settings.secrets).await?;
         refused = rendered.expelled;
+        if refused.is_empty() {
+            let scope = DraftScope {
+                batch: None,
+                partition: &partition.key,
+                project: &project,
+                places: &layout.places(),
+                allowed_prefixes: &settings.allowed_prefixes,
+                secrets: &settings.secrets,
+            };
+            refused = Box::pin(relay.check_inherited(&scope, &head, &members)).await?;
+        }
 
         for file in members.iter().flat_map(|(_, change)| change.edits()) {
             let text = files.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());

@@ -68,6 +68,7 @@ fn hint(advice: Advice) -> &'static str {
         Advice::Overwrite => "add --overwrite",
         Advice::OtherKey => "leave out the old --key",
         Advice::Release => "`muster release` ends a hold",
+        Advice::SetAndHold => "use `muster set --hold`",
     }
 }
 

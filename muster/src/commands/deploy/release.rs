@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use api::holds::{Hold, meets_keys};
+use api::holds::{Hold, KeptOverride, meets_keys};
 use api::ops::Outcome;
 use api::ops::orders::ResetSequence;
 use clap::Args;
@@ -12,7 +12,7 @@ use reqwest::Method;
 
 use super::held::{call, keys};
 use super::location::Location;
-use super::past::new_path;
+use super::past::{file_and_key_for_shell, new_path};
 use super::service::{InEnvironment, instead_of_file};
 use super::{assignment, wrong};
 use crate::client::failure::{Failure, Kind};
@@ -185,11 +185,27 @@ async fn end(client: &Client, served: &Served, ids: BTreeSet<String>, reason: Op
             if said.insert(line.clone()) {
                 screen.say(&line);
             }
+            kept_overrides(hold).into_iter().filter(|note| said.insert(note.clone())).for_each(|note| screen.say(&note));
         }
         released.extend(ended);
     }
     screen.answer(&Answer::array(&released), |screen| screen.say("Jobs that the hold has stopped do not run again by themselves."));
     Ok(())
+}
+
+/// What a person must know about the keys that a rollback has added to the file.
+fn kept_overrides(hold: &Answer<Hold>) -> Vec<String> {
+    let repository = Label::of(&hold.json).repository.map(|name| format!(" --repo {name}")).unwrap_or_default();
+    let note = |KeptOverride { key, shared_path }: &KeptOverride| {
+        let shared_path = shared_path.as_deref().unwrap_or("the shared file");
+        let whole_key = key.strip_suffix(&format!(".{}", edits::TAG)).unwrap_or(key);
+        let unset = file_and_key_for_shell(&hold.path, Some(&format!("{whole_key}-"))).join(" ");
+        format!(
+            "The file keeps {key}, so {shared_path} no longer reaches {}. To inherit it again: muster set {unset}{repository}",
+            hold.name
+        )
+    };
+    hold.overrides.iter().map(note).collect()
 }
 
 #[cfg(test)]

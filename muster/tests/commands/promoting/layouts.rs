@@ -12,24 +12,24 @@ const LAYOUT: &str = "environments: [staging, prod]
 services:
   - files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']
 ";
-const INHERITING: [(&str, &str); 3] =
+pub(super) const INHERITING: [(&str, &str); 3] =
     [("base/cart", "image:\n  repository: a/cart\n  tag: v1\n"), ("staging/cart", "image:\n  tag: v2\n"), ("prod/cart", "replicas: 5\n")];
 
 impl Shop {
-    async fn declaring(files: &[(&str, &str)]) -> Self {
+    pub(super) async fn declaring(files: &[(&str, &str)]) -> Self {
         let shop = Self::new(files).await;
         shop.declare(LAYOUT).await;
         shop
     }
 
-    async fn declare(&self, layout: &str) {
+    pub(super) async fn declare(&self, layout: &str) {
         self.commit(&[(SERVICES_FILE, layout)]).await;
         self.expect("olga", "adopt -m layout", 0, "").await;
     }
 }
 
 #[tokio::test]
-async fn an_override_is_added_and_a_rollback_of_the_service_removes_it() {
+async fn an_override_is_added_and_a_rollback_of_the_service_keeps_it() {
     let shop = Shop::declaring(&INHERITING).await;
     shop.expect("olga", "deploys --differing", 0, "cart\tprod\tv1\tenvs/base/cart/values.yaml\timage.tag\tdiffers from staging, inherited")
         .await;
@@ -40,10 +40,10 @@ async fn an_override_is_added_and_a_rollback_of_the_service_removes_it() {
     shop.expect("olga", "rollback cart --yes", 4, "muster rollback cart --env prod").await;
     shop.expect("olga", "rollback cart --env production --yes", 4, "the closest names are: prod, staging").await;
     shop.expect("olga", "rollback cart --env prod --yes --wait -m slow", 0, "End it: muster release cart --env prod").await;
-    assert_eq!(shop.text("prod/cart"), "replicas: 5");
-    shop.expect("olga", "deploys cart", 0, "differs from staging, inherited, held").await;
+    assert_eq!(shop.text("prod/cart"), "replicas: 5\nimage:\n  tag: v1");
+    shop.expect("olga", "deploys cart", 0, "differs from staging, held").await;
     let history = shop.expect("olga", "history cart --env prod -n 2 --json", 0, "").await.json();
-    assert_eq!(json!([history[0]["new"], history[1]["new"]]), json!(["(none)", "v2"]));
+    assert_eq!(json!([history[0]["new"], history[1]["new"]]), json!(["v1", "v2"]));
 
     shop.expect("olga", "release cart", 4, "muster release cart --env prod").await;
     shop.expect("olga", "release cart --env staging", 4, "there is no hold of cart in staging").await;
@@ -240,13 +240,14 @@ async fn the_file_that_all_regions_share_is_their_own() {
 }
 
 #[tokio::test]
-async fn a_tag_is_not_promoted_under_an_inherited_digest() {
+async fn only_a_declared_layout_lets_a_promotion_clear_an_inherited_digest() {
     let base = ("base/cart", "image: {tag: v1, digest: 'sha256:11'}\n");
     let shop = Shop::new(&[base, ("staging/cart", "image: {tag: v3, digest: null}\n"), ("prod/cart", "image: {tag: v2}\n")]).await;
     let refusal = "prod has a digest in envs/base/cart/values.yaml that staging lacks";
     shop.promote("olga", "cart --yes", 1, refusal).await;
     shop.declare(LAYOUT).await;
-    shop.promote("olga", "cart --yes", 1, refusal).await;
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.text("prod/cart"), "image: {tag: v3, digest: null}");
 }
 
 #[tokio::test]

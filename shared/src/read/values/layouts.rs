@@ -1,13 +1,16 @@
 //! The layout that each branch declares, and the outlines of its files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::deploys::ChangedValue;
-use model::decide::values::layout::ServiceLayout;
+use model::decide::values::inheritance::Readers;
+use model::decide::values::layout::{Part, ServiceLayout};
 use model::decide::values::outline::Outline;
+use model::decide::values::table::{Key, Known};
 use model::ids::PartitionKey;
 use model::rows::FromRow;
 
+use super::Present;
 use crate::error::StoreError;
 use crate::store::Store;
 
@@ -35,6 +38,30 @@ pub struct StoredLayout {
 }
 
 impl StoredLayout {
+    /// The declared services that read one of these files. `None`: none of them has an environment with several files.
+    pub async fn readers(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
+        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.versions_in(path).is_some())) else {
+            return Ok(None);
+        };
+        let mut outlines = outlines(store, &self.project, &self.target_branch).await?;
+
+        let parts = layout.parts(&outlines.keys().map(String::as_str).chain(files.iter().copied()).collect());
+        let is_reader = |part: &&Part| {
+            part.chains.iter().any(|chain| chain.files.len() > 1 && chain.files.iter().any(|path| files.contains(path.as_str())))
+        };
+        let chains = parts.iter().filter(is_reader).flat_map(|part| &part.chains);
+        let paths: BTreeSet<String> = chains.flat_map(|chain| &chain.files).cloned().collect();
+        if paths.is_empty() {
+            return Ok(None);
+        }
+
+        outlines.retain(|path, _| paths.contains(path));
+        let present = Present::in_files(store, &self.partition_key, &paths.iter().map(String::as_str).collect()).await?;
+        // Deploys leaves out a key that only might be a version. A rollback can set any key.
+        let keys = present.iter().map(|newest| Key { is_requested: true, ..Key::of(newest) }).collect();
+        Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines }, paths }))
+    }
+
     /// A sentence for those who rely on the layout.
     pub fn warning(&self) -> Option<String> {
         let instead = if self.layout.is_some() { "uses its last valid content" } else { "guesses the services from the paths" };

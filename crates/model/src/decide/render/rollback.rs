@@ -1,6 +1,6 @@
 //! Renders a rollback: its keys get the text that they had in earlier commits.
 
-use edits::{Cause, Edit, Return, Step};
+use edits::{Cause, Edit, Refusal, Return, Step};
 
 use super::{BaseFiles, Edited, RenderedFile, at};
 use crate::decide::values::Kept;
@@ -15,14 +15,36 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns
     let lost = || format!("{path}: the forge does not have its earlier text any more");
     let present = text.map_or(EarlierFile::Absent, |text| EarlierFile::Text(text.into()));
     let mut own = Vec::new();
+    let mut overrides = Vec::new();
+    let mut repeated = Vec::new();
     for file in change.edits().iter().filter(|file| file.path == path) {
         let one = change.written_in_for(file).ok_or_else(lost)?;
         if text.is_none() && one.follows_commit {
             return Err(format!("{path}: the file was deleted or moved by a commit; name its new path, or restore it in Git"));
         }
-        own.push((&one.file, returning(file, one, &present)?));
+        if one.replaced_commit().is_none() && edits::is_repeated(path, text.unwrap_or_default(), &file.edit) {
+            repeated.push(&file.edit);
+        } else if one.inherited_from().is_some() {
+            overrides.push(Edit { create: true, ..file.edit.clone() });
+        } else {
+            own.push((&one.file, returning(file, one, &present)?));
+        }
     }
-    let mut text = text.map(str::to_owned);
+
+    // An alias returns with its anchor.
+    if repeated.iter().any(|edit| values_of(edit).0 != values_of(edit).1) {
+        let returning = own.iter_mut().map(|(_, Return::Value(edit) | Return::Place(edit))| edit);
+        for edit in returning.chain(&mut overrides) {
+            edit.anchors = true;
+            edit.anchored_value = true;
+        }
+    }
+
+    let mut text = with_overrides(path, text, &overrides)
+        .map_err(|refusal| without_secret(refusal, text.unwrap_or_default(), &overrides, patterns).to_string())?;
+    // The earlier text gets them too. Otherwise a tag could not return beside a digest that this text lacks.
+    overrides.iter_mut().for_each(|edit| edit.was = None);
+
     // Two parts of one text return one after the other.
     let is_name = |one: &Return| matches!(one.edit().at.last(), Some(Step::Key(key)) if key == edits::NAME);
     own.sort_by_key(|(_, one)| is_name(one));
@@ -32,16 +54,36 @@ pub(super) fn restored(change: &Change, path: &str, text: Option<&str>, patterns
             EarlierFile::Absent => None,
             EarlierFile::Unread => return Err(lost()),
         };
+        let earlier = with_overrides(path, earlier, &overrides).unwrap_or_else(|_| earlier.map(str::to_owned));
         let edits: Vec<Edit> = together.iter().map(|(_, one)| one.edit().clone()).collect();
         let asked: Vec<Return> = together.iter().map(|(_, one)| one.clone()).collect();
-        text = edits::restore(path, text.as_deref(), earlier, &asked).map_err(|mut refusal| {
+        text = edits::restore(path, text.as_deref(), earlier.as_deref(), &asked).map_err(|mut refusal| {
             if let Cause::Changed { found, expected } = refusal.cause {
                 refusal.cause = Cause::ChangedSincePlan { found, expected };
             }
             without_secret(refusal, text.as_deref().unwrap_or_default(), &edits, patterns).to_string()
         })?;
     }
+
+    for edit in repeated {
+        let found = edits::value_at(path, text.as_deref().unwrap_or_default(), edit).map(|value| value.map_or(Kept::Missing, Kept::Value));
+        if found.ok() != Some(values_of(edit).1) {
+            return Err(format!(
+                "{path}: {} is a YAML alias, and does not return with its anchor; change it by a commit",
+                edits::place(&edit.at)
+            ));
+        }
+    }
     Ok(text)
+}
+
+/// Sets the keys that return to a value which they had inherited. The file has no earlier text of them.
+fn with_overrides(path: &str, text: Option<&str>, overrides: &[Edit]) -> Result<Option<String>, Refusal> {
+    if overrides.is_empty() {
+        return Ok(text.map(str::to_owned));
+    }
+    let mut applied = edits::apply(path, text, &[overrides.to_vec()]);
+    applied.outcomes.swap_remove(0).map(|_| applied.text)
 }
 
 /// Checks the condition of an edit whose values only Git has. No message quotes these values.

@@ -106,7 +106,8 @@ fn sure_place(leaf: &Leaf<'_>, field: Option<Field>, is_declared: bool) -> Optio
 }
 
 fn has_name_of_version(leaf: &Leaf<'_>) -> bool {
-    KeyKind::of_place(leaf.at).selects_release() && !leaf.value.is_boolean() && leaf.keys().last() != Some(&"apiVersion")
+    let kind = KeyKind::of_place(leaf.at);
+    (kind.selects_release() || kind == KeyKind::Sha) && !leaf.value.is_boolean() && leaf.keys().last() != Some(&"apiVersion")
 }
 
 fn is_declared(leaf: &Leaf<'_>, declared: &[String], markers: &Markers<'_>) -> bool {

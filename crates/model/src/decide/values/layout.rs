@@ -1,5 +1,6 @@
 //! The layout that a team declares in `muster-services.yaml`: its environments, and the files that each service has in them.
 
+mod chain;
 mod parse;
 mod pattern;
 mod propose;
@@ -9,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::environments::{Location, Row};
+pub use chain::{Chain, last_with};
 use pattern::Names;
 pub use propose::propose;
 
@@ -39,16 +41,6 @@ pub struct Part {
     pub path: String,
     /// In the order of promotion.
     pub chains: Vec<Chain>,
-}
-
-/// The files of a part in one environment. A later one overrides an earlier one, and the last is the environment's own.
-#[derive(Debug, Clone)]
-pub struct Chain {
-    /// With its region, as in `prd/01`.
-    pub environment: String,
-    pub files: Vec<String>,
-    /// The environment has the service: one of its files exists in the folder of its own file.
-    pub is_present: bool,
 }
 
 /// A pattern that fits a path.
@@ -193,6 +185,7 @@ impl ServiceLayout {
             let Some(own) = chains.iter().rfind(|chain| chain.is_present).and_then(|chain| chain.files.last()) else { continue };
             parts.push(Part { service: entry.service(&names), entry: number, path: with_stars(own, &self.environments), names, chains });
         }
+        chain::find_owners(&mut parts);
         parts
     }
 }
@@ -204,7 +197,7 @@ fn chain(environment: &str, patterns: &[String], names: &Names, paths: &BTreeSet
     // Another service may be the only one in this region.
     let is_in_region = names.region.is_none() || existing().any(|(text, _)| text.contains(pattern::REGION));
     let is_present = is_in_region && existing().any(|(_, path)| Some(folder_of(path)) == own_folder);
-    Chain { environment: names.with_region(environment), files, is_present }
+    Chain { environment: names.with_region(environment), files, is_present, owners: Vec::new() }
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ const SELECTORS: [&str; 7] = ["name", "alias", "chart", "target.name", "target.k
 /// Items of one list.
 const ITEMS_MAX: usize = 2_000;
 
-/// One single value of a file, or a YAML alias.
+/// One single value of a file. It may stand behind a YAML alias.
 pub(super) struct Leaf<'l> {
     pub at: &'l [Step],
     pub value: &'l Value,
@@ -77,7 +77,7 @@ pub(super) fn text_of(value: &Value) -> String {
 
 /// A file that cannot be read has no values.
 pub(super) fn visit(path: &str, text: &str, on_leaf: &mut dyn FnMut(&Leaf<'_>)) {
-    let documents = edits::documents_as_written(path, text, None).unwrap_or_default();
+    let documents = edits::documents_resolved(path, text).unwrap_or_default();
     let names: Vec<Option<String>> = documents.iter().map(name_of).collect();
     for (number, root) in documents.iter().enumerate() {
         let mut document = place_at(Vec::new());
@@ -105,7 +105,7 @@ struct Walk<'w> {
 impl Walk<'_> {
     fn node(&mut self, node: &Value, holder: &Value, is_reachable: bool) {
         match node {
-            Value::Object(members) if !edits::is_alias(node) => {
+            Value::Object(members) => {
                 for (key, value) in members {
                     self.below(Step::Key(key.clone()), value, node, is_reachable);
                 }
@@ -147,7 +147,7 @@ impl Walk<'_> {
     }
 
     fn inner_document(&mut self, text: &str, holder: &Value, is_reachable: bool) {
-        let documents = edits::documents_as_written("inner.yaml", text, None).unwrap_or_default();
+        let documents = edits::documents_resolved("inner.yaml", text).unwrap_or_default();
         let [inner] = &documents[..] else { return };
 
         let target = &holder["target"];

@@ -5,6 +5,7 @@ pub mod deployed;
 pub mod differing;
 pub mod environments;
 pub mod file_names;
+pub mod inheritance;
 mod items;
 pub mod layout;
 mod leaves;
@@ -213,6 +214,12 @@ pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit], pa
         }
     };
     keys.iter().zip(edits::entries_at(path, text, keys)).map(kept).collect()
+}
+
+/// The value of one key. A secret gives only its digest.
+pub(crate) fn kept_at(path: &str, text: &str, key: &Edit, patterns: &Patterns) -> Kept {
+    let secrets = SecretPlaces::of(path, [text], key.format, patterns);
+    edits::value_at(path, text, key).map_or(Kept::Unknown, |value| Kept::of(key, value, patterns.in_file(path, secrets.origin(key))))
 }
 
 #[cfg(test)]

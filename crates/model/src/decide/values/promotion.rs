@@ -9,7 +9,7 @@ mod declared;
 mod doubts;
 mod files;
 mod guessed;
-mod inheritance;
+mod layers;
 mod left;
 mod locks;
 mod names;
@@ -17,13 +17,14 @@ mod notes;
 mod overrides;
 mod pairs;
 mod settings;
+mod underway;
 
 use serde::{Deserialize, Serialize};
 
 pub use super::outline::{File, Files};
 pub use copied::Copied;
 pub use copy::{Plan, Planner};
-pub use doubts::{hotfix, rolled_back, unapplied};
+pub use doubts::{hotfix, received, rolled_back, unapplied};
 pub use pairs::{Pair, Selection, Service, select};
 
 /// The two environments of a promotion. A name without a region means all its regions.

@@ -6,7 +6,7 @@ use edits::{Action, Edit};
 use places::Places;
 
 use super::items::{Items, is_moved};
-use super::{Kept, found, is_single};
+use super::{Kept, deployed, found, is_single};
 use crate::decide::order::ChangedPlace;
 use crate::decide::render::{BaseFiles, Members, Rendered};
 use crate::ids::OperationId;
@@ -104,10 +104,15 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
                 changes.push(ValueChange::of_edit(operation, path, edit, old, new));
             }
         }
+        let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
+        if let Some(before) = before.filter(|_| written.contains_key(path)) {
+            for own in edits.chunk_by(|a, b| a.0 == b.0) {
+                changes.extend(of_aliases(layout, path, before, own, patterns));
+            }
+        }
         if unnamed.is_empty() {
             continue;
         }
-        let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
         let after = written.get(path).copied().unwrap_or(before);
         let items = Items::read(path, &Vec::from_iter(before.into_iter().chain(after)), &edits, patterns);
         let (rows, places): (Vec<usize>, Vec<Edit>) = unnamed.into_iter().filter_map(|(row, at)| Some((row, items.place(at)?))).unzip();
@@ -121,6 +126,22 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
     let wholes: Vec<ValueChange> = changes.iter().filter(|change| !change.old.is_known() || !change.new.is_known()).cloned().collect();
     changes.retain(|change| !wholes.iter().any(|whole| change.is_part_of(whole)));
     changes
+}
+
+/// The versions that change with the edits of one request, because they are YAML aliases of its keys.
+fn of_aliases(layout: &Places, path: &str, before: &str, own: &[(&OperationId, &Edit)], patterns: &Patterns) -> Vec<ValueChange> {
+    if !own.iter().any(|(_, edit)| edit.anchors) {
+        return Vec::new();
+    }
+    let written = own.iter().map(|(_, edit)| *edit).filter(|edit| !edits::is_repeated(path, before, edit));
+    let Some(after) = edits::apply(path, Some(before), &[written.cloned().collect()]).text else { return Vec::new() };
+
+    let mut keys: Vec<Edit> = [before, &after].into_iter().flat_map(|text| deployed::keys_with(path, text, Some(&[]))).collect();
+    keys.retain(|key| !own.iter().any(|(_, edit)| edits::collide(edit, key)));
+    let [old, new] = [before, &after].map(|text| found(layout, path, Some(text), &Vec::from_iter(&keys), patterns));
+
+    let changed = keys.iter().zip(old.into_iter().zip(new)).filter(|(_, (old, new))| old != new && old.is_known() && new.is_known());
+    changed.map(|(key, (old, new))| ValueChange::of_edit(own[0].0, path, key, old, new)).collect()
 }
 
 /// Those of the positions whose edits change the file.

@@ -3,6 +3,7 @@
 //! Each history here has the changes of one file, the newest first.
 
 mod image_names;
+mod inherited;
 mod request;
 mod service;
 mod stack;
@@ -15,8 +16,9 @@ use serde::{Deserialize, Serialize};
 
 use super::Kept;
 use crate::decide::order::ChangedPlace;
-use crate::decide::values::changed::Landed;
+use crate::decide::values::changed::{ChangedValue, Landed};
 pub use image_names::align;
+pub use inherited::{Inheritance, Returned};
 pub use request::{is_from_history, undoes_only_its_change, values_of};
 pub use service::ServiceHistory;
 use stack::{ByHand, Point, Stack, Time};
@@ -276,6 +278,13 @@ impl<'h> Step<'h> {
     fn results_from(&self, other: &Self) -> bool {
         let Some((own, other)) = self.undone.map(Point::change).zip(other.undone.map(Point::change)) else { return false };
         own.operation_id.is_some() && own.position() == other.position() && own.number > other.number
+    }
+
+    pub fn shown(&self) -> ChangedValue {
+        let Landed { path, key, old: before, new: present, merged_at, .. } = self.present;
+        let (old, new) = Kept::pair_in_words(present, self.to);
+        let old_since = (old.is_some() && before != present).then(|| merged_at.to_rfc3339());
+        ChangedValue { path: path.clone(), key: key.clone(), old, new, old_since, declared: None }
     }
 
     pub fn stays(&self) -> bool {

@@ -56,7 +56,14 @@ pub fn differences(values: &[(&str, &str)]) -> Option<Vec<Difference>> {
     {
         sources = in_stage(name);
     }
-    compare(&in_stage("production"), &sources)
+
+    let (from, _) = sources.first()?;
+    let production = in_stage("production");
+    if production.is_empty() {
+        return None;
+    }
+    let differing = production.iter().filter(|(_, value)| sources.iter().all(|(_, staged)| !includes(value, staged)));
+    Some(differing.map(|(environment, _)| Difference { environment: (*environment).to_owned(), from: (*from).to_owned() }).collect())
 }
 
 /// As [`differences`], in the order that a team has declared. Its last environment is production, and so is each one with such a name.
@@ -66,7 +73,26 @@ pub fn declared_differences(order: &[String], values: &[(&str, &str)]) -> Option
 
     let production: Vec<(&str, &str)> = order.iter().filter(|name| is_production(name)).flat_map(of_environment).collect();
     let sources = order.iter().rev().filter(|name| !is_production(name)).map(of_environment).find(|found| !found.is_empty())?;
-    compare(&production, &sources)
+    if production.is_empty() {
+        return None;
+    }
+
+    let difference = |&(environment, value): &(&str, &str)| {
+        let paired = sources_for(environment, &sources, |(name, _)| name);
+        let (from, _) = paired.iter().find(|(_, staged)| !includes(value, staged))?;
+        Some(Difference { environment: environment.to_owned(), from: (*from).to_owned() })
+    };
+    Some(production.iter().filter_map(difference).collect())
+}
+
+/// The sources whose versions a destination must have: the one in its region, or else all.
+pub fn sources_for<'s, T>(destination: &str, sources: &'s [T], name_of: impl Fn(&'s T) -> &'s str) -> &'s [T] {
+    let same_region = sources.iter().find(|source| region_of(name_of(source)) == region_of(destination));
+    same_region.map_or(sources, std::slice::from_ref)
+}
+
+fn region_of(environment: &str) -> Option<&str> {
+    environment.split_once('/').map(|(_, region)| region)
 }
 
 /// `prd` for `prd/01`.
@@ -77,15 +103,6 @@ pub fn without_region(environment: &str) -> &str {
 /// Whether the environment is the named one, or one of its regions.
 pub fn is_in(environment: &str, named: &str) -> bool {
     environment == named || without_region(environment) == named
-}
-
-fn compare(production: &[(&str, &str)], sources: &[(&str, &str)]) -> Option<Vec<Difference>> {
-    let (from, _) = sources.first()?;
-    if production.is_empty() {
-        return None;
-    }
-    let differing = production.iter().filter(|(_, value)| sources.iter().all(|(_, staged)| !includes(value, staged)));
-    Some(differing.map(|(environment, _)| Difference { environment: (*environment).to_owned(), from: (*from).to_owned() }).collect())
 }
 
 #[cfg(test)]
@@ -119,6 +136,18 @@ mod tests {
         assert_eq!(found(&[("at22", "3"), ("tt02", "2"), ("main/01", "2"), ("main/02", "1")]), "main/02 from tt02");
         assert_eq!(found(&[("at22", "3"), ("main", "2")]), "main from at22");
         assert_eq!(found(&[("at22", "3"), ("tt02", "2")]), "not compared");
+    }
+
+    #[test]
+    fn a_region_is_compared_with_the_region_from_which_it_is_promoted() {
+        let order = ["staging", "prod"].map(str::to_owned);
+        let found = |prod: &[(&str, &str)]| {
+            in_words(declared_differences(&order, &[&[("staging/eu", "2"), ("staging/us", "1")][..], prod].concat()))
+        };
+        assert_eq!(found(&[("prod/eu", "1"), ("prod/us", "1")]), "prod/eu from staging/eu");
+        assert_eq!(found(&[("prod/eu", "2"), ("prod/us", "2")]), "prod/us from staging/us");
+        assert_eq!(found(&[("prod/eu", "2"), ("prod/us", "1")]), "");
+        assert_eq!(found(&[("prod/asia", "2")]), "prod/asia from staging/us");
     }
 
     #[test]

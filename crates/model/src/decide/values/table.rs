@@ -1,8 +1,10 @@
 //! What each service runs in each environment. The team's layout decides that for its files, and the guess by names for all others.
 
+mod cell;
 mod declared;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use edits::Edit;
 
@@ -15,6 +17,7 @@ use super::outline::{File, Files, Outline, Version};
 use super::stages::stage;
 use super::versions::{is_version, is_version_of_service};
 use crate::decide::order::ChangedPlace;
+pub use cell::{Cell, Layers};
 pub(super) use declared::slot_of;
 
 /// One key of one file.
@@ -56,19 +59,6 @@ pub struct Line {
     pub is_version: bool,
     /// In the order of promotion. An environment has several if its files give one image several tags.
     pub cells: Vec<Cell>,
-}
-
-#[derive(Debug, Clone)]
-pub struct Cell {
-    pub environment: Option<String>,
-    /// The position in `keys` of the key that wins.
-    pub key: usize,
-    /// The files of the environment. Empty if the line is guessed.
-    pub files: Vec<String>,
-    /// The key is in a file that the environment shares with others.
-    pub is_inherited: bool,
-    /// A later file had this key, and has lost it.
-    pub removed: Option<usize>,
 }
 
 impl Key {
@@ -154,7 +144,23 @@ impl Table {
     }
 
     pub fn key(&self, cell: &Cell) -> &Key {
-        &self.known.keys[cell.key]
+        &self.known.keys[cell.value.winner]
+    }
+
+    /// The position in `keys` of the key with this name.
+    pub fn number_of(&self, path: &str, name: &str) -> Option<usize> {
+        self.known.keys.iter().position(|key| key.path == path && key.name == name)
+    }
+
+    /// For each key, the cells that have it in one of their files. It need not win there.
+    pub fn cells_by_key(&self) -> BTreeMap<usize, Vec<(&Line, &Cell)>> {
+        let mut cells = BTreeMap::<usize, Vec<_>>::new();
+        for line in &self.lines {
+            for cell in &line.cells {
+                cell.value.keys.iter().for_each(|key| cells.entry(*key).or_default().push((line, cell)));
+            }
+        }
+        cells
     }
 
     /// The files without an environment, by the service that their paths name. The environments of that service probably inherit them.
@@ -188,10 +194,10 @@ fn guessed_lines(known: &Known, declared: &BTreeSet<&String>) -> Vec<Line> {
             .any(|key| is_version(&key.path, &key.name) || is_version_of_service(&service, &key.name) || known.version(key).is_some());
         let cell = |(environment, key): (Option<&str>, usize)| Cell {
             environment: environment.map(str::to_owned),
-            key,
-            files: Vec::new(),
+            value: Layers::of(key),
+            partner: None,
+            chain: Arc::default(),
             is_inherited: false,
-            removed: None,
         };
         let mut cells: Vec<Cell> = by_environment.into_iter().map(cell).collect();
         cells.sort_by_key(|cell| cell.environment.as_deref().and_then(stage));

@@ -22,7 +22,7 @@ impl BasePaths {
         let mut files: BTreeSet<String> = BTreeSet::new();
         for (_, change) in members {
             files.extend(change.all_files().map(|file| file.path.clone()));
-            files.extend(change.all_edits().map(|file| file.path.clone()));
+            files.extend(change.all_edits().chain(change.expects()).map(|file| file.path.clone()));
         }
 
         let mut searched: BTreeSet<String> = BTreeSet::new();

@@ -12,6 +12,7 @@ use shared::read::values::layouts::Layouts;
 use shared::store::Store;
 use shared::transactions::values::release_hold::ReleaseHold;
 
+use super::inherited::kept_overrides;
 use crate::AdmitState;
 use crate::caller::Caller;
 use crate::caller::sight::{About, Act, Sight};
@@ -24,7 +25,7 @@ pub(crate) fn may_release(sight: &Sight<'_>, hold: &Mark, all: &[Mark]) -> bool 
     own.all(|mark| sight.may(Act::EndHold, &About { has_reason: true, ..About::hold(mark) }))
 }
 
-async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Response<String>, Problem> {
+async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Vec<Hold>, Problem> {
     let layouts = Layouts::read(store).await.map_err(problems::store)?;
     let shown = |hold: &Mark| Hold {
         operation_id: hold.operation_id.to_string(),
@@ -38,15 +39,16 @@ async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Resp
         target_key: hold.target_key.to_string(),
         may_release: may_release(sight, hold, holds),
         has_failed: hold.is_failed_hold(),
+        overrides: Vec::new(),
     };
     let readable = holds.iter().filter(|hold| sight.may(Act::ReadHold, &About::hold(hold)));
-    answer::json(StatusCode::OK, &Holds::<Hold> { holds: readable.map(shown).collect() })
+    Ok(readable.map(shown).collect())
 }
 
 pub(crate) async fn list(state: &AdmitState, caller: &Caller) -> Result<Response<String>, Problem> {
     let sight = Sight::of(state, caller).await?;
     let holds = marks::holds(&state.store).await.map_err(problems::store)?;
-    listed(&state.store, &sight, &holds).await
+    answer::json(StatusCode::OK, &Holds { holds: listed(&state.store, &sight, &holds).await? })
 }
 
 pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, request: &Request) -> Result<Response<String>, Problem> {
@@ -71,7 +73,12 @@ pub(crate) async fn release(state: &AdmitState, caller: &Caller, id: &str, reque
              approve such a hold alone"
         }));
     }
+
+    let mut released = listed(&state.store, &sight, &holds).await?;
+    for (shown, hold) in released.iter_mut().zip(&holds) {
+        shown.overrides = kept_overrides(&state.store, &sight, hold).await.map_err(problems::store)?;
+    }
     let transaction = ReleaseHold { operation: first.operation_id.clone(), actor: caller.principal.clone(), reason };
     caller.run(state, &transaction).await?;
-    listed(&state.store, &sight, &holds).await
+    answer::json(StatusCode::OK, &Holds { holds: released })
 }

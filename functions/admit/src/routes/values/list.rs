@@ -105,7 +105,7 @@ impl<'d> Draft<'d> {
     /// The file and the name of each of its keys.
     fn names(&self) -> Vec<(&'d str, &'d str)> {
         let keys = &self.of.table.known.keys;
-        let numbers = self.cells.iter().flat_map(|cell| [Some(cell.key), cell.removed]).flatten();
+        let numbers = self.cells.iter().flat_map(|cell| cell.value.deciding()).copied();
         numbers.map(|number| (keys[number].path.as_str(), keys[number].name.as_str())).collect()
     }
 }
@@ -178,9 +178,9 @@ fn layout_problems(sight: &Sight<'_>, layouts: &Layouts, branches: &Branches, ta
 /// `shown` gives the value of a key of the table.
 fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>) -> ValueRow {
     let value = |cell: &&Cell| {
-        let mut value = PresentValue { is_inherited: cell.is_inherited, ..shown(cell.key)? };
-        // A rollback has removed an override, and holds that key.
-        if let Some(removed) = cell.removed.and_then(&shown) {
+        let mut value = PresentValue { is_inherited: cell.is_inherited, ..shown(cell.value.winner)? };
+        // A later file has lost its override. A hold or a change of that key still concerns this value.
+        for removed in cell.value.removed().iter().copied().filter_map(&shown) {
             value.holds.extend(removed.holds);
             value.waiting.extend(removed.waiting);
             value.failed.extend(removed.failed);

@@ -7,7 +7,7 @@ use adapters::problem::Problem;
 use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::rollback::{self, Obstacle, Step, values_of};
+use model::decide::values::rollback::{self, Inheritance, Obstacle, Returned, ServiceHistory, Step, values_of};
 use model::ids::{OperationId, PartitionKey, RequestKey, TargetKey};
 use model::input_error::InputError;
 use model::moment::Moment;
@@ -19,6 +19,7 @@ use shared::read::values::{self as read, Branches, rollbacks};
 use shared::store::Store;
 
 use super::file::{NamedFile, target_of};
+use super::inherited;
 use super::service::NamedService;
 use crate::AdmitState;
 use crate::caller::Caller;
@@ -50,14 +51,16 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             if let Some(sent) = sent.filter(|sent| is_about(sent, &history, to.as_deref())) {
                 return repeated(&sent, &file.target);
             }
-            let stored = file.with_all_keys().history(store, &sight, &branches).await?;
+            let mut stored = file.with_all_keys().history(store, &sight, &branches).await?;
+            let inheritance = inherited::read(store, &history).await.map_err(problems::store)?;
+            name_inherited(&sight, &inheritance, [&mut history, &mut stored], to.as_deref());
             let mut of_file = stored.clone();
             rollback::align(&mut of_file, &stored);
             rollback::align(&mut history, &stored);
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?;
-            let mut plan = planned(&sight, &steps, &history, &file.target);
+            let mut plan = planned(&sight, &inheritance, &steps, &history, &file.target);
             if file.has_all_keys() && to.is_none() {
                 add_what_stays(store, &sight, &steps, &of_file, &mut plan).await.map_err(problems::store)?;
             }
@@ -65,16 +68,19 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
         }
         (None, None, Some(service), Some((environment, target))) => {
             let named = NamedService { service, environment, target };
-            let history = named.history(store, &sight, &branches).await?;
+            let (mut files, own) = named.history(store, &sight, &branches).await?;
+            let inheritance = inherited::read(store, &files.concat()).await.map_err(problems::store)?;
+            name_inherited(&sight, &inheritance, &mut files, to.as_deref());
+            let history = ServiceHistory::new(files, |change| own.has(change));
             if let Some(sent) = sent.filter(|sent| is_about(sent, &history.own, to.as_deref())) {
                 return repeated(&sent, &named.target);
             }
             let steps = history.steps(to.as_deref()).map_err(|obstacle| refusal(&obstacle, &named.in_words()))?;
             let staying = history.staying(&steps).into_iter().take(read::LISTED_MAX).map(as_changed).collect();
-            answer::ok(&Rollback { staying, ..planned(&sight, &steps, &history.own, &named.target) })
+            answer::ok(&Rollback { staying, ..planned(&sight, &inheritance, &steps, &history.own, &named.target) })
         }
         (None, Some(operation), None, None) if to.is_none() => {
-            let own = read::of_merged(store, &operation).await.map_err(problems::store)?;
+            let mut own = read::of_merged(store, &operation).await.map_err(problems::store)?;
             if own.is_empty() || !own.iter().all(|one| sight.reads_values(&one.partition_key, &one.target_key, &one.path)) {
                 return Err(problems::NOT_FOUND.because(format!("request {operation} has merged no value, or you may not read its files")));
             }
@@ -90,10 +96,12 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
                 return repeated(&sent, &own[0].target_key);
             }
             let keys = own.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
-            let history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
+            let mut history = rollbacks::history(store, &own[0].partition_key, &keys).await.map_err(problems::store)?;
+            let inheritance = inherited::read(store, &own).await.map_err(problems::store)?;
+            name_inherited(&sight, &inheritance, [&mut own, &mut history], None);
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?;
-            answer::ok(&planned(&sight, &steps, &history, &own[0].target_key))
+            answer::ok(&planned(&sight, &inheritance, &steps, &history, &own[0].target_key))
         }
         _ => {
             let why = "the query needs either path, request, or service with environment; request allows no to";
@@ -164,12 +172,31 @@ fn repeated(sent: &Change, target: &TargetKey) -> Answered {
     answer::ok(&Rollback { values, was_sent: true, ..request_for(sent.edits(), sent.written_in(), target) })
 }
 
-fn planned(sight: &Sight<'_>, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Rollback {
-    let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) = steps.iter().filter_map(Step::edit).unzip();
+/// A caller who may not read the inherited values must not try guesses of them.
+fn name_inherited<'h>(
+    sight: &Sight<'_>,
+    inheritance: &Inheritance,
+    histories: impl IntoIterator<Item = &'h mut Vec<Landed>>,
+    to: Option<&str>,
+) {
+    let to = to.filter(|_| inherited::is_readable(sight, inheritance));
+    histories.into_iter().for_each(|history| inheritance.name_inherited(history, to));
+}
+
+fn planned(sight: &Sight<'_>, inheritance: &Inheritance, steps: &[Step<'_>], history: &[Landed], target: &TargetKey) -> Rollback {
+    let mut returned = inheritance.edits(steps);
+    if returned.iter().any(|one| one.written_in.inherited_from().is_some()) && !inherited::is_readable(sight, inheritance) {
+        // This removes the override. The round rejects that if the inherited value has changed since.
+        returned = steps.iter().filter_map(Returned::as_written).collect();
+    }
+
+    let (edits, written_in): (Vec<FileEdit>, Vec<WrittenIn>) =
+        returned.iter().map(|one| (one.edit.clone(), one.written_in.clone())).unzip();
     let request = request_for(&edits, &written_in, target);
     Rollback {
         approval: steps.first().and_then(|step| needed_approval(sight, &step.present.partition_key, &request)),
-        values: steps.iter().map(changed_value).collect(),
+        values: returned.into_iter().map(|one| one.shown).collect(),
+        environments: inheritance.reached(steps).into_iter().map(str::to_owned).collect(),
         undoes_rollback: steps.iter().any(|step| step.undoes_rollback(history)),
         passed_over: steps.iter().flat_map(|step| &step.passed_over).take(read::LISTED_MAX).map(|change| as_changed(change)).collect(),
         ..request
@@ -194,18 +221,12 @@ fn needed_approval(sight: &Sight<'_>, partition: &PartitionKey, rollback: &Rollb
     Some(NeededApproval { needed: rule.needed(), approvers: approvers.into_iter().map(ToString::to_string).collect() })
 }
 
-fn changed_value(Step { present, to, .. }: &Step<'_>) -> ChangedValue {
-    let (old, new) = Kept::pair_in_words(&present.new, to);
-    let old_since = (old.is_some() && present.old != present.new).then(|| present.merged_at.to_rfc3339());
-    ChangedValue { path: present.path.clone(), key: present.key.clone(), old, new, old_since, declared: None }
-}
-
 fn two_readings(readings: &[rollback::Reading<'_>], named: &str) -> Problem {
     let answer = |one: &rollback::Reading<'_>| Reading {
         meaning: one.meaning,
         key: one.key.map(str::to_owned),
         to: one.to.clone(),
-        values: one.steps.iter().map(changed_value).collect(),
+        values: one.steps.iter().map(Step::shown).collect(),
     };
     let readings: Vec<Reading> = readings.iter().map(answer).collect();
     let choices: Vec<String> = readings.iter().map(|one| format!("{} (--to {})", one.in_words(), one.to)).collect();

@@ -1,7 +1,7 @@
 //! The service and the environment that a query names, and their history.
 
 use adapters::problem::Problem;
-use model::decide::values::rollback::ServiceHistory;
+use model::decide::values::changed::Landed;
 use model::decide::values::services::UnclearName;
 use model::ids::TargetKey;
 use model::input_error::InputError;
@@ -28,8 +28,8 @@ impl NamedService {
         format!("{} in {}", self.service, self.environment)
     }
 
-    /// What the environment inherits is not part of it, because a rollback of that would change others too.
-    pub async fn history(&self, store: &Store, sight: &Sight<'_>, branches: &Branches) -> Result<ServiceHistory, Problem> {
+    /// The history of each file in which the environment has a key of the service, and these keys.
+    pub async fn history(&self, store: &Store, sight: &Sight<'_>, branches: &Branches) -> Result<(Vec<Vec<Landed>>, OwnKeys), Problem> {
         let known = self.keys_of_branch(store, branches).await.map_err(problems::store)?;
         let layouts = Layouts::read(store).await.map_err(problems::store)?;
         let table = tables::read(store, sight, branches, &layouts, &known).await.map_err(problems::store)?.pop();
@@ -57,7 +57,7 @@ impl NamedService {
             let keys: Vec<KnownKey> = known.iter().filter(|key| key.path == *path).cloned().collect();
             files.push(read::history(store, &keys, read::HISTORY_MAX).await.map_err(problems::store)?);
         }
-        Ok(ServiceHistory::new(files, |change| own.names.get(&change.path).is_some_and(|names| names.contains(&change.key))))
+        Ok((files, own))
     }
 
     async fn keys_of_branch(&self, store: &Store, branches: &Branches) -> Result<Vec<KnownKey>, StoreError> {

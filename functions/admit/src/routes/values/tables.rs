@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::Kept;
+use model::decide::values::changed::Landed;
 use model::decide::values::file_names::lock_of;
 use model::decide::values::services::{self, UnclearName};
 use model::decide::values::stages::is_in;
@@ -61,13 +62,12 @@ pub(super) async fn read<'k>(
         let reads_own_file = |cell: &Cell, key: &Key| {
             let by = keys.get(&(key.path.as_str(), key.name.as_str()));
             !cell.is_inherited
-                || by.zip(cell.files.last()).is_some_and(|(by, own)| sight.reads_values(&by.partition_key, &by.target_key, own))
+                || by.zip(cell.chain.files.last()).is_some_and(|(by, own)| sight.reads_values(&by.partition_key, &by.target_key, own))
         };
         for line in &mut table.lines {
             line.cells.retain(|cell| {
-                let key = &table.known.keys[cell.key];
-                let mut later = cell.files.iter().skip_while(|path| **path != key.path).skip(1);
-                !later.any(|path| hidden.contains(path)) && reads_own_file(cell, key)
+                let key = &table.known.keys[cell.value.winner];
+                !cell.chain.after(&key.path).iter().any(|path| hidden.contains(path)) && reads_own_file(cell, key)
             });
         }
         table.lines.retain(|line| !line.cells.is_empty());
@@ -76,7 +76,7 @@ pub(super) async fn read<'k>(
     Ok(tables)
 }
 
-/// The keys by which one environment sets one service.
+/// The keys by which one environment sets one service. It has no inherited key whose rollback would change others too.
 #[derive(Default)]
 pub(super) struct OwnKeys {
     /// By file.
@@ -86,6 +86,10 @@ pub(super) struct OwnKeys {
 }
 
 impl OwnKeys {
+    pub fn has(&self, change: &Landed) -> bool {
+        self.names.get(&change.path).is_some_and(|names| names.contains(&change.key))
+    }
+
     pub fn of(table: &Table, service: &str, environment: &str) -> Result<Self, UnclearName> {
         let named = services::named(service, &table.lines.iter().map(|line| line.service.as_str()).collect())?;
         let lines: Vec<&Line> = table.lines.iter().filter(|line| named.contains(line.service.as_str())).collect();
@@ -94,11 +98,18 @@ impl OwnKeys {
         }
 
         let is_named = |cell: &Cell| cell.environment.as_deref().is_some_and(|name| is_in(name, environment));
-        let mut shared = BTreeSet::new();
-        for line in &table.lines {
-            let is_own_line = named.contains(line.service.as_str());
-            shared.extend(line.cells.iter().filter(|cell| !is_own_line || !is_named(cell)).map(|cell| cell.key));
-        }
+        let cells = table.cells_by_key();
+        let reaches_others = |key: usize| {
+            let mut receivers = cells[&key].iter().filter(|(_, cell)| cell.value.winner == key);
+            receivers.any(|(line, cell)| !named.contains(line.service.as_str()) || !is_named(cell))
+        };
+
+        // An inherited key counts only if the environment has no other, and nobody else gets it.
+        let is_own = |cell: &Cell, key: usize| {
+            !cell.is_inherited && key == cell.value.winner || cell.chain.is_own(&table.known.keys[key].path, environment)
+        };
+        let mut named_cells = lines.iter().flat_map(|line| &line.cells).filter(|cell| is_named(cell));
+        let has_own_key = named_cells.any(|cell| cell.value.deciding().iter().any(|key| is_own(cell, *key)));
 
         let mut own = Self::default();
         let mut others = BTreeSet::new();
@@ -108,14 +119,17 @@ impl OwnKeys {
                 continue;
             }
 
-            // The regions of one environment can share a file that no other reads.
-            let is_shared = cell.is_inherited && shared.contains(&cell.key);
+            let winner = table.key(cell);
+            let is_shared = !is_own(cell, cell.value.winner) && (has_own_key || reaches_others(cell.value.winner));
             if is_shared {
-                own.inherited.insert(table.key(cell).path.clone());
+                own.inherited.insert(winner.path.clone());
             }
-            for number in cell.removed.into_iter().chain((!is_shared).then_some(cell.key)) {
-                let key = &table.known.keys[number];
-                own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
+            for number in &cell.value.keys {
+                let key = &table.known.keys[*number];
+                let is_removed = cell.value.removed().contains(number) && is_own(cell, *number);
+                if is_removed || key.path == winner.path && !is_shared {
+                    own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
+                }
             }
         }
         if own.names.is_empty() && own.inherited.is_empty() {

@@ -25,6 +25,8 @@ pub(super) struct Doubts<'d> {
     pub present: &'d [Landed],
     /// The holds that wait, also for an approval, and the FAILED ones that are in force.
     pub unmerged_holds: &'d [&'d Mark],
+    /// The holds in force.
+    pub holds: &'d [&'d Mark],
     pub direction: Direction<'d>,
     pub allowed: Allowed,
 }
@@ -61,6 +63,8 @@ impl Doubts<'_> {
                 plan.reason = Some(doubt);
             }
         }
+
+        self.refuse_past_hold(plan);
         Ok(())
     }
 
@@ -68,20 +72,36 @@ impl Doubts<'_> {
         self.reach.history(self.store, path, self.present).await
     }
 
+    /// The changes of one key that have reached an environment through any of its files.
+    async fn received(&self, places: &[FileEdit]) -> Result<Vec<Landed>, StoreError> {
+        let mut layers = Vec::new();
+        for place in places {
+            layers.push((place, self.history(&place.path).await?));
+        }
+        Ok(promotion::received(&layers))
+    }
+
     async fn rollback_or_hotfix(&self, copied: &Copied) -> Result<Option<String>, StoreError> {
-        let mut destination = self.history(&copied.place().path).await?;
+        let [in_source, in_destination] = copied.places();
+        let destination = self.received(in_destination).await?;
         if let Some(doubt) = promotion::rolled_back(copied, &destination, self.direction) {
             return Ok(Some(doubt));
         }
 
-        if copied.place().path != copied.pair.to.path {
-            destination = self.history(&copied.pair.to.path).await?;
-        }
         // The history of the source can only end the doubt, so most services need no read of it.
         if promotion::hotfix(copied, &[], &destination, self.direction).is_none() {
             return Ok(None);
         }
-        Ok(promotion::hotfix(copied, &self.history(&copied.pair.from.path).await?, &destination, self.direction))
+        Ok(promotion::hotfix(copied, &self.received(in_source).await?, &destination, self.direction))
+    }
+
+    /// The admission refuses a change of a held key. This finds the holds of the keys that an override would pass.
+    fn refuse_past_hold(&self, plan: &mut Plan) {
+        let hold = self.holds.iter().find(|hold| plan.expects.iter().any(|place| sets(hold, place)));
+        if let (State::Ready, Some(hold)) = (plan.state, hold) {
+            plan.reason = Some(format!("{} gets a held value: {}", self.direction.to, hold.hold_in_words()));
+            plan.state = State::Refused;
+        }
     }
 
     /// Until a rollback of the source has merged, its file still has the bad version.
@@ -92,11 +112,8 @@ impl Doubts<'_> {
             return;
         }
 
-        let replaces = |mark: &Mark, file: &FileEdit| {
-            mark.path == file.path && mark.each_place().any(|place| place.touches(ChangedPlace(Some(&file.edit))))
-        };
         let is_in_the_way = |mark: &Mark, copied: &Copied| {
-            replaces(mark, &copied.pair.from) || mark.stage() == Stage::Proposed && replaces(mark, copied.place())
+            sets(mark, &copied.pair.from) || mark.stage() == Stage::Proposed && copied.deciding().any(|place| sets(mark, place))
         };
         let mut holds = self.unmerged_holds.iter();
         let Some(hold) = holds.find(|mark| plan.values.iter().any(|copied| is_in_the_way(mark, copied))) else { return };
@@ -109,4 +126,8 @@ impl Doubts<'_> {
         plan.reason = Some(format!("a rollback or a hold of {} {state}, and promote again", hold.path));
         plan.state = State::Refused;
     }
+}
+
+fn sets(mark: &Mark, file: &FileEdit) -> bool {
+    mark.path == file.path && mark.each_place().any(|place| place.touches(ChangedPlace(Some(&file.edit))))
 }

@@ -48,6 +48,9 @@ pub(super) async fn checked_plan(
         format!("Passing over {} {}, which failed to apply.", one.file_and_key(), one.new.as_deref().unwrap_or("(not shown)"))
     };
     let mut notes: Vec<String> = plan.passed_over.iter().map(failed).collect();
+    if !plan.environments.is_empty() {
+        notes.push(format!("The file is shared, so this changes {}.", plan.environments.join(", ")));
+    }
     if plan.undoes_rollback {
         notes.push("Warning: this undoes a rollback, and brings back what that rollback has removed.".to_owned());
     }

@@ -6,13 +6,14 @@ use edits::images::ImageRef;
 use edits::{Action, Edit};
 use serde_json::Value;
 
-use super::Pair;
 use super::files::{Files, keys_of, read, read_version};
-use crate::decide::order::{ChangedPlace, Mark};
+use super::layers::{Layered, LayeredKey};
+use super::pairs::{Pair, Version, Writing};
+use crate::decide::order::ChangedPlace;
 use crate::decide::values::Kept;
 use crate::decide::values::changed::ChangedValue;
 use crate::decide::values::file_names::is_chart_lock;
-use crate::decide::values::leaves::text_of;
+use crate::decide::values::leaves::{self, text_of};
 use crate::decide::values::outline::kustomize_image;
 use crate::decide::values::versions::{includes, whole_value};
 use crate::request::FileEdit;
@@ -26,6 +27,12 @@ pub struct Copied {
     pub(super) added: Option<Override>,
     /// Another value that an open change gives to the destination.
     pub(super) underway: Option<Kept>,
+    /// An open change sets the key that the edit sets.
+    pub(super) follows_change: bool,
+    /// Empty unless the team has declared the files.
+    pub(super) layers: LayeredKey,
+    /// The places by which other files of the destination would override `old`.
+    pub(super) later: Vec<FileEdit>,
 }
 
 #[derive(Debug, Clone)]
@@ -36,7 +43,7 @@ pub(super) struct Override {
 
 impl Copied {
     pub(super) fn new(old: Kept, new: Kept, pair: Pair) -> Self {
-        Self { pair, old, new, added: None, underway: None }
+        Self { pair, old, new, added: None, underway: None, follows_change: false, layers: LayeredKey::default(), later: Vec::new() }
     }
 
     pub(super) fn read(pair: Pair, files: &Files<'_>) -> Result<Self, String> {
@@ -47,6 +54,17 @@ impl Copied {
     /// The key that the edit sets.
     pub fn place(&self) -> &FileEdit {
         self.added.as_ref().map_or(&self.pair.to, |added| &added.place)
+    }
+
+    /// The places whose values, or whose absence, decide what the destination gets.
+    pub fn deciding(&self) -> impl Iterator<Item = &FileEdit> {
+        std::iter::once(&self.pair.to).chain(&self.later)
+    }
+
+    /// For the source and for the destination: the places of the key in all their files. A later one overrides an earlier one.
+    pub fn places(&self) -> [&[FileEdit]; 2] {
+        let [from, to] = &self.layers.places;
+        [(from, &self.pair.from), (to, &self.pair.to)].map(|(all, only)| if all.is_empty() { std::slice::from_ref(only) } else { all })
     }
 
     /// What the destination gets without this promotion.
@@ -70,17 +88,6 @@ impl Copied {
         is_set(&self.new) && (!has_it || self.underway.is_some())
     }
 
-    /// `open`: the marks of the changes that have not ended, the oldest first.
-    pub(super) fn find_underway(&mut self, open: &[&Mark]) {
-        let place = self.place();
-        let mut values = Vec::new();
-        for mark in open.iter().filter(|mark| mark.path == place.path) {
-            let own = mark.places.iter().flatten().zip(&mark.new_values).filter(|(other, _)| is_same_key(other, &place.edit));
-            values.extend(own.map(|(_, value)| value).filter(|value| value.is_known()));
-        }
-        self.underway = values.into_iter().rfind(|value| !is_same_version(value, &self.new)).cloned();
-    }
-
     pub fn shown(&self) -> ChangedValue {
         let FileEdit { path, edit } = self.place();
         let key = ChangedPlace(Some(edit)).key();
@@ -93,17 +100,18 @@ impl Copied {
     pub fn edit(&self) -> FileEdit {
         let FileEdit { path, edit } = self.place().clone();
         let old = if self.added.is_some() { None } else { value_of(&self.old) };
-        let mut new = match &self.added {
-            Some(added) => Some(added.value.clone()),
-            None if self.stays() => old.clone(),
-            None => value_of(&self.new),
+        let mut new = match (&self.added, &self.new) {
+            (Some(added), _) => Some(added.value.clone()),
+            (None, _) if self.stays() && old.is_some() => old.clone(),
+            (None, Kept::Value(new)) => Some(new.clone()),
+            (None, _) => self.layers.covers_value.then_some(Value::Null),
         };
         // Without a condition, a round takes a number over a text for a mistake.
-        if self.underway.is_some() && old.as_ref().is_some_and(Value::is_string) {
-            new = new.map(|value| text_of(&value).into());
+        if self.follows_change && old.as_ref().is_some_and(Value::is_string) {
+            new = new.map(|value| if value.is_null() { value } else { text_of(&value).into() });
         }
 
-        let was = self.underway.is_none().then_some(old);
+        let was = (!self.follows_change).then_some(old);
         FileEdit { path, edit: Edit { action: new.map_or(Action::Unset, Action::Set), was, create: self.added.is_some(), ..edit } }
     }
 }
@@ -134,26 +142,53 @@ pub(super) fn is_same_version(one: &Kept, other: &Kept) -> bool {
         || other_version.strip_prefix(':') == Some(one.as_str())
 }
 
-/// The key, and the digest or the tag beside it in one of the files.
-pub(super) fn with_partners(pair: &Pair, files: &Files<'_>) -> Result<Vec<Copied>, String> {
+/// The key, and the digest or the tag beside it.
+pub(super) fn with_partners(version: &Version, files: &Files<'_>) -> Result<Vec<Copied>, String> {
+    let pair = &version.pair;
+    let layered = if let Writing::Layered(layered) = &version.writing { Some(&**layered) } else { None };
+
+    let mut copies = Vec::new();
     if pair.is_mixed() {
-        return of_mixed(pair, files);
+        copies = of_mixed(pair, files)?;
+    } else {
+        for pair in std::iter::once(pair.clone()).chain(partners(pair, layered, files)) {
+            let whole = pair.whole();
+            let is_whole = whole.to == pair.to;
+            copies.push(if whole.is_image() { of_image(whole, is_whole, files)? } else { Copied::read(pair, files)? });
+        }
     }
 
-    let mut pairs = vec![pair.clone()];
-    if let Some(map) = pair.parent() {
-        let keys: BTreeSet<String> = [&map.from, &map.to].into_iter().flat_map(|place| keys_of(place, files)).collect();
-        pairs.extend(keys.iter().map(|key| map.below(key)).filter(|other| edits::belong_together(&other.to.edit, &pair.to.edit)));
+    if let Some(layered) = layered {
+        let paths = &version.sides[1];
+        for (number, copied) in copies.iter_mut().enumerate() {
+            copied.layers = if number == 0 { layered.value.clone() } else { layered.partner.clone() };
+            // If no file has the key, each one can add it.
+            let winner = paths.iter().position(|path| *path == copied.pair.to.path).filter(|_| copied.old != Kept::Missing);
+            copied.later = layered.places_in(&paths[winner.unwrap_or(0)..], &copied.pair.to);
+        }
     }
+    copies.retain(|one| pair.is_mixed() || one.new != Kept::Missing || one.old != Kept::Missing);
+    Ok(copies)
+}
 
-    let mut version = Vec::new();
-    for pair in pairs {
-        let whole = pair.whole();
-        let is_whole = whole.to == pair.to;
-        version.push(if whole.is_image() { of_image(whole, is_whole, files)? } else { Copied::read(pair, files)? });
+/// A side on which the table knows no partner has it beside the key, or not at all.
+fn partners(pair: &Pair, layered: Option<&Layered>, files: &Files<'_>) -> Vec<Pair> {
+    let Some(map) = pair.parent() else { return Vec::new() };
+    let winners = layered.map_or(&[None, None], |layered| &layered.partner.winners);
+    let last_key = |place: &FileEdit| leaves::keys_of(whole_value(&place.edit.at)).last().map(|key| (*key).to_owned());
+
+    let mut keys: BTreeSet<String> = [&map.from, &map.to].into_iter().flat_map(|place| keys_of(place, files)).collect();
+    keys.extend(winners.iter().flatten().filter_map(last_key));
+
+    let mut partners = Vec::new();
+    for key in keys {
+        let beside = map.below(&key);
+        if edits::belong_together(&beside.to.edit, &pair.to.edit) {
+            let [from, to] = winners.clone().map(|winner| winner.filter(|place| last_key(place).as_ref() == Some(&key)));
+            partners.push(Pair { from: from.unwrap_or(beside.from), to: to.unwrap_or(beside.to) });
+        }
     }
-    version.retain(|one| one.new != Kept::Missing || one.old != Kept::Missing);
-    Ok(version)
+    partners
 }
 
 /// A container has its tag and its digest in one text, and Kustomize has a key for each.

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
 
+use super::aliases::{self, FileEdits};
 use super::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
 use super::files::{Files, check_readable, try_edits};
-use super::overrides::{self, Inherited};
 use super::pairs::{Service, Version, Writing, has_version};
 use super::settings::{follows_others, is_setting};
-use super::{Direction, Pair, State, aliases, inheritance, left, locks, names, notes};
+use super::{Direction, Pair, State, guessed, left, locks, names, notes, overrides, underway};
 use crate::decide::order::{ChangedPlace, Mark};
 use crate::decide::values::Kept;
 use crate::decide::values::table::{Table, slot_of};
@@ -24,8 +24,10 @@ pub struct Plan {
     /// Whether the source, and whether the destination has a version of the service.
     pub presence: [bool; 2],
     pub values: Vec<Copied>,
-    /// One for each value.
+    /// One for each value that is no YAML alias.
     pub edits: Vec<FileEdit>,
+    /// The keys that the plan has read in the destination, and does not set. See [`ValueChange`](crate::request::ValueChange).
+    pub expects: Vec<FileEdit>,
     pub notes: BTreeSet<String>,
     /// Sentences, without their full stops, about what differs after the promotion.
     pub left: BTreeSet<String>,
@@ -66,12 +68,20 @@ impl<'p> Planner<'p> {
             presence: service.presence.unwrap_or_default(),
             values: Vec::new(),
             edits: Vec::new(),
+            expects: Vec::new(),
             notes: BTreeSet::new(),
             left: service.left.clone(),
             other_image: None,
         };
         if let Err(reason) = self.fill(service, &mut plan) {
-            return Plan { state: State::Refused, reason: Some(reason), values: Vec::new(), edits: Vec::new(), ..plan };
+            return Plan {
+                state: State::Refused,
+                reason: Some(reason),
+                values: Vec::new(),
+                edits: Vec::new(),
+                expects: Vec::new(),
+                ..plan
+            };
         }
         plan
     }
@@ -102,8 +112,7 @@ impl<'p> Planner<'p> {
                 continue;
             }
 
-            let mut copies = with_partners(&version.pair, self.files)?;
-            copies.retain(|one| !inheritance::is_overridden_partner(one, version, self.files));
+            let copies = with_partners(version, self.files)?;
             let presence = [copies.iter().any(|one| is_set(&one.new)), copies.iter().any(|one| one.old != Kept::Missing)];
             plan.presence = [plan.presence[0] || presence[0], plan.presence[1] || presence[1]];
             if presence == [true; 2] {
@@ -138,7 +147,7 @@ impl<'p> Planner<'p> {
                 plan.left.extend(left::unknown_versions(sides, self.files, &self.known, self.direction));
             }
         }
-        self.finish(plan)
+        self.finish(service, plan)
     }
 
     /// Adds a version that both environments have, with the digest or the tag beside it.
@@ -153,13 +162,7 @@ impl<'p> Planner<'p> {
             return Ok(());
         }
 
-        for one in &mut copies {
-            if let Writing::Override { own_files, object, image, may_set_image } = &version.writing {
-                let inherited = Inherited { own_files, object: object.as_deref(), image: image.as_deref(), may_set_image: *may_set_image };
-                one.added = overrides::find(one, inherited, self.files);
-            }
-            one.find_underway(self.open);
-        }
+        let must_override: Vec<bool> = copies.iter_mut().map(|one| self.choose_place(version, one)).collect();
 
         let has_new_version = copies.iter().any(Copied::is_new_version);
         for name in names::other_names(version, self.files, self.direction) {
@@ -170,7 +173,7 @@ impl<'p> Planner<'p> {
             }
         }
         if !has_new_version {
-            for pinned in copies.iter().filter(|one| is_set(&one.old) && !one.stays()).map(Copied::shown) {
+            for pinned in copies.iter().filter(|one| is_set(one.replaced()) && !one.stays()).map(Copied::shown) {
                 let old = pinned.old.unwrap_or_default();
                 plan.notes
                     .insert(format!("{} is {old} in {to}, which pins the image more exactly than {from}. That value stays.", pinned.key));
@@ -178,14 +181,18 @@ impl<'p> Planner<'p> {
             return Ok(());
         }
 
-        inheritance::check_digest(version, self.files, self.direction)?;
+        if let Writing::Layered(_) = version.writing {
+            let places = copies.iter().flat_map(Copied::deciding);
+            plan.expects.extend(places.flat_map(|place| underway::conditions(place, self.open, self.files)));
+        } else {
+            guessed::check_digest(version, self.files, self.direction)?;
+        }
 
-        let is_inherited = matches!(version.writing, Writing::Override { .. });
-        for one in copies {
-            if !is_set(&one.old) && !is_set(&one.new) || is_inherited && one.stays() {
+        for (one, must_override) in copies.into_iter().zip(must_override) {
+            if !is_set(one.replaced()) && !is_set(&one.old) && !is_set(&one.new) || must_override && one.stays() {
                 continue;
             }
-            if is_inherited && one.added.is_none() {
+            if must_override && one.added.is_none() {
                 let place = ChangedPlace(Some(&one.pair.to.edit)).in_words(&one.pair.to.path);
                 return Err(format!(
                     "{to} inherits {place}, and no file of its own can override only that value; add the override to {} by a commit",
@@ -196,7 +203,7 @@ impl<'p> Planner<'p> {
                 Some(other) if is_same_version(&other.new, &one.new) => {}
                 Some(_) => return Err(format!("{from} has several values for {}", one.shown().file_and_key())),
                 None => {
-                    plan.notes.extend(notes::of(version, &one, self.files, to));
+                    plan.notes.extend(notes::of(&one, self.files, to));
                     plan.values.push(one);
                 }
             }
@@ -204,13 +211,34 @@ impl<'p> Planner<'p> {
         Ok(())
     }
 
+    /// Decides into which file the value goes, and after which open change. Returns whether it needs an override.
+    fn choose_place(&self, version: &Version, one: &mut Copied) -> bool {
+        let other_value = |place: &FileEdit, one: &Copied| underway::other_value(place, one, self.open, self.files);
+        let in_later_file = one.later.iter().rev().find_map(|place| other_value(place, one));
+
+        let mut must_override = false;
+        if let Writing::Layered(layered) = &version.writing {
+            let is_last = version.sides[1].last() == Some(&one.pair.to.path);
+            must_override = !layered.own_files.contains(&one.pair.to.path) || in_later_file.is_some() && !is_last;
+            if must_override {
+                one.added = overrides::find(one, layered, self.files);
+            }
+        }
+
+        one.follows_change = other_value(one.place(), one).is_some();
+        one.underway = in_later_file.or_else(|| other_value(&one.pair.to, one));
+        must_override
+    }
+
     /// What to say about a version that only one environment has. An error stops the whole service.
     fn one_sided(&self, version: &Version, copied: &Copied) -> Result<Option<String>, String> {
         let Direction { from, to } = self.direction;
         let place = copied.shown().file_and_key();
         if !is_set(&copied.new) {
-            let old = copied.old.in_words().unwrap_or_default();
-            return Ok(is_set(&copied.old).then(|| format!("{place} is {old} in {to}, and {from} has no such value")));
+            let mut underway = copied.deciding().filter_map(|place| underway::other_value(place, copied, self.open, self.files));
+            let gets = underway.find(is_set).unwrap_or_else(|| copied.old.clone());
+            let old = gets.in_words().unwrap_or_default();
+            return Ok(is_set(&gets).then(|| format!("{place} is {old} in {to}, and {from} has no such value")));
         }
 
         let has_file = self.files.contains_key(copied.pair.to.path.as_str());
@@ -222,7 +250,7 @@ impl<'p> Planner<'p> {
             Writing::ProbablyInherited { path, .. } if has_file => {
                 Ok(Some(format!("{to} lacks {place}, and probably inherits the same from {path}")))
             }
-            Writing::ProbablyInherited { .. } | Writing::InPlace | Writing::Override { .. } => Ok(Some(format!("{to} lacks {place}"))),
+            Writing::ProbablyInherited { .. } | Writing::InPlace | Writing::Layered(_) => Ok(Some(format!("{to} lacks {place}"))),
         }
     }
 
@@ -234,7 +262,7 @@ impl<'p> Planner<'p> {
         })
     }
 
-    fn finish(&self, plan: &mut Plan) -> Result<(), String> {
+    fn finish(&self, service: &Service, plan: &mut Plan) -> Result<(), String> {
         if plan.values.is_empty() {
             plan.state = State::Same;
         }
@@ -244,16 +272,39 @@ impl<'p> Planner<'p> {
         let mut by_path = BTreeMap::<String, Vec<Edit>>::new();
         for FileEdit { path, edit } in plan.values.iter().map(Copied::edit) {
             let edit = if self.anchors { Edit { anchors: true, anchored_value: true, ..edit } } else { edit };
-            by_path.entry(path.clone()).or_default().push(edit.clone());
-            plan.edits.push(FileEdit { path, edit });
+            by_path.entry(path).or_default().push(edit);
         }
         for (path, own) in by_path {
-            let must_change = plan.values.iter().any(|one| one.place().path == path && one.underway.is_none() && !one.stays());
-            try_edits(&path, own.clone(), must_change, self.files)?;
-            if self.anchors {
-                let source = plan.values.iter().find(|one| one.place().path == path).map_or(&path, |one| &one.pair.from.path);
-                plan.notes.extend(aliases::changed(&path, own, source, self.files, self.direction)?);
+            self.add_edits(service, &path, own, plan)?;
+        }
+
+        // A key that the request sets has its own condition.
+        let mut expects = Vec::new();
+        for condition in std::mem::take(&mut plan.expects) {
+            if !expects.contains(&condition) && !plan.values.iter().any(|one| is_same_place(one.place(), &condition)) {
+                expects.push(condition);
             }
+        }
+        plan.expects = expects;
+        Ok(())
+    }
+
+    fn add_edits(&self, service: &Service, path: &str, own: Vec<Edit>, plan: &mut Plan) -> Result<(), String> {
+        let text = self.files.get(path).and_then(|file| file.as_ref().ok()).map_or("", |file| file.text);
+        let (repeated, written): (Vec<Edit>, Vec<Edit>) = own.into_iter().partition(|edit| edits::is_repeated(path, text, edit));
+
+        let is_written = |one: &&Copied| one.place().path == path && written.iter().any(|edit| is_same_key(edit, &one.place().edit));
+        let must_change = plan.values.iter().filter(is_written).any(|one| one.underway.is_none() && !one.stays());
+        try_edits(path, written.clone(), must_change, self.files)?;
+        plan.edits.extend(written.iter().map(|edit| FileEdit { path: path.to_owned(), edit: edit.clone() }));
+
+        if self.anchors || !repeated.is_empty() {
+            // The request itself can change these.
+            plan.expects.retain(|condition| condition.path != path || !edits::is_repeated(path, text, &condition.edit));
+
+            let no_files = Default::default();
+            let sides = service.sides.iter().find(|sides| sides[1].iter().any(|file| file == path)).unwrap_or(&no_files);
+            plan.notes.extend(aliases::changed(&FileEdits { path, written, repeated, sides }, self.files, self.direction)?);
         }
         Ok(())
     }

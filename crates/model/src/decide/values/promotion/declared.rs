@@ -3,46 +3,35 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Direction;
+use super::layers::{Layered, LayeredKey};
 use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::decide::values::Kept;
 use crate::decide::values::layout::{Chain, Part};
-use crate::decide::values::stages::{is_in, without_region};
-use crate::decide::values::table::{Cell, Key, Line, Table, slot_of};
+use crate::decide::values::stages::{is_in, sources_for, without_region};
+use crate::decide::values::table::{Cell, Key, Layers, Line, Table, slot_of};
 use crate::request::FileEdit;
 
 struct Pairing<'p> {
     table: &'p Table,
     direction: Direction<'p>,
-    /// The parts and the environments that read each file.
-    readers: BTreeMap<&'p str, Vec<(&'p Part, &'p Chain)>>,
     /// The keys that each file has.
     keys: BTreeMap<&'p str, Vec<&'p Key>>,
-    /// The cells in which each key wins.
+    /// The cells that have each key.
     cells: BTreeMap<usize, Vec<(&'p Line, &'p Cell)>>,
 }
 
 /// `lines` and `names` are those of the selected services.
 pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, direction: Direction<'_>) -> BTreeMap<String, Service> {
-    let mut pairing = Pairing { table, direction, readers: BTreeMap::new(), keys: BTreeMap::new(), cells: BTreeMap::new() };
+    let mut pairing = Pairing { table, direction, keys: BTreeMap::new(), cells: table.cells_by_key() };
     for key in table.known.keys.iter().filter(|key| key.value != Kept::Missing) {
         pairing.keys.entry(&key.path).or_default().push(key);
     }
     let mut of_parts = BTreeMap::<(&str, usize), Vec<&Line>>::new();
     for (number, part) in table.parts.iter().enumerate() {
-        for chain in &part.chains {
-            for path in &chain.files {
-                pairing.readers.entry(path).or_default().push((part, chain));
-            }
-        }
         // Its files may have a version that Muster does not know.
         if let Some(name) = part.service().filter(|name| names.contains(name)) {
             of_parts.insert((name, number), Vec::new());
-        }
-    }
-    for line in &table.lines {
-        for cell in &line.cells {
-            pairing.cells.entry(cell.key).or_default().push((line, cell));
         }
     }
     for &line in lines {
@@ -58,10 +47,6 @@ pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, d
     services
 }
 
-fn region_of(environment: &str) -> Option<&str> {
-    environment.split_once('/').map(|(_, region)| region)
-}
-
 impl Pairing<'_> {
     fn add_part(&self, part: &Part, lines: &[&Line], service: &mut Service) {
         let Direction { from, to } = self.direction;
@@ -69,7 +54,7 @@ impl Pairing<'_> {
         let sources = chains_in(from);
         // Without a file of its own, an environment can only inherit, and may not have the service at all.
         let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.keys.contains_key(path.as_str());
-        let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && self.is_own(part, &chain.files, path));
+        let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && chain.is_own(path, to));
         let (destinations, inheriting): (Vec<&Chain>, Vec<&Chain>) = chains_in(to).into_iter().partition(has_own_file);
         if !destinations.is_empty() {
             let own_files = inheriting.iter().filter_map(|chain| Some((&chain.environment, chain.files.last()?)));
@@ -92,16 +77,15 @@ impl Pairing<'_> {
         service.possible_parts.extend(others);
 
         for destination in destinations {
-            let same_region = sources.iter().find(|source| region_of(&source.environment) == region_of(&destination.environment));
-            let sources = same_region.map_or(sources.as_slice(), std::slice::from_ref);
+            let sources = sources_for(&destination.environment, &sources, |source| &source.environment);
             service.sides.extend(sources.iter().map(|source| [source.files.clone(), destination.files.clone()]));
             for line in lines {
-                self.add_version(part, line, sources, destination, service);
+                self.add_version(line, sources, destination, service);
             }
         }
     }
 
-    fn add_version(&self, part: &Part, line: &Line, sources: &[&Chain], destination: &Chain, service: &mut Service) {
+    fn add_version(&self, line: &Line, sources: &[&Chain], destination: &Chain, service: &mut Service) {
         let table = self.table;
         let is_of = |cell: &Cell, chain: &Chain| cell.environment.as_ref() == Some(&chain.environment);
         let from: Vec<&Cell> = line.cells.iter().filter(|cell| sources.iter().any(|source| is_of(cell, source))).collect();
@@ -119,6 +103,12 @@ impl Pairing<'_> {
             service.left.extend(unreached(table, line, new, self.direction, is_other_region));
         }
 
+        // The line of the tag takes along a digest that only one side has.
+        let is_beside_tag = |cell: &&Cell| cell.partner.as_ref().is_some_and(|partner| self.has_both_sides(partner, sources, destination));
+        if (from.is_empty() || to.is_empty()) && from.iter().chain(&to).any(is_beside_tag) {
+            return;
+        }
+
         let source = from.first().and_then(|cell| place_of(table.key(cell)));
         let sides = [sources[0].files.clone(), destination.files.clone()];
         let is_sure = line.is_version;
@@ -126,14 +116,7 @@ impl Pairing<'_> {
         if to.is_empty() && !values.is_empty() {
             match source.clone().zip(source.as_ref().and_then(|source| self.in_own_file(&destination.files, source))) {
                 Some((from, to)) => {
-                    let pair = Pair { from, to };
-                    service.versions.push(Version {
-                        pair,
-                        is_sure,
-                        sides: sides.clone(),
-                        writing: Writing::InPlace,
-                        followers: Vec::new(),
-                    });
+                    service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing: Writing::InPlace });
                 }
                 None => {
                     service.left.insert(format!("{} lacks {}", destination.environment, line.row.key));
@@ -143,18 +126,20 @@ impl Pairing<'_> {
 
         for cell in to {
             let Some(to) = place_of(table.key(cell)) else { continue };
+            let writing = Writing::Layered(Box::new(self.layered(line, from.first().copied(), cell, sources)));
             let Some(from) = source.clone().or_else(|| self.in_own_file(&sources[0].files, &to)) else {
                 service.left.insert(format!("{} lacks {}", self.direction.from, line.row.key));
                 continue;
             };
-            service.versions.push(Version {
-                pair: Pair { from, to },
-                is_sure,
-                sides: sides.clone(),
-                writing: self.writing(part, line, cell, sources),
-                followers: self.followers(line, cell),
-            });
+            service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing });
         }
+    }
+
+    /// Whether the line of this key is a version that the source and the destination have.
+    fn has_both_sides(&self, layers: &Layers, sources: &[&Chain], destination: &Chain) -> bool {
+        let is_in_line = |line: &Line, chain: &Chain| line.cells.iter().any(|cell| cell.chain.environment == chain.environment);
+        let mut lines = self.cells.get(&layers.winner).into_iter().flatten().map(|(line, _)| *line);
+        lines.any(|line| line.is_version && is_in_line(line, sources[0]) && is_in_line(line, destination))
     }
 
     /// The same place in the last of these files, which may have it without a history.
@@ -170,20 +155,8 @@ impl Pairing<'_> {
         Some(FileEdit { path: path.clone(), edit: edits::Edit { named: None, document: None, ..other.edit.clone() } })
     }
 
-    /// Whether a promotion may write into this one of the destination's `files`.
-    fn is_own(&self, part: &Part, files: &[String], path: &String) -> bool {
-        let mut readers = self.readers.get(path.as_str()).into_iter().flatten();
-        Some(path) == files.last()
-            || readers.all(|(reader, chain)| reader.service() == part.service() && is_in(&chain.environment, self.direction.to))
-    }
-
-    fn writing(&self, part: &Part, line: &Line, cell: &Cell, sources: &[&Chain]) -> Writing {
+    fn layered(&self, line: &Line, source: Option<&Cell>, cell: &Cell, sources: &[&Chain]) -> Layered {
         let table = self.table;
-        let key = table.key(cell);
-        if self.is_own(part, &cell.files, &key.path) {
-            return Writing::InPlace;
-        }
-
         let version_of = |cell: &Cell| {
             let key = table.key(cell);
             table.known.outlines.get(&key.path)?.any_at(key.place.as_ref()?)
@@ -197,26 +170,39 @@ impl Pairing<'_> {
             other.part == line.part && other.cells.iter().any(|one| one.environment == cell.environment && image_of(one) == image_of(cell))
         };
 
-        let later = cell.files.iter().skip_while(|path| **path != key.path).skip(1);
-        Writing::Override {
-            own_files: later.filter(|path| self.is_own(part, &cell.files, path)).cloned().collect(),
+        let key = |layers_of: fn(&Cell) -> Option<&Layers>| {
+            LayeredKey::of(table, [source.and_then(layers_of), layers_of(cell)], self.followers(line, cell, layers_of))
+        };
+        let chain = &cell.chain;
+        let is_inherited = !chain.is_own(&table.key(cell).path, self.direction.to);
+        Layered {
+            value: key(|cell| Some(&cell.value)),
+            partner: key(|cell| cell.partner.as_ref()),
+            own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
             object: version_of(cell).and_then(|version| version.object.clone()),
             image: image_of(cell).map(str::to_owned),
-            may_set_image: image_of(cell).is_some()
+            may_set_image: is_inherited
+                && image_of(cell).is_some()
                 && table.lines.iter().filter(has_image).all(|other| in_source(other) == in_source(line)),
         }
     }
 
-    fn followers(&self, own: &Line, cell: &Cell) -> Vec<(String, Vec<String>)> {
-        let mut followers = Vec::new();
-        for (line, other) in self.cells.get(&cell.key).into_iter().flatten() {
-            let environment = other.environment.as_deref().unwrap_or_default();
-            if line.service != own.service {
-                followers.push((format!("{} in {environment}", line.service), other.files.clone()));
-            } else if !is_in(environment, self.direction.to) {
-                followers.push((environment.to_owned(), other.files.clone()));
-            }
+    fn followers(&self, own: &Line, cell: &Cell, layers_of: fn(&Cell) -> Option<&Layers>) -> Vec<(String, Vec<String>)> {
+        let mut followers = BTreeMap::<String, Vec<String>>::new();
+        for (line, other) in cell.value.keys.iter().filter_map(|key| self.cells.get(key)).flatten() {
+            let Chain { environment, files, .. } = &*other.chain;
+            let name = if line.service != own.service {
+                format!("{} in {environment}", line.service)
+            } else if is_in(environment, self.direction.to) {
+                continue;
+            } else {
+                environment.clone()
+            };
+
+            let winner = layers_of(other).map(|layers| &self.table.known.keys[layers.winner]).filter(|key| key.value != Kept::Missing);
+            let first = winner.and_then(|key| other.chain.position(&key.path)).unwrap_or(0);
+            followers.insert(name, files[first..].to_vec());
         }
-        followers
+        Vec::from_iter(followers)
     }
 }

@@ -1,6 +1,8 @@
 //! Finds reasons in the history of values not to promote a version.
 //!
-//! Each history here has the changes of one file, the newest first.
+//! Each history here has the newest change first.
+
+use std::cmp::Reverse;
 
 use edits::Edit;
 
@@ -9,10 +11,52 @@ use super::{Copied, Direction};
 use crate::decide::values::Kept;
 use crate::decide::values::changed::Landed;
 use crate::decide::values::versions::is_step_down;
+use crate::moment::Moment;
+use crate::request::FileEdit;
 use crate::state::ApplyStatus;
 
 fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
     history.iter().filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
+}
+
+/// The changes that have reached an environment. `layers` has each place of the key with the history of its file, the earliest file first.
+pub fn received(layers: &[(&FileEdit, Vec<Landed>)]) -> Vec<Landed> {
+    let by_file: Vec<Vec<&Landed>> = layers.iter().map(|(place, history)| changes_of(&place.edit, history)).collect();
+
+    let mut received = Vec::<Landed>::new();
+    for (position, changes) in by_file.iter().enumerate() {
+        let mut until = None;
+        for &change in changes {
+            let seen = as_received(change, until, &by_file[position + 1..]);
+            if seen.as_ref().is_some_and(|change| !received.contains(change)) {
+                received.extend(seen);
+            }
+            until = Some(change.merged_at);
+        }
+    }
+    if layers.len() > 1 {
+        received.sort_by_key(|change| Reverse(change.merged_at));
+    }
+    received
+}
+
+/// `None`: a later file has overridden the value from this change `until` the next one.
+fn as_received(change: &Landed, until: Option<Moment>, later: &[Vec<&Landed>]) -> Option<Landed> {
+    let is_overridden = |time: Moment| {
+        later.iter().any(|changes| {
+            let newest = changes.iter().find(|other| other.merged_at <= time || other.merge_sha == change.merge_sha);
+            newest.is_some_and(|other| other.path != change.path && other.new != Kept::Missing)
+        })
+    };
+    if !is_overridden(change.merged_at) {
+        return Some(change.clone());
+    }
+
+    // The environment gets the value when it loses its override.
+    let times = later.iter().flatten().map(|other| other.merged_at);
+    let merged_at =
+        times.filter(|time| *time > change.merged_at && until.is_none_or(|until| *time < until) && !is_overridden(*time)).min()?;
+    Some(Landed { old: change.new.clone(), merged_at, ..change.clone() })
 }
 
 fn has_version(kept: &Kept, copied: &Copied) -> bool {
@@ -47,13 +91,14 @@ pub fn unapplied(copied: &Copied, history: &[Landed], Direction { from, .. }: Di
 }
 
 /// Says who has taken the value away in the destination: a hold, or a commit that has returned to an earlier value.
+///
+/// `history` has the changes that it has [`received`].
 pub fn rolled_back(copied: &Copied, history: &[Landed], Direction { to, .. }: Direction<'_>) -> Option<String> {
     let version = new_version(copied)?;
-    let changes = changes_of(&copied.place().edit, history);
-    let at = changes.iter().position(|change| has_version(&change.old, copied) && !has_version(&change.new, copied))?;
-    let change = changes[at];
+    let at = history.iter().position(|change| has_version(&change.old, copied) && !has_version(&change.new, copied))?;
+    let change = &history[at];
 
-    let had_value = changes[at + 1..].iter().any(|earlier| earlier.old.is_same(&change.new));
+    let had_value = history[at + 1..].iter().any(|earlier| earlier.old.is_same(&change.new));
     let is_revert = change.operation_id.is_none() && change.new != Kept::Missing && had_value;
     (change.is_hold || is_revert).then(|| format!("{version} was rolled back in {to} {}", who_and_why(change)))
 }

@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::deployed::is_literal;
+use crate::decide::values::layout::last_with;
 pub(super) use crate::decide::values::outline::Files;
 use crate::decide::values::{Kept, found};
 use crate::request::FileEdit;
@@ -13,6 +14,15 @@ pub(super) fn read(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> 
     let Some(file) = files.get(place.path.as_str()) else { return Ok(Kept::Missing) };
     let file = file.as_ref().map_err(String::clone)?;
     Ok(found(file.layout, &place.path, Some(file.text), &[&place.edit], file.patterns).pop().unwrap_or_default())
+}
+
+/// For a key that the table does not have, such as the name of an image: the last of these files with that key, and its value.
+pub(super) fn read_last<'p>(place: &FileEdit, paths: &'p [String], files: &Files<'_>) -> Option<(&'p String, Kept)> {
+    last_with(paths, |path| {
+        // The documents of another file have other numbers.
+        let edit = if *path == place.path { place.edit.clone() } else { Edit { named: None, document: None, ..place.edit.clone() } };
+        read(&FileEdit { path: path.clone(), edit }, files).ok().filter(|value| matches!(value, Kept::Value(_)))
+    })
 }
 
 pub(super) fn read_version(place: &FileEdit, files: &Files<'_>) -> Result<Kept, String> {
@@ -39,7 +49,7 @@ pub(super) fn check_readable(path: &str, files: &Files<'_>, is_declared: bool) -
     let Some(file) = files.get(path) else { return Ok(()) };
     let file = file.as_ref().map_err(String::clone)?;
     if is_declared {
-        edits::documents_as_written(path, file.text, None).map_err(|refusal| refusal.to_string())?;
+        edits::documents_resolved(path, file.text).map_err(|refusal| refusal.to_string())?;
     }
     Ok(())
 }
@@ -61,7 +71,7 @@ pub(super) fn try_edits(path: &str, own: Vec<Edit>, must_change: bool, files: &F
 pub(super) fn keys_of(map: &FileEdit, files: &Files<'_>) -> Vec<String> {
     let Some(Ok(file)) = files.get(map.path.as_str()) else { return Vec::new() };
     match edits::value_at(&map.path, file.text, &map.edit) {
-        Ok(Some(Value::Object(members))) => members.into_iter().map(|(key, _)| key).collect(),
+        Ok(Some(Value::Object(members))) => edits::merged(members).into_iter().map(|(key, _)| key).collect(),
         _ => Vec::new(),
     }
 }

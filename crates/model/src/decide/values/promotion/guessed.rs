@@ -4,9 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::images::KeyKind;
 use edits::{Edit, Step};
 
 use super::Direction;
+use super::copied::is_set;
+use super::files::{Files, read_last};
 use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::decide::values::Kept;
@@ -140,7 +143,6 @@ impl<'g> Guess<'g> {
             is_sure: line.cells.iter().any(|cell| self.table.known.version(self.table.key(cell)).is_some()),
             sides: [with_shared(&pair.from), with_shared(&pair.to)],
             writing: self.inherited(line, &pair.to, &shared).unwrap_or(Writing::InPlace),
-            followers: Vec::new(),
             pair,
         });
     }
@@ -216,5 +218,24 @@ impl<'g> Guess<'g> {
         let keys = self.without_source.iter().filter(is_sibling).filter_map(|other| self.key_in(other, self.direction.to));
         let differing = keys.filter_map(|key| Some((key, version_in(key).filter(|old| old != new)?)));
         differing.map(|(key, old)| format!("{} {} is {old}, and this promotion does not reach it", key.path, key.name)).collect()
+    }
+}
+
+/// A container runtime pulls by the digest. So a new tag has no effect if the destination inherits a digest that the source lacks.
+pub(super) fn check_digest(version: &Version, files: &Files<'_>, Direction { from, to }: Direction<'_>) -> Result<(), String> {
+    let tag = &version.pair.to;
+    // Kustomize drops the earlier digest of an image that gets a tag.
+    let has_own_digest = KeyKind::of_place(&tag.edit.at) == KeyKind::Tag && kustomize_image(&tag.edit).is_none();
+    let Some(digests) = version.pair.parent().map(|map| map.below("digest")) else { return Ok(()) };
+    if !has_own_digest || version.pair.is_mixed() || !edits::belong_together(&digests.to.edit, &tag.edit) {
+        return Ok(());
+    }
+
+    let has_source = read_last(&digests.from, &version.sides[0], files).is_some_and(|(_, digest)| is_set(&digest));
+    match read_last(&digests.to, &version.sides[1], files) {
+        Some((path, digest)) if *path != tag.path && is_set(&digest) && !has_source => Err(format!(
+            "{to} has a digest in {path} that {from} lacks, so a new tag would not change its image; clear that digest by a commit"
+        )),
+        _ => Ok(()),
     }
 }

@@ -7,7 +7,7 @@ use edits::images::{ImageRef, KeyKind};
 use super::Direction;
 use super::files::Files;
 use super::pairs::version_in;
-use crate::decide::values::layout::with_stars;
+use crate::decide::values::layout::{last_with, with_stars};
 use crate::decide::values::leaves::{self, Leaf, text_of};
 use crate::decide::values::outline::Secrets;
 use crate::decide::values::stages::is_in;
@@ -85,7 +85,7 @@ fn versions_in<'c>(
     known: &BTreeSet<(&str, String)>,
     environment: &str,
 ) -> BTreeMap<String, Candidate<'c>> {
-    let mut all = BTreeMap::new();
+    let mut by_file = BTreeMap::new();
     for path in paths {
         let Some(Ok(file)) = files.get(path.as_str()) else { continue };
         let secrets = Secrets::of(path, file);
@@ -102,9 +102,12 @@ fn versions_in<'c>(
             candidate.versions.insert(version);
             candidate.is_known &= leaf.is_reachable && known.contains(&(path.as_str(), slot));
         });
-        all.extend(own);
+        by_file.insert(path, own);
     }
-    all
+
+    let slots: BTreeSet<String> = by_file.values().flat_map(BTreeMap::keys).cloned().collect();
+    let winner = |slot: String| last_with(paths, |path| by_file.get_mut(path)?.remove(&slot)).map(|(_, candidate)| (slot, candidate));
+    slots.into_iter().filter_map(winner).collect()
 }
 
 /// The part of a value that looks like a version.

@@ -4,8 +4,7 @@ use edits::images::KeyKind;
 use edits::{Edit, Step};
 
 use super::Direction;
-use super::files::Files;
-use super::inheritance::winner;
+use super::files::{Files, read_last};
 use super::pairs::Version;
 use crate::decide::order::ChangedPlace;
 use crate::decide::values::leaves::{item, keys_of, place_at};
@@ -52,7 +51,7 @@ pub(super) fn other_names(version: &Version, files: &Files<'_>, direction: Direc
 fn name_at(place: &Edit, tag: &FileEdit, paths: &[String], files: &Files<'_>) -> Option<String> {
     // A whole image has its name in the same text.
     let is_in_text = keys_of(&place.at).last() == Some(&edits::NAME);
-    let value_at = |edit: Edit, paths: &[String]| winner(&FileEdit { path: tag.path.clone(), edit }, paths, files)?.1.in_words();
+    let value_at = |edit: Edit, paths: &[String]| read_last(&FileEdit { path: tag.path.clone(), edit }, paths, files)?.1.in_words();
     let name = value_at(place.clone(), if is_in_text { std::slice::from_ref(&tag.path) } else { paths });
     let name = name.or_else(|| kustomize_image(&tag.edit).map(str::to_owned))?;
     if !is_in_text || !is_set_by_kustomize(&tag.edit) {

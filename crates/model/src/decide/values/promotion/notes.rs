@@ -2,13 +2,13 @@
 
 use super::copied::Copied;
 use super::files::Files;
-use super::pairs::Version;
+use crate::decide::values::Kept;
 use crate::decide::values::markers::flux_warning;
 use crate::decide::values::versions::is_step_down;
 use crate::request::FileEdit;
 
 /// `to` is the destination.
-pub(super) fn of(version: &Version, copied: &Copied, files: &Files<'_>, to: &str) -> Vec<String> {
+pub(super) fn of(copied: &Copied, files: &Files<'_>, to: &str) -> Vec<String> {
     let mut notes = Vec::new();
     if copied.stays() {
         return notes;
@@ -16,14 +16,15 @@ pub(super) fn of(version: &Version, copied: &Copied, files: &Files<'_>, to: &str
     let FileEdit { path, edit } = copied.place();
     let [old, replaced, new] = [&copied.old, copied.replaced(), &copied.new].map(|value| value.in_words().unwrap_or_default());
 
-    if copied.added.is_some() {
+    if copied.added.is_some() && copied.old != Kept::Missing {
         let shared = &copied.pair.to.path;
         notes.push(format!("{to} inherits {old} from {shared}. This adds an override, so later edits of that value do not reach {to}."));
     }
     if copied.underway.is_some() {
         notes.push(format!("{to} has {old}, and a change to {replaced} is underway. This promotion comes after it."));
     }
-    let followers: Vec<&str> = version.followers.iter().filter(|(_, files)| files.contains(path)).map(|(name, _)| name.as_str()).collect();
+    let followers: Vec<&str> =
+        copied.layers.followers.iter().filter(|(_, files)| files.contains(path)).map(|(name, _)| name.as_str()).collect();
     if !followers.is_empty() {
         notes.push(format!("By inheritance from {path}, {new} also reaches {}.", followers.join(", ")));
     }

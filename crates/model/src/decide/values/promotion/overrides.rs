@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::copied::{Copied, Override};
 use super::files::Files;
+use super::layers::Layered;
 use crate::decide::values::Kept;
 use crate::decide::values::file_names::is_kustomization;
 use crate::decide::values::leaves::{INNER, item, keys_of, name_of, place_at, text_of};
@@ -16,19 +17,16 @@ use crate::request::FileEdit;
 /// Kustomize merges the containers of these kinds by their names. A patch replaces any other list as a whole.
 const WORKLOADS: [&str; 7] = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job", "CronJob", "Pod"];
 
-/// What the table knows about the inherited value.
-#[derive(Clone, Copy)]
-pub(super) struct Inherited<'i> {
-    pub own_files: &'i [String],
-    pub object: Option<&'i str>,
-    pub image: Option<&'i str>,
-    pub may_set_image: bool,
-}
-
 /// `None`: no own file can override the value without changing something else.
-pub(super) fn find(copied: &Copied, inherited: Inherited<'_>, files: &Files<'_>) -> Option<Override> {
-    let Kept::Value(new) = &copied.new else { return None };
-    inherited.own_files.iter().rev().find_map(|path| {
+pub(super) fn find(copied: &Copied, inherited: &Layered, files: &Files<'_>) -> Option<Override> {
+    let new = match &copied.new {
+        Kept::Value(new) => new,
+        // Only a `null` takes an inherited value away.
+        Kept::Missing if kustomize_image(&copied.pair.to.edit).is_none() => &Value::Null,
+        Kept::Missing | Kept::Unknown | Kept::Digest(_) => return None,
+    };
+    let can_override = |path: &&String| copied.later.iter().any(|place| place.path == **path);
+    inherited.own_files.iter().rev().filter(can_override).find_map(|path| {
         let text = files.get(path.as_str())?.as_ref().ok()?.text;
         let (edit, value) =
             if is_kustomization(path) { in_images(copied, new, inherited)? } else { in_same_key(copied, new, inherited, path, text)? };
@@ -36,8 +34,8 @@ pub(super) fn find(copied: &Copied, inherited: Inherited<'_>, files: &Files<'_>)
     })
 }
 
-fn in_images(copied: &Copied, new: &Value, inherited: Inherited<'_>) -> Option<(Edit, Value)> {
-    if !inherited.may_set_image || !is_set_by_kustomize(&copied.pair.to.edit) {
+fn in_images(copied: &Copied, new: &Value, inherited: &Layered) -> Option<(Edit, Value)> {
+    if new.is_null() || !inherited.may_set_image || !is_set_by_kustomize(&copied.pair.to.edit) {
         return None;
     }
     let key = match *keys_of(&copied.pair.to.edit.at).last()? {
@@ -45,11 +43,11 @@ fn in_images(copied: &Copied, new: &Value, inherited: Inherited<'_>) -> Option<(
         "digest" => "digest",
         _ => return None,
     };
-    let at = vec![Step::Key("images".to_owned()), item("name", inherited.image?), Step::Key(key.to_owned())];
+    let at = vec![Step::Key("images".to_owned()), item("name", inherited.image.as_deref()?), Step::Key(key.to_owned())];
     Some((place_at(at), text_of(new).into()))
 }
 
-fn in_same_key(copied: &Copied, new: &Value, inherited: Inherited<'_>, path: &str, text: &str) -> Option<(Edit, Value)> {
+fn in_same_key(copied: &Copied, new: &Value, inherited: &Layered, path: &str, text: &str) -> Option<(Edit, Value)> {
     // A patch cannot have the `images` of a kustomization, but the source may show which container to set.
     let places = [&copied.pair.to.edit, &copied.pair.from.edit];
     let model = places.into_iter().find(|place| kustomize_image(place).is_none())?;
@@ -63,10 +61,10 @@ fn in_same_key(copied: &Copied, new: &Value, inherited: Inherited<'_>, path: &st
     if is_tag && KeyKind::of_place(at) != KeyKind::Image && keys_of(at).last() != Some(&"value") {
         return None;
     }
-    let value = if is_tag { format!("{}:{}", inherited.image?, text_of(new)).into() } else { new.clone() };
+    let value = if is_tag { format!("{}:{}", inherited.image.as_deref()?, text_of(new)).into() } else { new.clone() };
 
     let documents = edits::documents_as_written(path, text, None).ok()?;
-    let (named, document) = document_for(&documents, inherited.object)?;
+    let (named, document) = document_for(&documents, inherited.object.as_deref())?;
     let edit = Edit { named, ..place_at(at.to_vec()) };
 
     let is_workload = document["kind"].as_str().is_some_and(|kind| WORKLOADS.contains(&kind));

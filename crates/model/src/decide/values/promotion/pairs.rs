@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 
+use super::layers::Layered;
 use super::{Direction, declared, guessed};
 use crate::decide::values::Kept;
 use crate::decide::values::file_names::lock_of;
@@ -55,21 +56,13 @@ pub(super) struct Version {
     /// The files in which each side may have the name of its image. A later one overrides an earlier one.
     pub sides: [Vec<String>; 2],
     pub writing: Writing,
-    /// The others whose value comes from the same place, each with its files.
-    pub followers: Vec<(String, Vec<String>)>,
 }
 
 #[derive(Debug)]
 pub(super) enum Writing {
     InPlace,
-    /// The destination shares the file of its value with others. One of its own files must override it.
-    Override {
-        own_files: Vec<String>,
-        object: Option<String>,
-        image: Option<String>,
-        /// No other container with this image needs another version.
-        may_set_image: bool,
-    },
+    /// The team has declared the files of both environments.
+    Layered(Box<Layered>),
     /// The destination lacks the key, and probably inherits this one. `layout` has the lines that would declare that.
     ProbablyInherited {
         path: String,

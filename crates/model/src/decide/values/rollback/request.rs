@@ -87,10 +87,13 @@ pub fn is_from_history(change: &Change, history: &[Landed]) -> bool {
         let own = || points().filter(|at| at.change().path == one.path && at.change().key == one.key);
         let (was, to) = values_of(&file.edit);
         if one.replaced_commit().is_some() {
-            return own().filter_map(|at| with_commits(at.change().place.as_ref()?, one, &to)).any(|planned| planned == file.edit);
+            return one.inherited_from().is_none()
+                && own().filter_map(|at| with_commits(at.change().place.as_ref()?, one, &to)).any(|planned| planned == file.edit);
         }
         let had = |value: &Kept| own().any(|at| at.value() == value);
-        had(&to) && (!matches!(file.edit.was, Some(Some(_))) || had(&was))
+        // The round compares an inherited value with Git.
+        let has_new = if one.inherited_from().is_some() { matches!(file.edit.action, Action::Set(_)) } else { had(&to) };
+        has_new && (!matches!(file.edit.was, Some(Some(_))) || had(&was))
     };
     change.written_in().iter().all(has_commits) && change.edits().iter().all(has_values)
 }

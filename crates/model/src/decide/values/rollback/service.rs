@@ -3,6 +3,9 @@
 use super::{Obstacle, Step, align, completed, of_newest, to_value};
 use crate::decide::values::changed::Landed;
 
+/// The entry of a commit that the reader of the branch has followed begins so.
+const OUTSIDE: &str = "outside";
+
 #[derive(Debug, Default)]
 pub struct ServiceHistory {
     /// The changes of the service's keys, file by file.
@@ -17,6 +20,10 @@ impl ServiceHistory {
         for file in &mut files {
             let stored = file.clone();
             align(file, &stored);
+        }
+
+        if files.len() > 1 {
+            order_commits(&mut files);
         }
 
         // One commit has another position in each of its files. It must count as one change.
@@ -67,6 +74,27 @@ impl ServiceHistory {
             }
         }
         if steps.is_empty() { Err(Obstacle::NeverHad) } else { Ok(steps) }
+    }
+}
+
+/// The position of a commit only orders it in its own file. This puts it behind the changes that Muster has seen earlier in the others.
+fn order_commits(files: &mut [Vec<Landed>]) {
+    let stored = files.concat();
+    for file in files {
+        let mut next_request = None;
+        for change in file {
+            if change.operation_id.is_some() {
+                next_request = Some(change.batch_id);
+            } else if is_commit(change) && change.entry.starts_with(OUTSIDE) {
+                let earlier = || stored.iter().filter(|other| other.merged_at < change.merged_at);
+                let batches = earlier().filter(|other| other.operation_id.is_some()).map(|other| other.batch_id);
+                let batch = batches.filter(|batch| next_request.is_none_or(|next| *batch < next)).fold(change.batch_id, Ord::max);
+                let entry = format!("{OUTSIDE}-seen-{:06}-{}", earlier().count(), change.entry);
+
+                change.batch_id = batch;
+                change.entry = entry;
+            }
+        }
     }
 }
 

@@ -3,26 +3,31 @@
 //! A later file overrides the same key of the same object. Kustomize's `images` overrides each container's image with its name.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 
-use super::{Cell, Known, Line};
+use super::{Cell, Known, Layers, Line};
 use crate::decide::values::Kept;
 use crate::decide::values::environments::Row;
 use crate::decide::values::layout::{Chain, Part, folder_of, with_stars};
-use crate::decide::values::leaves::{INNER, keys_of};
+use crate::decide::values::leaves::{INNER, keys_of, place_at};
 use crate::decide::values::outline::{is_set_by_kustomize, kustomize_image};
 use crate::decide::values::versions::{is_version, whole_value};
 
 /// A key in the files of one environment.
 #[derive(Clone)]
 struct Found<'k> {
-    key: usize,
+    /// The other members are those of its winner.
+    layers: Layers,
     path: &'k str,
     /// Of its file among those of the environment.
     position: usize,
     /// The key without its document.
     slot: String,
+    /// The steps to its whole text.
+    whole: &'k [Step],
     object: Option<String>,
     /// The name of the image that has this value.
     image: Option<&'k str>,
@@ -33,7 +38,6 @@ struct Found<'k> {
     is_version: bool,
     /// Muster has only noted it because it might override a version.
     is_only_possible: bool,
-    removed: Option<usize>,
 }
 
 /// What a later file must set to override this place. An inline patch sets the key that it has inside.
@@ -49,22 +53,32 @@ pub(in crate::decide::values) fn slot_of(place: &Edit) -> String {
     }
 }
 
+impl Found<'_> {
+    /// The slot of the map that has the key.
+    fn map(&self) -> &str {
+        self.slot.rsplit_once('.').map_or("", |(map, _)| map)
+    }
+
+    fn kind(&self) -> KeyKind {
+        KeyKind::of(&self.slot)
+    }
+
+    fn is_digest(&self) -> bool {
+        matches!(self.kind(), KeyKind::Digest | KeyKind::Sha)
+    }
+}
+
 struct Resolver<'k> {
     known: &'k Known,
     environments: &'k [String],
     by_path: BTreeMap<&'k str, Vec<usize>>,
-    /// The number of environments and services that read each file.
-    readers: BTreeMap<&'k str, usize>,
 }
 
 pub(super) fn lines(known: &Known, parts: &[Part]) -> Vec<Line> {
     let Some(layout) = &known.layout else { return Vec::new() };
-    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), readers: BTreeMap::new() };
+    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new() };
     for (number, key) in known.keys.iter().enumerate() {
         resolver.by_path.entry(&key.path).or_default().push(number);
-    }
-    for path in parts.iter().flat_map(|part| &part.chains).flat_map(|chain| &chain.files) {
-        *resolver.readers.entry(path).or_default() += 1;
     }
     parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect()
 }
@@ -85,7 +99,8 @@ impl<'k> Resolver<'k> {
         let mut lines = BTreeMap::<String, Line>::new();
         let mut wanted = BTreeSet::new();
         for (chain, found) in &winners {
-            for one in found {
+            let chain = Arc::new(Chain::clone(chain));
+            for (one, partner) in found.iter().zip(self.partners(found)) {
                 let (identity, name) = self.identity(one, &selected, repeated.contains(one.slot.as_str()));
                 if one.is_version || !one.is_only_possible {
                     wanted.insert(identity.clone());
@@ -101,14 +116,40 @@ impl<'k> Resolver<'k> {
                 line.is_version |= one.is_version;
                 line.cells.push(Cell {
                     environment: Some(chain.environment.clone()),
-                    key: one.key,
-                    files: chain.files.clone(),
-                    is_inherited: one.position + 1 < chain.files.len() && self.readers[one.path] > 1,
-                    removed: one.removed,
+                    value: one.layers.clone(),
+                    partner,
+                    chain: Arc::clone(&chain),
+                    is_inherited: !chain.is_own(one.path, &chain.environment),
                 });
             }
         }
         lines.into_iter().filter(|(identity, _)| wanted.contains(identity)).map(|(_, line)| line).collect()
+    }
+
+    /// For each winner of one environment: the digest beside its tag, or the tag beside its digest.
+    fn partners(&self, winners: &[Found<'k>]) -> Vec<Option<Layers>> {
+        let mut by_map = BTreeMap::<(&str, bool), Vec<&Found<'k>>>::new();
+        for found in winners {
+            by_map.entry((found.map(), found.is_digest())).or_default().push(found);
+        }
+
+        // The documents of two files have other numbers, so the objects decide.
+        let place = |found: &Found<'k>| {
+            let place = self.known.keys[found.layers.winner].place.as_ref()?;
+            Some(place_at(Vec::from_iter(whole_value(&place.at).last().cloned())))
+        };
+        let mut partners = Vec::new();
+        for one in winners {
+            let is_partner = |other: &&Found<'k>| {
+                let is_same_object = one.object.as_ref().zip(other.object.as_ref()).is_none_or(|(a, b)| a == b);
+                is_same_object && place(one).zip(place(other)).is_some_and(|(a, b)| edits::belong_together(&a, &b))
+            };
+            let others = by_map.get(&(one.map(), !one.is_digest())).into_iter().flatten().copied().filter(is_partner);
+            // A key `image` beside a tag has only the name.
+            let partner = others.min_by_key(|other| (other.is_missing, other.kind() != KeyKind::Tag));
+            partners.push(partner.map(|partner| partner.layers.clone()));
+        }
+        partners
     }
 
     /// What is equal for the same version in all environments, and its name for people. `selected`: the images that Kustomize sets in one.
@@ -118,7 +159,7 @@ impl<'k> Resolver<'k> {
             return (name.clone(), name);
         }
 
-        let key = &self.known.keys[found.key];
+        let key = &self.known.keys[found.layers.winner];
         let is_tag = key.place.as_ref().is_some_and(|place| keys_of(&place.at).last() == Some(&edits::TAG));
         let identity = match &found.object {
             Some(object) if needs_object => format!("#{object} {}", found.slot),
@@ -154,7 +195,7 @@ impl<'k> Resolver<'k> {
         let owners: Vec<&str> =
             part.chains.iter().filter(|one| one.files.last() == Some(path)).map(|one| one.environment.as_str()).collect();
 
-        let mut keys = Vec::new();
+        let mut keys = Vec::<Found<'k>>::new();
         for &number in self.by_path.get(path.as_str()).into_iter().flatten() {
             let mut found = self.found(number, position);
             if owners.len() > 1 {
@@ -166,6 +207,10 @@ impl<'k> Resolver<'k> {
             }
             keys.push(found);
         }
+
+        // After a job has set a whole image, the history of its tag is outdated. So the whole image comes last.
+        let is_whole = |found: &Found<'k>| self.known.keys[found.layers.winner].place.as_ref().is_some_and(|place| place.at == found.whole);
+        keys.sort_by_key(|found| found.selects.is_none() && is_whole(found));
         keys
     }
 
@@ -186,17 +231,17 @@ impl<'k> Resolver<'k> {
         let selects = if has_position { image } else { place.and_then(kustomize_image) };
 
         Found {
-            key: number,
+            layers: Layers::of(number),
             path: &key.path,
             position,
             slot,
+            whole: key.place.as_ref().map_or(&[], |place| whole_value(&place.at)),
             object: object.map(|object| with_stars(&object, self.environments)),
             image: image.or(selects),
             selects,
             is_missing: key.value == Kept::Missing,
             is_version: is_sure || !is_only_possible && is_version(&key.path, &key.name),
             is_only_possible,
-            removed: None,
         }
     }
 }
@@ -206,12 +251,15 @@ fn override_key<'k>(same: &mut Vec<Found<'k>>, new: Found<'k>) {
     let is_alone = same.len() == 1;
     let is_overridden = |old: &&mut Found<'k>| match (&old.object, &new.object) {
         (Some(old), Some(new)) => old == new,
+        // Requests have named one value in two ways, such as `image` and its tag.
+        (None, None) if old.path == new.path && old.whole == new.whole => true,
         _ => is_alone && (old.position < new.position || old.is_missing || new.is_missing),
     };
     match same.iter_mut().find(is_overridden) {
-        Some(old) if new.is_missing => old.removed = Some(new.key),
+        Some(old) if new.is_missing => old.layers.keys.push(new.layers.winner),
         Some(old) => {
-            *old = Found { object: new.object.clone().or(old.object.clone()), is_version: old.is_version || new.is_version, ..new }
+            let layers = Layers { keys: [&old.layers.keys[..], &new.layers.keys].concat(), ..new.layers };
+            *old = Found { layers, object: new.object.clone().or(old.object.clone()), is_version: old.is_version || new.is_version, ..new };
         }
         None => same.push(new),
     }
@@ -225,16 +273,21 @@ fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) {
         old.image == new.selects && is_earlier && !is_beside
     };
 
+    // A tag also drops an earlier digest, but it is no later value of that key.
+    let is_same_value = |old: &Found<'k>| is_overridden(old) && old.is_digest() == new.is_digest();
+
     if !new.is_missing {
         // Later patches have set each container that has this image.
         let has_no_effect =
             !winners.iter().any(is_overridden) && winners.iter().any(|other| other.selects.is_none() && other.image == new.image);
+        let earlier = winners.iter().filter(|old| is_same_value(old)).flat_map(|old| &old.layers.keys);
+        let layers = Layers { keys: earlier.chain(&new.layers.keys).copied().collect(), winner: new.layers.winner };
         winners.retain(|old| !is_overridden(old));
         if !has_no_effect {
-            winners.push(Found { is_version: true, ..new });
+            winners.push(Found { layers, is_version: true, ..new });
         }
-    } else if let Some(old) = winners.iter_mut().find(|old| is_overridden(old)) {
-        old.removed = Some(new.key);
+    } else if winners.iter().any(is_same_value) {
+        winners.iter_mut().filter(|old| is_same_value(old)).for_each(|old| old.layers.keys.push(new.layers.winner));
     } else {
         winners.push(new);
     }
