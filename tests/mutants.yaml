@@ -2201,7 +2201,7 @@
 
 - id: R-values-further-back
   what: "a second rollback goes further back"
-  file: crates/model/src/decide/values/rollback/stack.rs
+  file: crates/deploys/src/rollback/stack.rs
   text: "change.is_hold"
   replacement: "false"
   killers: [values::recording::a_history_follows_a_split_and_a_rollback_counts_after_an_early_release]

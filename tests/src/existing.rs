@@ -6,7 +6,8 @@ use std::path::Path;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 /// Root folder of each binary's modules.
-const BINARIES: [&str; 5] = ["tests/tests/all", "shared/src", "crates/model/src", "crates/places/tests/places", "tests/tests/forges"];
+const BINARIES: [&str; 6] =
+    ["tests/tests/all", "shared/src", "crates/model/src", "crates/deploys/src", "crates/places/tests/places", "tests/tests/forges"];
 
 /// Names such as `claim::races::one_of_64_simultaneous_triggers_claims_in_each_round` of the integration tests, and
 /// `decide::bisect::tests::…` of `model`.

@@ -1,14 +1,11 @@
 //! The answers of the routes below `/values`. Each value is a text for people, and `(none)` stands for a missing key.
 
-use model::decide::values::{NO_VALUE, stages, versions};
+use model::decide::values::stages;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
-pub use model::decide::values::rollback::Meaning;
-pub use model::decide::values::stages::Difference;
-pub use model::decide::values::summary::SummaryLine;
 
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -134,18 +131,6 @@ impl ValueRow {
     /// Each value with its environment.
     pub fn cells(&self) -> impl Iterator<Item = (Option<&str>, &PresentValue)> {
         self.values.iter().enumerate().filter_map(|(at, value)| Some((self.folders.get(at).map(String::as_str), value.as_ref()?)))
-    }
-
-    /// Sets the members that follow from the values. `order` has the environments, if the team has declared them.
-    #[must_use]
-    pub fn compared(self, order: Option<&[String]>) -> Self {
-        let mut known: Vec<(&str, &str)> = Vec::new();
-        for (environment, cell) in self.cells() {
-            let value = cell.value.as_deref().filter(|value| *value != NO_VALUE);
-            known.extend(environment.zip(value.map(|value| versions::without_name(&cell.key, value).trim_start_matches(':'))));
-        }
-        let differs = order.map_or_else(|| stages::differences(&known), |order| stages::declared_differences(order, &known));
-        Self { is_compared: differs.is_some(), differs: differs.unwrap_or_default(), is_declared: order.is_some(), ..self }
     }
 }
 
@@ -276,4 +261,38 @@ pub struct TriedRollback {
     /// The trial has added to the history, so a new plan differs from the rejected one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plan_again: bool,
+}
+
+/// What a rollback after a commit by hand may mean.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Meaning {
+    UndoCommit,
+    /// The commit was a rollback.
+    GoFurther,
+    /// The commit was a rollback, and no older value is known.
+    Keep,
+}
+
+/// An environment of production that lacks the value of the stage before it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Difference {
+    pub environment: String,
+    pub from: String,
+}
+
+/// One new value of one service, in all environments that get it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SummaryLine {
+    /// `cart · dev, staging`. A key that is no version follows: `cart · dev · replicas`.
+    pub name: String,
+    /// `1.4.0 → 1.5.0`. If the old values differ, each environment has its own: `1.4.0, 1.3.0 → 1.5.0`.
+    pub change: String,
+}
+
+impl SummaryLine {
+    pub fn in_words(&self) -> String {
+        format!("{} · {}", self.name, self.change)
+    }
 }

@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use super::deploys::ChangedValue;
 use super::named::Named;
-pub use model::decide::values::promotion::State;
 
 #[derive(Debug, Serialize)]
 #[serde(tag = "action", rename = "plan_promotion")]
@@ -63,4 +62,23 @@ pub struct PlannedRequest {
     pub target_key: String,
     /// The member `change` as a JSON text, because many readers of JSON turn `1.10` into `1.1`.
     pub change: String,
+}
+
+/// What a promotion does with one service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum State {
+    Ready,
+    /// The destination has the versions that Muster can copy.
+    Same,
+    /// One of the environments lacks the service.
+    Missing,
+    /// A check applies the source, and Muster does not know that it has applied these versions.
+    Unapplied,
+    /// The destination has rolled one of these versions back, or has replaced it by a hotfix.
+    RolledBack,
+    /// The environments name different images or charts, so a version of one may not exist for the other.
+    OtherImage,
+    /// A value cannot be read or written.
+    Refused,
 }

@@ -9,9 +9,10 @@ mod schedule;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
+use deploys::recording;
 use model::decide::apply::expected_of;
 use model::decide::render::{BaseFiles, Members, Rendered};
-use model::decide::values::recording::{self, ValueChange};
+use model::decide::values::changed::ValueChange;
 use model::ids::OperationId;
 use model::state::{ApplyStatus, Trigger};
 use shared::StoreError;

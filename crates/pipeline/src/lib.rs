@@ -12,6 +12,7 @@ pub mod difference;
 pub mod forge;
 mod history;
 pub mod known_targets;
+pub mod layouts;
 pub mod outbound;
 mod past;
 pub mod proposals;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use deploys::differing;
+use deploys::rollback::{is_from_history, undoes_only_its_change};
 use model::decide::order::ChangedPlace;
 use model::decide::render::{Expelled, Members};
 use model::decide::values::changed::{Landed, path_at};
-use model::decide::values::differing;
-use model::decide::values::rollback::{is_from_history, undoes_only_its_change};
 use model::ids::PartitionKey;
 use model::request::{Change, EarlierFile};
 use shared::StoreError;

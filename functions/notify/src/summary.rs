@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::deploys::{ChangedValue, SummaryLine};
+use deploys::summary::summary as summary_of_values;
 use model::decide::route::{NO_TARGET, partition_in};
-use model::decide::values::summary::summary as summary_of_values;
 use model::invisible::{is_direction_mark, is_invisible};
 use serde_json::Value;
 

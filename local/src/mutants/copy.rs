@@ -13,10 +13,11 @@ use crate::places;
 /// Folders that the build does not need.
 const LEFT_OUT: [&str; 4] = [".git", ".muster", ".aws-sam", "target"];
 /// Crate roots that get the function `mutated`, which the mutants call. Mutants of Rust are only in these crates.
-const CRATE_ROOTS: [&str; 12] = [
+const CRATE_ROOTS: [&str; 13] = [
     "shared/src/lib.rs",
     "crates/model/src/lib.rs",
     "crates/api/src/lib.rs",
+    "crates/deploys/src/lib.rs",
     "migrations/src/lib.rs",
     "crates/edits/src/lib.rs",
     "crates/places/src/lib.rs",

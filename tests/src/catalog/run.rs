@@ -7,7 +7,7 @@ use model::batch_step::BatchStep;
 use model::decide::forgotten::Forgotten;
 use model::decide::moves::Pair;
 use model::decide::values::Kept;
-use model::decide::values::recording::ValueChange;
+use model::decide::values::changed::ValueChange;
 use model::ids::Principal;
 use model::moment::{Moment, Span};
 use model::proposal::Ending;

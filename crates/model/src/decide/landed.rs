@@ -9,7 +9,7 @@ use places::{Places, Wish};
 
 use crate::decide::render::{BaseFile, BaseFiles, Expelled, texts_of};
 use crate::decide::values::Kept;
-use crate::decide::values::rollback::values_of;
+use crate::decide::values::values_of;
 use crate::ids::OperationId;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, blob_id};
 

@@ -6,7 +6,8 @@ mod teams;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::values::environments::{Location, locate, stage};
+use super::values::environments::{Location, locate};
+use super::values::stages::stage;
 use crate::request::blob_id;
 use crate::state::MoveEvidence;
 pub use outline::Outline;

@@ -44,7 +44,7 @@ pub enum EarlierFile {
 
 impl EarlierFile {
     /// The whole value at the place of an edit, also a secret. `None`: it cannot be read.
-    pub(crate) fn value(&self, file: &FileEdit) -> Option<Kept> {
+    pub fn value(&self, file: &FileEdit) -> Option<Kept> {
         match self {
             Self::Unread => None,
             Self::Absent => Some(Kept::Missing),
@@ -67,7 +67,7 @@ impl WrittenIn {
         self.commit.split_once(BEFORE_PATH).map(|(_, path)| path)
     }
 
-    pub(crate) fn inherited(file: &FileEdit, commit: &str, from: &str) -> Self {
+    pub fn inherited(file: &FileEdit, commit: &str, from: &str) -> Self {
         let key = ChangedPlace(Some(&file.edit)).key();
         Self { path: file.path.clone(), key, commit: format!("{commit}{BEFORE_PATH}{from}"), ..Self::default() }
     }
@@ -84,7 +84,7 @@ impl WrittenIn {
         self.commits().split_once(BETWEEN_COMMITS).map(|(_, replaced)| replaced)
     }
 
-    pub(crate) fn replace(&mut self, commit: &str) {
+    pub fn replace(&mut self, commit: &str) {
         self.commit.extend([BETWEEN_COMMITS, commit]);
     }
 

@@ -4,21 +4,22 @@
 
 mod values;
 
+use api::deploys::SummaryLine;
+use deploys::summary::{services_in_words, summary};
 use model::decide::message::ISSUE_VERBS;
 use model::decide::render::Members;
 use model::decide::route::is_no_target;
 use model::decide::values::changed::ChangedValue;
-use model::decide::values::summary::{SummaryLine, services_in_words, summary};
 use model::invisible::is_direction_mark;
 use model::request::Change;
 use model::state::Action;
 use shared::read::settle::batch::Batch;
 use shared::read::settle::requesters::Requested;
-use values::Described;
-pub(super) use values::Values;
 
 use super::message::with_short_hashes;
 use super::open::trailer;
+use values::Described;
+pub(super) use values::Values;
 
 /// Most files and request ids that are listed; the rest is counted.
 const NAMED_MAX: usize = 100;

@@ -4,20 +4,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::inheritance::{Readers, Restored, Texts, expects_only_own_environment, has_other_source, passed_hold, restored};
 use edits::Action;
 use model::decide::order::{ChangedPlace, HELD, Mark};
 use model::decide::render::{BaseFiles, Expelled, Kind, Members, render};
-use model::decide::values::inheritance::{Readers, Restored, Texts, expects_only_own_environment, has_other_source, passed_hold, restored};
-use model::decide::values::rollback::values_of;
+use model::decide::values::values_of;
 use model::ids::OperationId;
 use model::request::{Change, FileEdit, WrittenIn};
 use shared::read::values::Branches;
-use shared::read::values::layouts::{Layouts, StoredLayout};
 use shared::read::{marks, moves};
 
 use super::{DraftScope, EffectError, Relay};
 use crate::contents::{at_paths, base, read_texts};
 use crate::forge::{At, ForgeError, ForgeResult};
+use crate::layouts::{Layouts, StoredLayout};
 
 const SET_IT_YOURSELF: &str = r#"send the value that you want as a change with "hold": true"#;
 

@@ -3,9 +3,9 @@
 //! Each step is a pure function of stored data, or idempotent on the forge: a retry from the start finds the results
 //! of the attempt before it.
 
+use deploys::recording;
 use model::decide::message::Message;
 use model::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
-use model::decide::values::recording;
 use model::decide::values::secrets::SecretFiles;
 use model::decide::words::words;
 use model::ids::{ClaimToken, OperationId};
@@ -13,7 +13,6 @@ use model::state::{FILE_UNREAD, FailCause, TARGET_MOVED};
 use shared::read::partitions::partition;
 use shared::read::settle::batch::{self, Batch};
 use shared::read::settle::requesters::{Requested, requested};
-use shared::read::values::layouts::Layouts;
 use shared::transactions::deliveries::{Delivery, LeaseToken};
 use shared::transactions::settle::begin_fail::BeginFail;
 use shared::transactions::settle::fail::COMMIT_TOO_SLOW;
@@ -27,6 +26,7 @@ use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeRequestPlan, ProjectRef};
+use crate::layouts::Layouts;
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use deploys::recording::in_base;
 use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::render::{BaseFiles, Rendered};
 use model::decide::values::changed::Landed;
-use model::decide::values::recording::{ValueChange, in_base};
+use model::decide::values::changed::ValueChange;
 use model::decide::values::{Kept, asked_over, found};
 use model::ids::{OperationId, PartitionKey, ProposalId};
 use model::request::{Change, FileEdit, Writes};

@@ -5,13 +5,14 @@ mod reach;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::promotions::State;
 use api::promotions::{PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
+use deploys::promotion::{self, Copied, Direction, File, Files, Plan, Planner, Selection, Service};
+use deploys::services::UnclearName;
+use deploys::table::{Known, Table};
 use model::decide::order::{Mark, Stage};
 use model::decide::render::Kind;
-use model::decide::values::promotion::{self, Copied, Direction, File, Files, Plan, Planner, Selection, Service, State};
-use model::decide::values::services::UnclearName;
-use model::decide::values::table::{Known, Table};
 use model::ids::TargetKey;
 use model::input_error::InputError;
 use model::paths::SERVICES_FILE;

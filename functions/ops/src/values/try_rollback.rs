@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
 use api::values::NoValue;
-use model::decide::values::markers::flux_warning;
+use deploys::markers::flux_warning;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths::check_path;
@@ -15,11 +15,11 @@ use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
 use pipeline::forge::{ForgeError, ProjectRef};
+use pipeline::layouts::Layouts;
 use pipeline::relay::{DraftScope, EffectError, Relay};
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
 use shared::read::rules::rule_sets;
-use shared::read::values::layouts::Layouts;
 use shared::read::values::read_files;
 
 use crate::answer::{Answered, Halt, OpsAnswer};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::deploys::{Difference, Environment, PresentValue, ValueRow};
 use clap::Args;
-use model::decide::values::versions;
+use deploys::versions;
 use model::paths::SERVICES_FILE;
 use serde_json::{Value, json};
 

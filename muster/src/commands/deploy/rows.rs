@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
+use deploys::services::{self, UnclearName};
 use model::decide::values::NO_VALUE;
-use model::decide::values::services::{self, UnclearName};
 use model::state::ApplyStatus;
 use serde_json::{Value, json};
 
@@ -101,7 +101,7 @@ pub(super) async fn read_lines(client: &Client, served: &Served) -> Result<Lines
         }
     }
 
-    let compared = |Line { row, label }| Line { row: if row.is_declared { row } else { row.compared(None) }, label };
+    let compared = |Line { row, label }| Line { row: if row.is_declared { row } else { deploys::differences::compared(row, None) }, label };
     Ok(Lines { lines: lines.into_values().map(compared).collect(), ..all })
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::deploys::PresentValue;
-use model::decide::values::services::UnclearName;
+use deploys::services::UnclearName;
 use model::decide::values::stages::is_in;
 
 use super::past::for_shell;

@@ -1,6 +1,6 @@
 //! `muster-services.yaml`, and the commands that take a service with its environment.
 
-use model::decide::values::layout::ServiceLayout;
+use deploys::layout::ServiceLayout;
 use model::paths::SERVICES_FILE;
 use muster_tests::goals;
 use serde_json::json;

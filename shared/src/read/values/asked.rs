@@ -11,7 +11,6 @@ use model::rows::FromRow;
 use model::secrets::Patterns;
 use serde_json::json;
 
-use super::layouts::Layouts;
 use super::{Branches, Present};
 use crate::error::StoreError;
 use crate::read::marks;
@@ -57,6 +56,7 @@ struct RenderedRow {
 pub struct Asked {
     pub values: Vec<ChangedValue>,
     pub is_hold: bool,
+    pub partition_key: String,
 }
 
 /// The first values of each of these changes, by the id of its request or proposal. A change without any known value has no entry.
@@ -66,7 +66,6 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         return Ok(found);
     }
     let rows: Vec<RenderedRow> = store.rows(READ_RENDERED, (json!(ids).to_string(),)).await?;
-    let layouts = Layouts::read(store).await?;
     for mut row in rows {
         let patterns = row.patterns.as_ref().unwrap_or(Patterns::NONE);
         row.old_value.hide_secret(&row.path, row.place.as_ref(), patterns);
@@ -75,7 +74,8 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         let asked = found.entry(row.operation_id).or_default();
         asked.is_hold = row.is_hold;
         let value = ChangedValue { path: row.path, key: row.key_name, old, new, ..ChangedValue::default() };
-        asked.values.push(layouts.locate(&row.partition_key, value));
+        asked.values.push(value);
+        asked.partition_key = row.partition_key;
     }
     let others: Vec<&str> = ids.iter().copied().filter(|id| !found.contains_key(*id)).collect();
     if !others.is_empty() {
@@ -83,7 +83,8 @@ pub async fn of_requests(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap
         for (mark, value) in of_marks(store, &marks).await? {
             let asked = found.entry(mark.operation_id.to_string()).or_default();
             asked.is_hold = mark.holds;
-            asked.values.push(layouts.locate(mark.partition_key.as_str(), value));
+            asked.values.push(value);
+            asked.partition_key = mark.partition_key.to_string();
         }
     }
     found.retain(|_, asked| asked.values.iter().any(|value| value.new.is_some()));

@@ -1,16 +1,10 @@
 //! The layout that each branch declares, and the outlines of its files.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use api::deploys::ChangedValue;
-use model::decide::values::inheritance::Readers;
-use model::decide::values::layout::{Part, ServiceLayout};
-use model::decide::values::outline::Outline;
-use model::decide::values::table::{Key, Known};
 use model::ids::PartitionKey;
 use model::rows::FromRow;
 
-use super::Present;
 use crate::error::StoreError;
 use crate::store::Store;
 
@@ -26,89 +20,22 @@ const LIST_OUTLINES: &str =
 
 /// What Muster has read in `muster-services.yaml`.
 #[derive(Debug, Clone, FromRow)]
-pub struct StoredLayout {
+pub struct LayoutRow {
     pub partition_key: PartitionKey,
     pub project: String,
     pub target_branch: String,
     pub blob_id: String,
-    /// The last valid content. It stays in force while the file is broken.
-    #[mysql(json)]
-    pub layout: Option<ServiceLayout>,
+    /// The last valid content as JSON, or `null`.
+    pub layout: String,
     pub problem: Option<String>,
 }
 
-impl StoredLayout {
-    /// The declared services that read one of these files. `None`: none of them has an environment with several files.
-    pub async fn readers(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
-        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.versions_in(path).is_some())) else {
-            return Ok(None);
-        };
-        let mut outlines = outlines(store, &self.project, &self.target_branch).await?;
-
-        let parts = layout.parts(&outlines.keys().map(String::as_str).chain(files.iter().copied()).collect());
-        let is_reader = |part: &&Part| {
-            part.chains.iter().any(|chain| chain.files.len() > 1 && chain.files.iter().any(|path| files.contains(path.as_str())))
-        };
-        let chains = parts.iter().filter(is_reader).flat_map(|part| &part.chains);
-        let paths: BTreeSet<String> = chains.flat_map(|chain| &chain.files).cloned().collect();
-        if paths.is_empty() {
-            return Ok(None);
-        }
-
-        outlines.retain(|path, _| paths.contains(path));
-        let present = Present::in_files(store, &self.partition_key, &paths.iter().map(String::as_str).collect()).await?;
-        // Deploys leaves out a key that only might be a version. A rollback can set any key.
-        let keys = present.iter().map(|newest| Key { is_requested: true, ..Key::of(newest) }).collect();
-        Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines }, paths }))
-    }
-
-    /// A sentence for those who rely on the layout.
-    pub fn warning(&self) -> Option<String> {
-        let instead = if self.layout.is_some() { "uses its last valid content" } else { "guesses the services from the paths" };
-        self.problem.as_ref().map(|problem| format!("{problem}. Until that is corrected, Muster {instead}."))
-    }
-}
-
 /// One for each partition whose branch has the file.
-#[derive(Debug, Default)]
-pub struct Layouts(Vec<StoredLayout>);
-
-impl Layouts {
-    pub async fn read(store: &Store) -> Result<Self, StoreError> {
-        Ok(Self(store.rows(LIST_LAYOUTS, ()).await?))
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    pub fn iter(&self) -> impl Iterator<Item = &StoredLayout> {
-        self.0.iter()
-    }
-
-    pub fn stored(&self, partition: &str) -> Option<&StoredLayout> {
-        self.0.iter().find(|stored| stored.partition_key.as_str() == partition)
-    }
-
-    pub fn of(&self, partition: &str) -> Option<&ServiceLayout> {
-        self.stored(partition)?.layout.as_ref()
-    }
-
-    pub fn of_branch(&self, project: &str, branch: &str) -> Option<&StoredLayout> {
-        self.0.iter().find(|stored| stored.project == project && stored.target_branch == branch)
-    }
-
-    /// Adds the service and the environment that the branch of this partition declares for the value.
-    pub fn locate(&self, partition: &str, value: ChangedValue) -> ChangedValue {
-        ChangedValue { declared: self.of(partition).and_then(|layout| layout.locate(&value.path, &value.key)), ..value }
-    }
+pub async fn all(store: &Store) -> Result<Vec<LayoutRow>, StoreError> {
+    store.rows(LIST_LAYOUTS, ()).await
 }
 
-/// By path.
-pub async fn outlines(store: &Store, project: &str, branch: &str) -> Result<BTreeMap<String, Outline>, StoreError> {
-    let mut outlines = BTreeMap::new();
-    for (path, outline) in store.rows::<(String, String)>(LIST_OUTLINES, (project, branch)).await? {
-        outlines.insert(path, serde_json::from_str(&outline)?);
-    }
-    Ok(outlines)
+/// The JSON of each outline, by path.
+pub async fn outlines(store: &Store, project: &str, branch: &str) -> Result<BTreeMap<String, String>, StoreError> {
+    Ok(store.rows(LIST_OUTLINES, (project, branch)).await?.into_iter().collect())
 }

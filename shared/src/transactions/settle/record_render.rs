@@ -7,7 +7,7 @@
 use model::decide::order::Mark;
 use model::decide::render::{Idle, Members};
 use model::decide::values::Kept;
-use model::decide::values::recording::ValueChange;
+use model::decide::values::changed::ValueChange;
 use model::ids::{BatchId, OperationId};
 use model::state::{BatchStatus, MemberOutcome};
 use serde_json::json;

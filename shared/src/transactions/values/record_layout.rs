@@ -5,8 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::values::layout::ServiceLayout;
-use model::decide::values::outline::Outline;
 use serde_json::{Value, json};
 
 use crate::packet::CHUNK;
@@ -26,9 +24,9 @@ pub struct RecordLayout {
 #[derive(Debug, Clone)]
 pub enum FoundLayout {
     /// Without an id, the branch has no such file.
-    File { blob_id: Option<String>, layout: Option<ServiceLayout>, problem: Option<String> },
+    File { blob_id: Option<String>, layout: Option<Value>, problem: Option<String> },
     /// By path. `None`: the branch or the layout does not have the file any more.
-    Outlines(BTreeMap<String, Option<Outline>>),
+    Outlines(BTreeMap<String, Option<Value>>),
 }
 
 const LOCK_READ_LAYOUT: &str = "/* record_layout.lock_read_layout */ \
@@ -62,13 +60,13 @@ impl Guarded for RecordLayout {
 
         match found {
             FoundLayout::File { blob_id, layout, problem } => {
-                let layout = layout.as_ref().map(|layout| json!(layout).to_string());
+                let layout = layout.as_ref().map(Value::to_string);
                 tx.write_exactly(1, STORE_LAYOUT, (blob_id, layout, problem, project, branch)).await?;
             }
             FoundLayout::Outlines(outlines) => {
                 tx.write(DELETE_OUTLINES, (json!(Vec::from_iter(outlines.keys())).to_string(), project, branch)).await?;
-                let row = |(path, outline): (&String, &Option<Outline>)| {
-                    outline.as_ref().map(|outline| json!({ "path": path, "outline": json!(outline).to_string() }))
+                let row = |(path, outline): (&String, &Option<Value>)| {
+                    outline.as_ref().map(|outline| json!({ "path": path, "outline": outline.to_string() }))
                 };
                 let rows: Vec<Value> = outlines.iter().filter_map(row).collect();
                 for chunk in rows.chunks(CHUNK) {

@@ -2,7 +2,7 @@
 
 use super::{BaseFiles, RenderedFile, at};
 use crate::decide::order::ChangedPlace;
-use crate::decide::values::rollback::values_of;
+use crate::decide::values::values_of;
 use crate::decide::values::{Kept, kept_at};
 use crate::ids::OperationId;
 use crate::request::{Change, FileEdit};

@@ -4,8 +4,8 @@ use edits::{Cause, Edit, Refusal, Return, Step};
 
 use super::{BaseFiles, Edited, RenderedFile, at};
 use crate::decide::values::Kept;
-use crate::decide::values::rollback::values_of;
 use crate::decide::values::secrets::without_secret;
+use crate::decide::values::values_of;
 use crate::ids::OperationId;
 use crate::request::{Change, EarlierFile, FileEdit, WrittenIn};
 use crate::secrets::Patterns;

@@ -50,6 +50,24 @@ impl ChangedValue {
     }
 }
 
+/// What one request does to one key.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ValueChange {
+    pub operation: OperationId,
+    pub path: String,
+    pub key: String,
+    /// `None`: a whole file, or an item of a list that has no place of its own.
+    pub place: Option<Edit>,
+    pub old: Kept,
+    pub new: Kept,
+}
+
+impl ValueChange {
+    pub fn changes_nothing(&self) -> bool {
+        self.old.is_same(&self.new)
+    }
+}
+
 /// A change of one key on the target branch, by a request or by a commit of others.
 #[derive(Debug, Clone, PartialEq, Eq, FromRow)]
 pub struct Landed {

@@ -5,8 +5,6 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-// Programs that use the library of 0.4.0 have this path.
-pub use super::stages::stage;
 use super::stages::{is_among, rank_of};
 
 /// Beside a stage, these words belong to the name of the environment, as in `prod-eu-west-1`. The empty word stands for a number.
@@ -65,7 +63,7 @@ fn stage_in(name: &str) -> Option<Range<usize>> {
 }
 
 /// Whether a name is that of a region or a cluster, such as `eu-west-1` or `02`.
-pub(super) fn is_region(name: &str) -> bool {
+pub fn is_region(name: &str) -> bool {
     !name.is_empty() && name.split(['-', '_']).all(|word| is_among(word, QUALIFIERS))
 }
 

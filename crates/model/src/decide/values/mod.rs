@@ -1,25 +1,9 @@
 //! The values that Muster keeps of a change, and those that it must not keep.
 
 pub mod changed;
-pub mod deployed;
-pub mod differing;
 pub mod environments;
-pub mod file_names;
-pub mod inheritance;
-mod items;
-pub mod layout;
-mod leaves;
-pub mod markers;
-pub mod outline;
-pub mod promotion;
-pub mod recording;
-pub mod rollback;
 pub mod secrets;
-pub mod services;
 pub mod stages;
-pub mod summary;
-pub mod table;
-pub mod versions;
 
 use edits::{Action, Edit};
 use places::Places;
@@ -214,6 +198,16 @@ pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit], pa
         }
     };
     keys.iter().zip(edits::entries_at(path, text, keys)).map(kept).collect()
+}
+
+/// The value that an edit of a rollback expects, and the one that it writes.
+pub fn values_of(edit: &Edit) -> (Kept, Kept) {
+    let was = edit.was.clone().flatten().map_or(Kept::Missing, Kept::Value);
+    match &edit.action {
+        Action::Set(value) | Action::Add { value, .. } => (was, Kept::Value(value.clone())),
+        Action::Unset => (was, Kept::Missing),
+        Action::Remove { value, .. } => (Kept::Value(value.clone()), Kept::Missing),
+    }
 }
 
 /// The value of one key. A secret gives only its digest.

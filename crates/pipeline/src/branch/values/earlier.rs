@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::deployed;
 use edits::Edit;
 use model::decide::order::ChangedPlace;
 use model::decide::values::changed::Landed;
-use model::decide::values::{Kept, deployed, found};
+use model::decide::values::{Kept, found};
 use shared::read::moves;
 use shared::read::partitions::Partition;
 use shared::read::values::rollbacks;

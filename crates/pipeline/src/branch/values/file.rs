@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use deploys::recording::in_base;
 use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::recording::in_base;
 use model::ids::BatchId;
 use model::secrets::Patterns;
 use places::Places;

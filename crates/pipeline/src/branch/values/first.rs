@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use deploys::deployed;
+use deploys::recording::KEY_BYTES_MAX;
 use edits::Edit;
 use model::decide::order::ChangedPlace;
 use model::decide::values::changed::Landed;
-use model::decide::values::recording::{KEY_BYTES_MAX, ValueChange};
-use model::decide::values::{Kept, deployed, found};
+use model::decide::values::changed::ValueChange;
+use model::decide::values::{Kept, found};
 use model::moment::Moment;
 use model::paths::{included, is_allowed};
 use shared::StoreError;

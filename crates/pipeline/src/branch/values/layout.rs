@@ -2,19 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::layout::ServiceLayout;
+use deploys::outline::{File, Outline};
 use model::decide::render::Kind;
-use model::decide::values::layout::ServiceLayout;
-use model::decide::values::outline::{File, Outline};
 use model::paths::{SERVICES_FILE, is_allowed};
+use serde_json::json;
 use shared::StoreError;
 use shared::read::partitions::Partition;
-use shared::read::values::layouts::{self, Layouts, StoredLayout};
 use shared::store::Store;
 use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 
 use super::{Recorder, outrun};
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
+use crate::layouts::{self, Layouts, StoredLayout};
 use crate::relay::EffectError;
 
 pub(in crate::branch) async fn stored(store: &Store, project: &ProjectRef) -> Result<Option<StoredLayout>, StoreError> {
@@ -40,10 +41,11 @@ pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<()
             Some(Err(_)) | None => Err(format!("{SERVICES_FILE} is no UTF-8 text, or is too large")),
         },
     };
-    let found = match parsed {
-        Ok(layout) => FoundLayout::File { blob_id, layout, problem: None },
-        Err(problem) => FoundLayout::File { blob_id, layout: earlier.and_then(|earlier| earlier.layout), problem: Some(problem) },
+    let (layout, problem) = match parsed {
+        Ok(layout) => (layout, None),
+        Err(problem) => (earlier.and_then(|earlier| earlier.layout), Some(problem)),
     };
+    let found = FoundLayout::File { blob_id, layout: layout.map(|layout| json!(layout)), problem };
     record(store, head.project, head.commit, read_blob_id, found).await
 }
 
@@ -87,6 +89,7 @@ impl Recorder<'_> {
         if outlines.is_empty() {
             return Ok(());
         }
+        let outlines = outlines.into_iter().map(|(path, outline)| (path, outline.map(|outline| json!(outline)))).collect();
         record(store, project, self.read_head, stored.map(|stored| stored.blob_id), FoundLayout::Outlines(outlines)).await
     }
 }

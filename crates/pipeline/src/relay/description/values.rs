@@ -1,13 +1,13 @@
 //! What a request changes, as `old → new` in one cell of a table.
 
+use deploys::layout::ServiceLayout;
+use deploys::summary::summary;
 use edits::{Action, in_words};
 use model::decide::order::ChangedPlace;
 use model::decide::render::BaseFiles;
 use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
-use model::decide::values::layout::ServiceLayout;
 use model::decide::values::secrets::SecretFiles;
-use model::decide::values::summary::summary;
 use model::ids::{SubjectId, TargetKey};
 use model::layout::Layout;
 use model::layout::attributes::attributes;

@@ -6,7 +6,7 @@ use adapters::Request;
 use adapters::problem::Problem;
 use api::lists::Listed;
 use api::proposals::{ProposalAnswer, ProposalPage};
-use model::decide::values::summary::summary;
+use deploys::summary::summary;
 use model::ids::{IdPart, PartitionKey, ProposalId};
 use model::proposal::Ending;
 use model::state::{Action, ProposalStatus};
@@ -54,7 +54,7 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
         proposal.row.operation_id.as_ref().map_or(proposal.row.proposal_id.as_str(), |operation| operation.as_str())
     }
     let changes = proposals.iter().filter(|one| one.row.action == Action::Change).map(id).collect();
-    let mut found = values::of_requests(&state.store, &changes).await.map_err(problems::store)?;
+    let mut found = pipeline::layouts::asked_values(&state.store, &changes).await.map_err(problems::store)?;
     let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let patterns = all.of(&proposal.row.partition);

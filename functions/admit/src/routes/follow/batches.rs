@@ -3,7 +3,7 @@
 use adapters::Request;
 use api::batches::{BatchAnswer, BatchPage, Member};
 use api::lists::Listed;
-use model::decide::values::summary::summary;
+use deploys::summary::summary;
 use model::ids::{BatchId, PartitionKey};
 use model::state::{Action, BatchStatus};
 use shared::read::settle::batches::{self as read, MemberView};
@@ -52,7 +52,7 @@ async fn with_summaries(
     members: Vec<MemberView>,
 ) -> Result<Vec<Member>, StoreError> {
     let changes = members.iter().filter(|member| member.action == Action::Change).map(|member| member.operation_id.as_str()).collect();
-    let mut found = values::of_requests(store, &changes).await?;
+    let mut found = pipeline::layouts::asked_values(store, &changes).await?;
 
     let mut shown = Vec::new();
     for member in members {

@@ -6,9 +6,9 @@ use adapters::Request;
 use adapters::problem::Problem;
 use api::lists::Listed;
 use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
+use deploys::summary::summary;
 use http::StatusCode;
 use model::decide::values::secrets::origin_by_values;
-use model::decide::values::summary::summary;
 use model::decide::words::asked_from;
 use model::ids::{IdPart, OperationId, PartitionKey};
 use model::layout::attributes::attributes;
@@ -59,7 +59,7 @@ pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestV
 
 async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut found = values::of_requests(store, &changes).await?;
+    let mut found = pipeline::layouts::asked_values(store, &changes).await?;
     let rollbacks = rollbacks_among(store, &found).await?;
     for request in requests {
         request.values = found.remove(&request.operation_id).unwrap_or_default().values;
@@ -190,7 +190,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let change = changes(&state.store, &[operation]).await.map_err(problems::store)?.pop().map(|(_, change)| change);
     let mut kept = Vec::new();
     if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
-        let found = values::of_requests(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
+        let found = pipeline::layouts::asked_values(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
         kept.extend(found.into_values().flat_map(|asked| asked.values));
     }
     let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();

@@ -3,12 +3,12 @@
 use adapters::Request;
 use adapters::problem::Problem;
 use api::holds::{Hold, Holds};
+use deploys::summary::name_of_keys;
 use http::{Response, StatusCode};
 use model::decide::order::Mark;
-use model::decide::values::summary::name_of_keys;
 use model::request::check_reason;
+use pipeline::layouts::Layouts;
 use shared::read::marks;
-use shared::read::values::layouts::Layouts;
 use shared::store::Store;
 use shared::transactions::values::release_hold::ReleaseHold;
 

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use api::holds::KeptOverride;
+use deploys::rollback::Inheritance;
+use deploys::table::{Known, Table};
 use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::rollback::Inheritance;
-use model::decide::values::table::{Known, Table};
+use pipeline::layouts::Layouts;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
 use shared::read::sweep::branches::commits_after;
-use shared::read::values::layouts::Layouts;
 use shared::read::values::{Present, read_files, rollbacks};
 use shared::store::Store;
 

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use adapters::Request;
 use api::deploys::{Environment, FileKey, PresentValue, ValuePage, ValueRow};
+use deploys::table::{Cell, Line};
 use model::decide::values::stages::without_region;
-use model::decide::values::table::{Cell, Line};
 use model::rules::rights::{About, Act};
+use pipeline::layouts::Layouts;
 use shared::StoreError;
-use shared::read::values::layouts::Layouts;
 use shared::read::values::{self as read, Branches, KnownKey, Present};
 use shared::store::Store;
 
@@ -200,5 +200,5 @@ fn row(draft: &Draft<'_>, shown: impl Fn(usize) -> Option<PresentValue>) -> Valu
         ..ValueRow::default()
     };
     let layout = draft.line.part.and(draft.of.table.known.layout.as_ref());
-    row.compared(layout.map(|layout| layout.environments.as_slice()))
+    deploys::differences::compared(row, layout.map(|layout| layout.environments.as_slice()))
 }

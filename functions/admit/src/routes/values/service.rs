@@ -1,12 +1,12 @@
 //! The service and the environment that a query names, and their history.
 
 use adapters::problem::Problem;
+use deploys::services::UnclearName;
 use model::decide::values::changed::Landed;
-use model::decide::values::services::UnclearName;
 use model::ids::TargetKey;
 use model::input_error::InputError;
+use pipeline::layouts::Layouts;
 use shared::StoreError;
-use shared::read::values::layouts::Layouts;
 use shared::read::values::{self as read, Branches, KnownKey};
 use shared::read::{spellings, targets};
 use shared::store::Store;

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::file_names::lock_of;
+use deploys::services::{self, UnclearName};
+use deploys::table::{Cell, Key, Known, Line, Table};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
-use model::decide::values::file_names::lock_of;
-use model::decide::values::services::{self, UnclearName};
 use model::decide::values::stages::is_in;
-use model::decide::values::table::{Cell, Key, Known, Line, Table};
+use pipeline::layouts::{self, Layouts};
 use shared::StoreError;
-use shared::read::values::layouts::{self, Layouts};
 use shared::read::values::{Branches, KnownKey, Present};
 use shared::store::Store;
 

@@ -1,8 +1,9 @@
 //! The reasons not to promote a service that its files do not show.
 
+use api::promotions::State;
+use deploys::promotion::{self, Copied, Direction, Plan};
 use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::changed::Landed;
-use model::decide::values::promotion::{self, Copied, Direction, Plan, State};
 use model::request::FileEdit;
 use model::settings::apply_checks::checks_of;
 use shared::StoreError;

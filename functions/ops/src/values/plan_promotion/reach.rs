@@ -2,18 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use deploys::table::{Key, Known};
 use model::decide::route::{Sibling, route};
 use model::decide::values::changed::Landed;
-use model::decide::values::table::{Key, Known};
 use model::ids::TargetKey;
 use model::paths::is_allowed;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
 use model::state::Action;
+use pipeline::layouts::{self, Layouts};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partition};
 use shared::read::rules::rule_sets;
-use shared::read::values::layouts::{self, Layouts};
 use shared::read::values::{self, Branches, KnownKey, Present};
 use shared::read::{siblings, spellings, targets};
 use shared::store::Store;

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::Path;
 
-use model::decide::values::deployed::may_have_keys;
-use model::decide::values::layout::{ServiceLayout, propose};
-use model::decide::values::outline::{File, Files};
+use deploys::deployed::may_have_keys;
+use deploys::layout::{ServiceLayout, propose};
+use deploys::outline::{File, Files};
+use deploys::table::{Known, Line, Table};
 use model::decide::values::stages::without_region;
-use model::decide::values::table::{Known, Line, Table};
 use model::paths::SERVICES_FILE;
 use model::secrets::Patterns;
 use places::Places;

@@ -11,7 +11,7 @@ use shared::answers::{
     offers as _, ops as _, problems as _, proposals as _, requests as _, reviews as _, values as _,
 };
 use shared::decide::order::{replacing as _, retention as _, verdict as _};
-use shared::decide::values::{environments as _, recording as _, rollback as _, secrets as _};
+use shared::decide::values::{environments as _, secrets as _};
 use shared::decide::{
     apply as _, belongs as _, bisect as _, claim_set as _, forgotten as _, job_output as _, landed as _, message as _, order as _,
     render as _, reserved as _, route as _, settlement as _, twins as _, used_name as _, values as _, waits as _, wanted as _, words as _,

@@ -96,6 +96,7 @@ pub fn sources() -> Vec<String> {
         "shared/src",
         "crates/model/src",
         "crates/api/src",
+        "crates/deploys/src",
         "crates/pipeline/src",
         "crates/adapters/src",
         "crates/own-mysql/src",

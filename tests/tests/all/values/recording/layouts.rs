@@ -3,7 +3,7 @@
 use model::paths::SERVICES_FILE;
 use muster_tests::journey::Journey;
 use pipeline::branch::{follow, followed};
-use shared::read::values::layouts::Layouts;
+use pipeline::layouts::Layouts;
 use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 
 #[tokio::test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::values::deployed;
+use deploys::deployed;
 use model::paths::{check_path, included, is_allowed};
 use model::rules::Pattern;
 use serde_json::Value;

@@ -1,0 +1,41 @@
+//! The files that Helm and Kustomize find by their names.
+
+use model::paths::file_name;
+
+use crate::layout::folder_of;
+
+const CHART_LOCK: &str = "Chart.lock";
+pub(crate) const KUSTOMIZATIONS: [&str; 2] = ["kustomization.yaml", "kustomization.yml"];
+
+pub(crate) fn is_kustomization(path: &str) -> bool {
+    KUSTOMIZATIONS.contains(&file_name(path))
+}
+
+/// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.
+pub(crate) fn is_chart_lock(path: &str) -> bool {
+    file_name(path) == CHART_LOCK
+}
+
+/// `None`: the file is no `Chart.yaml`.
+pub fn lock_of(path: &str) -> Option<String> {
+    (file_name(path) == "Chart.yaml").then(|| format!("{}{CHART_LOCK}", folder_of(path)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_whole_name_of_a_file_counts() {
+        assert_eq!(lock_of("Chart.yaml").as_deref(), Some("Chart.lock"));
+        assert_eq!(lock_of("charts/web/Chart.yaml").as_deref(), Some("charts/web/Chart.lock"));
+        assert_eq!(lock_of("charts/web/my-Chart.yaml"), None);
+
+        assert!(is_chart_lock("charts/web/Chart.lock"));
+        assert!(!is_chart_lock("charts/web/my-Chart.lock"));
+
+        assert!(is_kustomization("kustomization.yaml"));
+        assert!(is_kustomization("apps/prod/kustomization.yml"));
+        assert!(!is_kustomization("apps/prod-kustomization.yaml"));
+    }
+}

@@ -1,0 +1,165 @@
+//! Compares what the environments get from two versions of their files. So a round guards an inherited value like an own one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::order::{ChangedPlace, Mark};
+use model::decide::values::Kept;
+use model::request::{Change, FileEdit, place_of};
+use model::secrets::Patterns;
+use places::Places;
+
+use crate::layout::{Chain, ServiceLayout};
+use crate::outline::{File, Files};
+use crate::table::{Cell, Key, Known, Layers, Table};
+use crate::versions::without_name;
+
+/// The declared services that read some files.
+#[derive(Debug, Clone)]
+pub struct Readers {
+    pub known: Known,
+    /// All files of these services.
+    pub paths: BTreeSet<String>,
+}
+
+/// By path. An error says why a file has no text.
+pub type Texts = BTreeMap<String, Result<String, String>>;
+
+impl Readers {
+    /// Adds a key that the history may lack.
+    pub fn add_key(&mut self, path: &str, edit: &edits::Edit) {
+        let name = ChangedPlace(Some(edit)).key_with_item();
+        if self.paths.contains(path) && !self.known.keys.iter().any(|key| key.path == path && key.name == name) {
+            let place = Some(place_of(edit.clone()));
+            self.known.keys.push(Key { path: path.to_owned(), name, place, value: Kept::Missing, is_requested: true });
+        }
+    }
+
+    /// What the environments get from these texts.
+    pub fn table(&self, texts: &Texts, layout: &Places, patterns: &Patterns) -> Table {
+        let mut files = Files::new();
+        for (path, text) in texts {
+            files.insert(path, text.as_ref().map(|text| File { text, layout, patterns }).map_err(String::clone));
+        }
+        let mut known = self.known.clone();
+        known.read(&self.paths, &files);
+        Table::new(known)
+    }
+}
+
+/// A tag with its digest, or any other value. A missing key, a `null` and an empty text all give `None`.
+type Received = [Option<String>; 2];
+
+/// What one environment gets for a key, from the files that `counts` accepts. Several containers can give several values.
+fn received(table: &Table, key: &Key, environment: &str, counts: impl Fn(&Chain, &str) -> bool) -> BTreeSet<Received> {
+    let value = |cell: &Cell, layers: &Layers| {
+        let mut keys = layers.keys.iter().map(|key| &table.known.keys[*key]);
+        let winner = keys.rfind(|key| key.value != Kept::Missing && counts(&cell.chain, &key.path))?;
+        match &winner.value {
+            Kept::Value(value) if value.is_null() || value == "" => None,
+            Kept::Digest(digest) => Some(digest.clone()),
+            value => Some(without_name(&winner.name, &value.in_words().unwrap_or_default()).trim_start_matches(':').to_owned()),
+        }
+    };
+    let cells = cells_with(table, key).filter(|cell| cell.chain.environment == environment);
+    cells.map(|cell| [value(cell, &cell.value), cell.partner.as_ref().and_then(|partner| value(cell, partner))]).collect()
+}
+
+fn cells_with<'t>(table: &'t Table, key: &Key) -> impl Iterator<Item = &'t Cell> + use<'t> {
+    let number = table.number_of(&key.path, &key.name);
+    table.lines.iter().flat_map(|line| &line.cells).filter(move |cell| number.is_some_and(|number| cell.value.keys.contains(&number)))
+}
+
+/// A hold whose value an environment gets in `before`, and no longer in `after`. A held tag also protects its digest, and the other way round.
+pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
+    let holds_key =
+        |hold: &Mark, key: &Key| hold.path == key.path && hold.each_place().any(|place| place.touches(ChangedPlace(key.place.as_ref())));
+    before.lines.iter().filter(|line| line.part.is_some()).flat_map(|line| &line.cells).find_map(|cell| {
+        let deciding = || cell.value.deciding().iter().chain(cell.partner.iter().flat_map(Layers::deciding));
+        let hold = holds.iter().find(|hold| deciding().any(|key| holds_key(hold, &before.known.keys[*key])))?;
+
+        let environment = cell.chain.environment.as_str();
+        let [old, new] = [before, after].map(|table| received(table, before.key(cell), environment, |_, _| true));
+        (old != new).then_some((hold, environment))
+    })
+}
+
+/// The result of one edit of a rollback.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Restored<'r> {
+    /// Each environment gets what it got in the earlier commit.
+    Same,
+    /// This environment gets something else.
+    Other(&'r str),
+    /// No environment has the key in both tables.
+    NotCompared,
+}
+
+/// An environment that only inherits the edited file may have overridden the key since. So for it, the later files do not count.
+fn counts_for(edited: &str, chain: &Chain, path: &str) -> bool {
+    chain.is_own(edited, &chain.environment) || !chain.after(edited).iter().any(|later| later == path)
+}
+
+/// Whether the edit replaces an earlier value of a third file. Its sender has only shown that it may read `from` and the edited file.
+pub fn has_other_source(earlier: &Table, after: &Table, file: &FileEdit, from: &str) -> bool {
+    let Some(number) = after.number_of(&file.path, &ChangedPlace(Some(&file.edit)).key()) else { return false };
+    let key = &after.known.keys[number];
+    let source = |table: &Table, cell: &Cell| {
+        let mut keys = cell.value.keys.iter().map(|key| &table.known.keys[*key]);
+        keys.rfind(|key| key.value != Kept::Missing && counts_for(&file.path, &cell.chain, &key.path)).map(|key| key.path.clone())
+    };
+
+    cells_with(after, key).filter(|cell| source(after, cell).is_some_and(|path| path == file.path)).any(|cell| {
+        let same = cells_with(earlier, key).filter(|other| other.chain.environment == cell.chain.environment);
+        same.filter_map(|other| source(earlier, other)).any(|path| path != from && path != file.path)
+    })
+}
+
+/// Compares what the environments get after one edit of a rollback with what they got in its earlier commit.
+pub fn restored<'r>(earlier: &Table, after: &'r Table, file: &FileEdit) -> Restored<'r> {
+    let Some(number) = after.number_of(&file.path, &ChangedPlace(Some(&file.edit)).key()) else { return Restored::NotCompared };
+    let key = &after.known.keys[number];
+    let counts = |chain: &Chain, path: &str| counts_for(&file.path, chain, path);
+
+    let mut result = Restored::NotCompared;
+    for environment in cells_with(after, key).map(|cell| cell.chain.environment.as_str()) {
+        let [old, new] = [earlier, after].map(|table| received(table, key, environment, counts));
+        if old == new {
+            result = Restored::Same;
+        } else if !old.is_empty() {
+            return Restored::Other(environment);
+        }
+    }
+    result
+}
+
+/// Whether each condition is about a file of an environment that the change edits. Otherwise a caller could try guesses about any file.
+pub fn expects_only_own_environment(change: &Change, layout: &ServiceLayout) -> bool {
+    let edited = change.writes().paths();
+    let expected: BTreeSet<&str> = change.expects().iter().map(|file| file.path.as_str()).collect();
+    let parts = layout.parts(&expected.iter().chain(&edited).copied().collect());
+
+    let mut chains: Vec<&Chain> = parts.iter().flat_map(|part| &part.chains).collect();
+    chains.retain(|chain| edited.iter().any(|path| chain.position(path).is_some()));
+    expected.iter().all(|path| chains.iter().any(|chain| chain.position(path).is_some()))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use model::request::{ValueChange, Writes};
+
+    #[test]
+    fn a_condition_may_name_only_a_file_of_the_edited_environment() {
+        let layout = "environments: [pre, prd]\nservices:\n- files: ['{service}/all.yaml', '{service}/{environment}.yaml']";
+        let layout = ServiceLayout::parse(layout).expect("a layout");
+        let edit = |path: &str| serde_json::from_value(json!({ "path": path, "at": ["tag"], "set": "v1" })).expect("an edit");
+
+        for (path, is_allowed) in [("cart/all.yaml", true), ("cart/pre.yaml", false), ("mail/all.yaml", false), ("keys.json", false)] {
+            let writes = Writes::of_edits(vec![edit("cart/prd.yaml")]);
+            let change = Change::Value(ValueChange { writes, expects: vec![edit(path)], ..ValueChange::default() });
+            assert_eq!(expects_only_own_environment(&change, &layout), is_allowed, "{path}");
+        }
+    }
+}

@@ -1,0 +1,168 @@
+#![allow(clippy::unwrap_used)]
+
+use model::secrets::Patterns;
+use places::Places;
+
+use super::{ServiceLayout, propose};
+use crate::outline::File;
+use crate::table::{Known, Table};
+
+fn table(layout: Option<&str>, texts: &[(&str, &str)]) -> Table {
+    let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
+    let files = texts.iter().map(|&(path, text)| (path, Ok(File { text, layout: &places, patterns: Patterns::NONE }))).collect();
+    let mut known = Known { layout: layout.map(|text| ServiceLayout::parse(text).unwrap()), ..Known::default() };
+    known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
+    Table::new(known)
+}
+
+/// One text for each line. An inherited value is in brackets.
+fn shown(layout: &str, texts: &[(&str, &str)]) -> Vec<String> {
+    let table = table(Some(layout), texts);
+    let mut lines = Vec::new();
+    for line in &table.lines {
+        let mut words = vec![line.service.clone()];
+        for cell in &line.cells {
+            let value = table.key(cell).value.in_words().unwrap();
+            let environment = cell.environment.as_deref().unwrap_or("-");
+            words.push(if cell.is_inherited { format!("{environment}=({value})") } else { format!("{environment}={value}") });
+        }
+        lines.push(words.join(" "));
+    }
+    lines
+}
+
+#[test]
+fn a_later_file_overrides_an_earlier_one_and_two_entries_do_not() {
+    let layout = "environments: [pre, prd]\nservices:
+      - files: ['teams/*/{service}/base/a.yaml', 'teams/*/{service}/{environment}/a.yaml']
+      - files: ['teams/*/{service}/infra/{environment}.yaml']";
+    let texts = [
+        ("teams/red/shop/base/a.yaml", "imageTag: v0"),
+        ("teams/red/shop/pre/a.yaml", "imageTag: v2"),
+        ("teams/red/shop/prd/a.yaml", "replicas: 2"),
+        ("teams/red/shop/infra/prd.yaml", "imageTag: v7"),
+        ("teams/blue/shop/base/a.yaml", "imageTag: v4"),
+        ("teams/blue/shop/pre/a.yaml", "{}"),
+        ("other/prod/mail.yaml", "imageTag: v9"),
+    ];
+    assert_eq!(shown(layout, &texts), ["blue/shop pre=(v4)", "red/shop pre=v2 prd=(v0)", "red/shop prd=v7", "other/mail prod=v9"]);
+}
+
+#[test]
+fn the_pattern_that_leaves_the_least_open_names_the_service() {
+    let layout = "environments: [pre, prd]\nservices:\n- files: ['a/{service}.yaml', 'a/{service}-{environment}.yaml']";
+    let texts = [("a/web-shop.yaml", "imageTag: v1"), ("a/web-shop-pre.yaml", "imageTag: v2")];
+    assert_eq!(shown(layout, &texts), ["web-shop pre=v2 prd=(v1)"]);
+}
+
+#[test]
+fn the_keys_of_a_shared_own_file_name_their_environments() {
+    let layout = "environments: [tt02, main]\nservices:\n- files: versions.yaml";
+    let texts = [("versions.yaml", "tt02: {cart: {imageTag: v2}}\nmain: {cart: {imageTag: v1}}")];
+    assert_eq!(shown(layout, &texts), ["cart tt02=v2 main=v1"]);
+}
+
+#[test]
+fn the_layout_names_the_service_of_a_value() {
+    let layout =
+        "environments: [pre, prd]\nservices:\n- files: {pre: ['s/{service}/v.yaml', 's/{service}/p.yaml'], prd: 's/{service}/v.yaml'}";
+    let layout = ServiceLayout::parse(layout).unwrap();
+    let found = |path| layout.locate(path, "tag").map(|found| format!("{} {}", found.service, found.environment.unwrap()));
+    assert_eq!(
+        [found("s/shop/v.yaml"), found("s/shop/p.yaml"), found("s/v.yaml")],
+        [Some("shop prd".into()), Some("shop pre".into()), None]
+    );
+}
+
+#[test]
+fn a_mistake_has_its_line_and_its_cause() {
+    let with = |entry: &str| format!("environments: [pre, prd]\nservices:\n  - files: a.yaml\n  - {entry}\n");
+    for (text, expected) in [
+        ("environment: [a]\n".to_owned(), "line 1: the file has the unknown key environment"),
+        ("environments: [a, a]\nservices: []".to_owned(), "line 1: environments has a twice"),
+        ("environments: [a]\nservices:".to_owned(), "line 2: services must be a list"),
+        (with("file: b.yaml"), "line 4: an item of services has the unknown key file"),
+        (with("name: shop"), "line 4: files must be a list"),
+        (with("files:\n      - a/{env}/b.yaml"), "line 5: a/{env}/b.yaml has an unknown placeholder"),
+        (with("files:\n      - a/**/b.yaml"), "line 5: a/**/b.yaml has two placeholders side by side"),
+        (with("files:\n      - a/{environment}/"), "line 5: a/{environment}/ does not end with the name of a YAML"),
+        (with("files:\n      - ../b.yaml"), "line 5: ../b.yaml has a component . or .."),
+        (with("files:\n      prod: [b.yaml]"), "line 5: prod is not among the environments: pre, prd"),
+        (with("files: 'a/{service}.yaml'\n    name: shop"), "line 5: the paths have {service}"),
+        (with("files: [a/{service}/b.yaml]"), "put each path in quotes"),
+        (with("files: ['v-{environment}.yaml', v.yaml]"), "line 4: v.yaml would override the file of each environment"),
+    ] {
+        let found = ServiceLayout::parse(&text).unwrap_err();
+        assert!(found.starts_with("muster-services.yaml") && found.contains(expected), "{text}: {found}");
+    }
+}
+
+#[test]
+fn the_proposal_has_the_guess_with_the_files_that_it_inherits() {
+    let texts = [
+        ("apps/cart/values.yaml", "imageTag: v1"),
+        ("apps/cart/values-staging.yaml", "imageTag: v2"),
+        ("apps/mail/values-staging.yaml", "imageTag: v4"),
+        ("apps/mail/values-prod.yaml", "imageTag: v3"),
+    ];
+    let text = propose(&table(None, &texts)).unwrap();
+    let files = "  - files:\n      - \"apps/{service}/values.yaml\"\n      - \"apps/{service}/values-{environment}.yaml\"\n";
+    assert!(text.ends_with(&format!("environments: [staging, prod]\nservices:\n{files}")), "{text}");
+    assert_eq!(shown(&text, &texts), ["cart staging=v2 prod=(v1)", "mail staging=v4 prod=v3"]);
+    assert_eq!(propose(&table(None, &texts[..1])), None);
+}
+
+const OVERLAID: &str = "environments: [pre, prd]\nservices:\n- name: shop\n  files: [b/kustomization.yaml, b/a.yaml, '{environment}/a.yaml', '{environment}/kustomization.yaml']";
+
+#[test]
+fn a_key_is_a_version_if_it_overrides_one() {
+    let base = ("b/a.yaml", "app: {repository: a/shop, tag: v0}\ndb: {version: 14}");
+    for (text, value) in [("app: {tag: v2}", "v2"), ("v: &v v3\napp: {tag: *v}", "v3"), ("app: {tag: $TAG}", "$TAG")] {
+        assert_eq!(shown(OVERLAID, &[base, ("pre/a.yaml", text), ("prd/a.yaml", "{}")]), [format!("shop pre={value} prd=(v0)")]);
+    }
+}
+
+#[test]
+fn the_images_of_kustomize_set_only_containers_and_lose_against_a_later_patch() {
+    let images = "images: [{name: a/shop, newTag: v2}]";
+    let texts = [("b/a.yaml", "values: {image: 'a/shop:v1'}"), ("pre/kustomization.yaml", images)];
+    assert_eq!(shown(OVERLAID, &texts), ["shop pre=v2", "shop pre=(v1)"]);
+
+    let [base, patch] = ["v1", "v3"].map(|tag| format!("containers: [{{name: app, image: 'a/shop:{tag}'}}]"));
+    let texts = [("b/a.yaml", base.as_str()), ("b/kustomization.yaml", images), ("pre/a.yaml", patch.as_str()), ("prd/a.yaml", "{}")];
+    assert_eq!(shown(OVERLAID, &texts), ["shop pre=v3 prd=(v2)"]);
+}
+
+#[test]
+fn an_environment_does_not_take_the_keys_of_one_with_a_longer_name() {
+    let layout = "environments: [pre-prod, prod]\nservices:\n- {name: shop, files: a.yaml}";
+    assert_eq!(shown(layout, &[("a.yaml", "pre-prod: {imageTag: v2}\nprod: {imageTag: v1}")]), ["shop pre-prod=v2 prod=v1"]);
+}
+
+#[test]
+fn a_service_is_only_in_the_regions_that_have_a_file_of_it() {
+    let layout = "environments: [prd]\nservices:\n- files: ['{service}/v.yaml', '{service}/v-{environment}-{region}.yaml']";
+    let texts = [("a/v.yaml", "imageTag: v1"), ("a/v-prd-us.yaml", "{}"), ("b/v.yaml", "imageTag: v2"), ("b/v-prd-eu.yaml", "{}")];
+    assert_eq!(shown(layout, &texts), ["a prd/us=(v1)", "b prd/eu=(v2)"]);
+}
+
+#[test]
+fn the_proposal_joins_patches_and_images_and_keeps_an_inheriting_environment() {
+    let container = |tag: &str| format!("containers: [{{name: app, image: 'a/app:{tag}'}}]");
+    let [old, new] = ["v1", "v3"].map(container);
+    let texts = [
+        ("apps/cart/base/deployment.yaml", old.as_str()),
+        ("apps/cart/staging/kustomization.yaml", "resources: [../base]"),
+        ("apps/cart/staging/patch.yaml", new.as_str()),
+        ("apps/cart/prod/kustomization.yaml", "resources: [../base]"),
+        ("apps/mail/base/deployment.yaml", old.as_str()),
+        ("apps/mail/staging/kustomization.yaml", "images: [{name: a/app, newTag: v2}]"),
+        ("apps/mail/prod/kustomization.yaml", "resources: [../base]"),
+    ];
+    for name in ["kustomization.yaml", "kustomization.yml"] {
+        let paths = texts.map(|(path, _)| path.replace("kustomization.yaml", name));
+        let texts: Vec<(&str, &str)> = paths.iter().zip(texts).map(|(path, (_, text))| (path.as_str(), text)).collect();
+        let proposal = propose(&table(None, &texts)).unwrap();
+        assert_eq!(shown(&proposal, &texts), ["cart staging=v3 prod=(v1)", "mail staging=v2 prod=(v1)"], "{name}");
+    }
+}

@@ -1,0 +1,49 @@
+//! The comments by which a team lets Flux's image automation write a value: `tag: 1.0.0 # {"$imagepolicy": "apps:shop:tag"}`.
+
+use edits::Edit;
+use model::decide::order::ChangedPlace;
+use serde_json::Value;
+
+use crate::leaves::{keys_of, text_of};
+use crate::versions::whole_value;
+
+const MARKER: &str = "$imagepolicy";
+
+/// The key and the value of each marked line. A marker that ends in `:name` is for the name of an image, and does not count.
+pub(crate) struct Markers<'t>(Vec<(&'t str, &'t str)>);
+
+impl<'t> Markers<'t> {
+    pub fn of(text: &'t str) -> Self {
+        let marked = |line: &'t str| {
+            let (entry, comment) = line.split_once(" #")?;
+            if !comment.contains(MARKER) || comment.trim_end_matches([' ', '}', '"', '\r']).ends_with(":name") {
+                return None;
+            }
+            let (key, value) = entry.trim_start_matches([' ', '-']).split_once(':')?;
+            Some((key.trim(), value.trim().trim_matches(['"', '\''])))
+        };
+        Self(text.lines().filter_map(marked).collect())
+    }
+
+    pub fn has(&self, key: &str, value: &Value) -> bool {
+        self.0.iter().any(|(marked, text)| *marked == key && *text == text_of(value))
+    }
+}
+
+/// A warning if Flux writes this place too.
+pub fn flux_warning(path: &str, text: &str, place: &Edit) -> Option<String> {
+    let markers = Markers::of(text);
+    if markers.0.is_empty() {
+        return None;
+    }
+
+    let whole = Edit { at: whole_value(&place.at).to_vec(), ..place.clone() };
+    let value = edits::value_at(path, text, &whole).ok()??;
+    markers.has(keys_of(&whole.at).last()?, &value).then(|| {
+        format!(
+            "Flux also writes {}, and a hold does not stop it. So it can undo this change. Remove the comment with {MARKER}, \
+             or run `flux suspend image update`.",
+            ChangedPlace(Some(place)).in_words(path)
+        )
+    })
+}

@@ -1,0 +1,38 @@
+//! Decides what a promotion copies from one environment to another.
+//!
+//! [`select`] runs twice. With the history of values, it names the files to read. With the table of those files, it gives the keys.
+
+mod aliases;
+mod copied;
+mod copy;
+mod declared;
+mod doubts;
+mod files;
+mod guessed;
+mod layers;
+mod left;
+mod locks;
+mod names;
+mod notes;
+mod overrides;
+mod pairs;
+mod settings;
+mod underway;
+
+use api::promotions::State;
+
+pub use crate::outline::{File, Files};
+pub use copied::Copied;
+pub use copy::{Plan, Planner};
+pub use doubts::{hotfix, received, rolled_back, unapplied};
+pub use pairs::{Pair, Selection, Service, select};
+
+/// The two environments of a promotion. A name without a region means all its regions.
+#[derive(Debug, Clone, Copy)]
+pub struct Direction<'d> {
+    pub from: &'d str,
+    pub to: &'d str,
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,66 @@
+//! Finds the other keys that change with a value, because they are YAML aliases of it.
+
+use edits::Edit;
+use model::decide::order::ChangedPlace;
+use model::decide::values::found;
+use model::decide::values::values_of;
+use model::request::FileEdit;
+
+use super::Direction;
+use super::copied::{is_same_version, is_set};
+use super::files::{Files, read_last};
+use crate::leaves;
+
+/// The edits of one file.
+pub(super) struct FileEdits<'f> {
+    pub path: &'f str,
+    pub written: Vec<Edit>,
+    /// No request can make these, because their keys are aliases. They must follow from the written ones.
+    pub repeated: Vec<Edit>,
+    /// The files of the source and of the destination.
+    pub sides: &'f [Vec<String>; 2],
+}
+
+/// A note for each alias that the edits change. An error if an alias would not have the source's value.
+pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, .. }: Direction<'_>) -> Result<Vec<String>, String> {
+    let FileEdits { path, written, repeated, sides } = own;
+    let path = *path;
+    let Some(Ok(file)) = files.get(path) else { return Ok(Vec::new()) };
+    let Some(edited) = edits::apply(path, Some(file.text), std::slice::from_ref(written)).text else { return Ok(Vec::new()) };
+    let values = |text: &str, places: &[Edit]| found(file.layout, path, Some(text), &Vec::from_iter(places), file.patterns);
+
+    for (edit, new) in repeated.iter().zip(values(&edited, repeated)) {
+        let wanted = values_of(edit).1;
+        if !is_same_version(&wanted, &new) && (is_set(&wanted) || is_set(&new)) {
+            let named = ChangedPlace(Some(edit)).in_words(path);
+            let wanted = wanted.in_words().unwrap_or_default();
+            return Err(format!("{named} is a YAML alias, so no request can set it to {wanted}; change it by a commit"));
+        }
+    }
+
+    let mut others = Vec::new();
+    leaves::visit(path, &edited, &mut |leaf| {
+        let place = leaf.place(None);
+        if leaf.is_reachable && !written.iter().any(|edit| edits::collide(edit, &place)) {
+            others.push(place);
+        }
+    });
+    let [before, after] = [file.text, edited.as_str()].map(|text| values(text, &others));
+
+    let mut notes = Vec::new();
+    for ((alias, old), new) in others.into_iter().zip(before).zip(after).filter(|((_, old), new)| old != new) {
+        let named = ChangedPlace(Some(&alias)).in_words(path);
+        let is_planned = repeated.iter().any(|edit| edits::collide(edit, &alias));
+        let place = FileEdit { path: path.to_owned(), edit: alias };
+        let later = sides[1].iter().position(|other| other == path).map_or(&[][..], |position| &sides[1][position + 1..]);
+        let is_overridden = read_last(&place, later, files).is_some();
+
+        let in_source = read_last(&place, &sides[0], files).map(|(_, value)| value).unwrap_or_default();
+        if !is_planned && !is_overridden && is_set(&in_source) && !is_same_version(&in_source, &new) {
+            let [wanted, old] = [in_source, old].map(|value| value.in_words().unwrap_or_default());
+            return Err(format!("{named} is an alias with the value {old}, and would change too, but {from} has {wanted} there"));
+        }
+        notes.push(format!("{named} is an alias, and changes too."));
+    }
+    Ok(notes)
+}

@@ -1,0 +1,315 @@
+//! Compares the versions of one service in the files of two environments, and decides what to copy. A service lands whole, or not at all.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use edits::Edit;
+use model::decide::order::{ChangedPlace, Mark};
+use model::decide::values::Kept;
+use model::paths::SERVICES_FILE;
+use model::request::FileEdit;
+
+use super::aliases::{self, FileEdits};
+use super::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
+use super::files::{Files, check_readable, try_edits};
+use super::pairs::{Service, Version, Writing, has_version};
+use super::settings::{follows_others, is_setting};
+use super::{Direction, Pair, State, guessed, left, locks, names, notes, overrides, underway};
+use crate::table::{Table, slot_of};
+
+/// The promotion of one service.
+#[derive(Debug)]
+pub struct Plan {
+    pub state: State,
+    pub reason: Option<String>,
+    /// Whether the source, and whether the destination has a version of the service.
+    pub presence: [bool; 2],
+    pub values: Vec<Copied>,
+    /// One for each value that is no YAML alias.
+    pub edits: Vec<FileEdit>,
+    /// The keys that the plan has read in the destination, and does not set. See [`ValueChange`](model::request::ValueChange).
+    pub expects: Vec<FileEdit>,
+    pub notes: BTreeSet<String>,
+    /// Sentences, without their full stops, about what differs after the promotion.
+    pub left: BTreeSet<String>,
+    /// The names that differ by more than their registries.
+    pub other_image: Option<String>,
+}
+
+/// Plans the services of one promotion.
+pub struct Planner<'p> {
+    files: &'p Files<'p>,
+    direction: Direction<'p>,
+    /// The marks of the changes that have not ended, the oldest first.
+    open: &'p [&'p Mark],
+    /// Whether an edit may change a value that YAML aliases repeat.
+    anchors: bool,
+    /// The file and the slot of each version that the table has.
+    known: BTreeSet<(&'p str, String)>,
+    /// Several services can share their files. Only the first names the unknown values of those.
+    compared: BTreeSet<[Vec<String>; 2]>,
+    readable: BTreeSet<String>,
+}
+
+impl<'p> Planner<'p> {
+    pub fn new(table: &'p Table, files: &'p Files<'p>, direction: Direction<'p>, open: &'p [&'p Mark], anchors: bool) -> Self {
+        let sure = table.known.keys.iter().filter(|key| table.known.version(key).is_some());
+        let cells = table.lines.iter().filter(|line| has_version(table, line)).flat_map(|line| &line.cells);
+        let known = sure
+            .chain(cells.map(|cell| table.key(cell)))
+            .filter_map(|key| Some((key.path.as_str(), slot_of(key.place.as_ref()?))))
+            .collect();
+        Self { files, direction, open, anchors, known, compared: BTreeSet::new(), readable: BTreeSet::new() }
+    }
+
+    pub fn plan(&mut self, service: &Service) -> Plan {
+        let mut plan = Plan {
+            state: State::Ready,
+            reason: None,
+            presence: service.presence.unwrap_or_default(),
+            values: Vec::new(),
+            edits: Vec::new(),
+            expects: Vec::new(),
+            notes: BTreeSet::new(),
+            left: service.left.clone(),
+            other_image: None,
+        };
+        if let Err(reason) = self.fill(service, &mut plan) {
+            return Plan {
+                state: State::Refused,
+                reason: Some(reason),
+                values: Vec::new(),
+                edits: Vec::new(),
+                expects: Vec::new(),
+                ..plan
+            };
+        }
+        plan
+    }
+
+    fn fill(&mut self, service: &Service, plan: &mut Plan) -> Result<(), String> {
+        for path in service.sides.iter().flatten().flatten() {
+            if !self.readable.contains(path) {
+                check_readable(path, self.files, service.presence.is_some())?;
+                self.readable.insert(path.clone());
+            }
+        }
+        for path in &service.possible_parts {
+            if let Some(Err(why)) = self.files.get(path.as_str()) {
+                plan.left.insert(format!("the layout may give it another part, but {why}"));
+            }
+        }
+        if let Some(obstacle) = &service.obstacle {
+            return Err(obstacle.clone());
+        }
+
+        let mut is_in_both = service.presence.is_some() && !service.sides.is_empty();
+        // A version that is in both environments can use the place of one that is not, and then says all about it.
+        let mut seen = Vec::new();
+        let mut one_sided = Vec::new();
+        for version in &service.versions {
+            if !version.is_sure && is_setting(&version.pair, self.files) {
+                plan.left.extend(self.differing_setting(&version.pair));
+                continue;
+            }
+
+            let copies = with_partners(version, self.files)?;
+            let presence = [copies.iter().any(|one| is_set(&one.new)), copies.iter().any(|one| one.old != Kept::Missing)];
+            plan.presence = [plan.presence[0] || presence[0], plan.presence[1] || presence[1]];
+            if presence == [true; 2] {
+                is_in_both = true;
+                seen.extend(copies.iter().map(|one| one.pair.clone()));
+                self.copy(version, copies, plan)?;
+            } else {
+                one_sided.extend(copies.into_iter().next().map(|copied| (version, copied)));
+            }
+        }
+        for (version, copied) in one_sided {
+            let Pair { from, to } = &copied.pair;
+            let is_done = |done: &FileEdit, own: &FileEdit| {
+                is_same_place(done, own) || done.path == own.path && edits::belong_together(&done.edit, &own.edit)
+            };
+            if !seen.iter().any(|pair| if is_set(&copied.new) { is_done(&pair.from, from) } else { is_done(&pair.to, to) }) {
+                plan.left.extend(self.one_sided(version, &copied)?);
+            }
+        }
+
+        if !is_in_both {
+            let lacking = Vec::from_iter(std::mem::take(&mut plan.left)).join(", and ");
+            plan.state = State::Missing;
+            plan.reason = Some(if lacking.is_empty() { format!("{} has no version of it", self.direction.from) } else { lacking });
+            return Ok(());
+        }
+        if seen.is_empty() {
+            plan.left.insert(format!("Muster knows no version that both have. {SERVICES_FILE} can name its key under versions"));
+        }
+        for sides in &service.sides {
+            if self.compared.insert(sides.clone()) {
+                plan.left.extend(left::unknown_versions(sides, self.files, &self.known, self.direction));
+            }
+        }
+        self.finish(service, plan)
+    }
+
+    /// Adds a version that both environments have, with the digest or the tag beside it.
+    fn copy(&self, version: &Version, mut copies: Vec<Copied>, plan: &mut Plan) -> Result<(), String> {
+        let Direction { from, to } = self.direction;
+        if let Some(tracked) = copies.iter().find(|one| follows_others(one)) {
+            if !tracked.stays() {
+                let [old, new] = [&tracked.old, &tracked.new].map(|value| value.in_words().unwrap_or_default());
+                plan.left
+                    .insert(format!("{} is {old} in {to}, and {new} in {from}. Muster copies no branch and no range", tracked.shown().key));
+            }
+            return Ok(());
+        }
+
+        let must_override: Vec<bool> = copies.iter_mut().map(|one| self.choose_place(version, one)).collect();
+
+        let has_new_version = copies.iter().any(Copied::is_new_version);
+        for name in names::other_names(version, self.files, self.direction) {
+            if name.is_other_image && has_new_version {
+                plan.other_image.get_or_insert(name.words);
+            } else {
+                plan.notes.insert(format!("{}. That name stays.", name.words));
+            }
+        }
+        if !has_new_version {
+            for pinned in copies.iter().filter(|one| is_set(one.replaced()) && !one.stays()).map(Copied::shown) {
+                let old = pinned.old.unwrap_or_default();
+                plan.notes
+                    .insert(format!("{} is {old} in {to}, which pins the image more exactly than {from}. That value stays.", pinned.key));
+            }
+            return Ok(());
+        }
+
+        if let Writing::Layered(_) = version.writing {
+            let places = copies.iter().flat_map(Copied::deciding);
+            plan.expects.extend(places.flat_map(|place| underway::conditions(place, self.open, self.files)));
+        } else {
+            guessed::check_digest(version, self.files, self.direction)?;
+        }
+
+        for (one, must_override) in copies.into_iter().zip(must_override) {
+            if !is_set(one.replaced()) && !is_set(&one.old) && !is_set(&one.new) || must_override && one.stays() {
+                continue;
+            }
+            if must_override && one.added.is_none() {
+                let place = ChangedPlace(Some(&one.pair.to.edit)).in_words(&one.pair.to.path);
+                return Err(format!(
+                    "{to} inherits {place}, and no file of its own can override only that value; add the override to {} by a commit",
+                    version.sides[1].last().unwrap_or(&one.pair.to.path)
+                ));
+            }
+            match plan.values.iter().find(|other| is_same_place(other.place(), one.place())) {
+                Some(other) if is_same_version(&other.new, &one.new) => {}
+                Some(_) => return Err(format!("{from} has several values for {}", one.shown().file_and_key())),
+                None => {
+                    plan.notes.extend(notes::of(&one, self.files, to));
+                    plan.values.push(one);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Decides into which file the value goes, and after which open change. Returns whether it needs an override.
+    fn choose_place(&self, version: &Version, one: &mut Copied) -> bool {
+        let other_value = |place: &FileEdit, one: &Copied| underway::other_value(place, one, self.open, self.files);
+        let in_later_file = one.later.iter().rev().find_map(|place| other_value(place, one));
+
+        let mut must_override = false;
+        if let Writing::Layered(layered) = &version.writing {
+            let is_last = version.sides[1].last() == Some(&one.pair.to.path);
+            must_override = !layered.own_files.contains(&one.pair.to.path) || in_later_file.is_some() && !is_last;
+            if must_override {
+                one.added = overrides::find(one, layered, self.files);
+            }
+        }
+
+        one.follows_change = other_value(one.place(), one).is_some();
+        one.underway = in_later_file.or_else(|| other_value(&one.pair.to, one));
+        must_override
+    }
+
+    /// What to say about a version that only one environment has. An error stops the whole service.
+    fn one_sided(&self, version: &Version, copied: &Copied) -> Result<Option<String>, String> {
+        let Direction { from, to } = self.direction;
+        let place = copied.shown().file_and_key();
+        if !is_set(&copied.new) {
+            let mut underway = copied.deciding().filter_map(|place| underway::other_value(place, copied, self.open, self.files));
+            let gets = underway.find(is_set).unwrap_or_else(|| copied.old.clone());
+            let old = gets.in_words().unwrap_or_default();
+            return Ok(is_set(&gets).then(|| format!("{place} is {old} in {to}, and {from} has no such value")));
+        }
+
+        let has_file = self.files.contains_key(copied.pair.to.path.as_str());
+        match &version.writing {
+            Writing::ProbablyInherited { path, value, layout } if has_file && !is_same_version(value, &copied.new) => Err(format!(
+                "{to} lacks {place}, and probably inherits {} from {path}. To let Muster add an override, declare that in {SERVICES_FILE}:\n{layout}",
+                value.in_words().unwrap_or_default()
+            )),
+            Writing::ProbablyInherited { path, .. } if has_file => {
+                Ok(Some(format!("{to} lacks {place}, and probably inherits the same from {path}")))
+            }
+            Writing::ProbablyInherited { .. } | Writing::InPlace | Writing::Layered(_) => Ok(Some(format!("{to} lacks {place}"))),
+        }
+    }
+
+    fn differing_setting(&self, pair: &Pair) -> Option<String> {
+        let setting = Copied::read(pair.clone(), self.files).ok()?;
+        let differs = is_set(&setting.old) && !setting.stays();
+        differs.then(|| {
+            format!("{} is a setting, and no version of an image or a chart. It stays in {}", setting.shown().key, self.direction.to)
+        })
+    }
+
+    fn finish(&self, service: &Service, plan: &mut Plan) -> Result<(), String> {
+        if plan.values.is_empty() {
+            plan.state = State::Same;
+        }
+        let locks = locks::copies(&plan.values, self.files, self.direction)?;
+        plan.values.extend(locks);
+
+        let mut by_path = BTreeMap::<String, Vec<Edit>>::new();
+        for FileEdit { path, edit } in plan.values.iter().map(Copied::edit) {
+            let edit = if self.anchors { Edit { anchors: true, anchored_value: true, ..edit } } else { edit };
+            by_path.entry(path).or_default().push(edit);
+        }
+        for (path, own) in by_path {
+            self.add_edits(service, &path, own, plan)?;
+        }
+
+        // A key that the request sets has its own condition.
+        let mut expects = Vec::new();
+        for condition in std::mem::take(&mut plan.expects) {
+            if !expects.contains(&condition) && !plan.values.iter().any(|one| is_same_place(one.place(), &condition)) {
+                expects.push(condition);
+            }
+        }
+        plan.expects = expects;
+        Ok(())
+    }
+
+    fn add_edits(&self, service: &Service, path: &str, own: Vec<Edit>, plan: &mut Plan) -> Result<(), String> {
+        let text = self.files.get(path).and_then(|file| file.as_ref().ok()).map_or("", |file| file.text);
+        let (repeated, written): (Vec<Edit>, Vec<Edit>) = own.into_iter().partition(|edit| edits::is_repeated(path, text, edit));
+
+        let is_written = |one: &&Copied| one.place().path == path && written.iter().any(|edit| is_same_key(edit, &one.place().edit));
+        let must_change = plan.values.iter().filter(is_written).any(|one| one.underway.is_none() && !one.stays());
+        try_edits(path, written.clone(), must_change, self.files)?;
+        plan.edits.extend(written.iter().map(|edit| FileEdit { path: path.to_owned(), edit: edit.clone() }));
+
+        if self.anchors || !repeated.is_empty() {
+            // The request itself can change these.
+            plan.expects.retain(|condition| condition.path != path || !edits::is_repeated(path, text, &condition.edit));
+
+            let no_files = Default::default();
+            let sides = service.sides.iter().find(|sides| sides[1].iter().any(|file| file == path)).unwrap_or(&no_files);
+            plan.notes.extend(aliases::changed(&FileEdits { path, written, repeated, sides }, self.files, self.direction)?);
+        }
+        Ok(())
+    }
+}
+
+fn is_same_place(one: &FileEdit, other: &FileEdit) -> bool {
+    one.path == other.path && is_same_key(&one.edit, &other.edit)
+}

@@ -1,0 +1,210 @@
+//! Pairs the versions of the services that the team has declared.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::values::Kept;
+use model::decide::values::stages::{is_in, without_region};
+use model::request::FileEdit;
+
+use super::Direction;
+use super::layers::{Layered, LayeredKey};
+use super::left::unreached;
+use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
+use crate::differences::sources_for;
+use crate::layout::{Chain, Part};
+use crate::table::{Cell, Key, Layers, Line, Table, slot_of};
+
+struct Pairing<'p> {
+    table: &'p Table,
+    direction: Direction<'p>,
+    /// The keys that each file has.
+    keys: BTreeMap<&'p str, Vec<&'p Key>>,
+    /// The cells that have each key.
+    cells: BTreeMap<usize, Vec<(&'p Line, &'p Cell)>>,
+}
+
+/// `lines` and `names` are those of the selected services.
+pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, direction: Direction<'_>) -> BTreeMap<String, Service> {
+    let mut pairing = Pairing { table, direction, keys: BTreeMap::new(), cells: table.cells_by_key() };
+    for key in table.known.keys.iter().filter(|key| key.value != Kept::Missing) {
+        pairing.keys.entry(&key.path).or_default().push(key);
+    }
+    let mut of_parts = BTreeMap::<(&str, usize), Vec<&Line>>::new();
+    for (number, part) in table.parts.iter().enumerate() {
+        // Its files may have a version that Muster does not know.
+        if let Some(name) = part.service().filter(|name| names.contains(name)) {
+            of_parts.insert((name, number), Vec::new());
+        }
+    }
+    for &line in lines {
+        if let Some(number) = line.part {
+            of_parts.entry((&line.service, number)).or_default().push(line);
+        }
+    }
+
+    let mut services = BTreeMap::<String, Service>::new();
+    for ((name, number), lines) in of_parts {
+        pairing.add_part(&table.parts[number], &lines, services.entry(name.to_owned()).or_default());
+    }
+    services
+}
+
+impl Pairing<'_> {
+    fn add_part(&self, part: &Part, lines: &[&Line], service: &mut Service) {
+        let Direction { from, to } = self.direction;
+        let chains_in = |name: &str| Vec::from_iter(part.chains.iter().filter(|chain| chain.is_present && is_in(&chain.environment, name)));
+        let sources = chains_in(from);
+        // Without a file of its own, an environment can only inherit, and may not have the service at all.
+        let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.keys.contains_key(path.as_str());
+        let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && chain.is_own(path, to));
+        let (destinations, inheriting): (Vec<&Chain>, Vec<&Chain>) = chains_in(to).into_iter().partition(has_own_file);
+        if !destinations.is_empty() {
+            let own_files = inheriting.iter().filter_map(|chain| Some((&chain.environment, chain.files.last()?)));
+            service.left.extend(own_files.map(|(region, path)| format!("{region} lacks {path}")));
+        }
+
+        let presence = service.presence.get_or_insert([false; 2]);
+        presence[0] |= !sources.is_empty();
+        presence[1] |= !destinations.is_empty();
+        if sources.is_empty() != destinations.is_empty() {
+            let lacking = if sources.is_empty() { from } else { to };
+            let files = part.chains.iter().find(|chain| is_in(&chain.environment, lacking)).map_or(&[][..], |chain| &chain.files);
+            service.left.insert(format!("{lacking} lacks {}", files.last().unwrap_or(&part.path)));
+            service.other_files.extend(files.iter().cloned());
+        }
+        if sources.is_empty() {
+            return;
+        }
+        let others = self.table.known.layout.iter().flat_map(|layout| layout.files_of_other_parts(part, without_region(to)));
+        service.possible_parts.extend(others);
+
+        for destination in destinations {
+            let sources = sources_for(&destination.environment, &sources, |source| &source.environment);
+            service.sides.extend(sources.iter().map(|source| [source.files.clone(), destination.files.clone()]));
+            for line in lines {
+                self.add_version(line, sources, destination, service);
+            }
+        }
+    }
+
+    fn add_version(&self, line: &Line, sources: &[&Chain], destination: &Chain, service: &mut Service) {
+        let table = self.table;
+        let is_of = |cell: &Cell, chain: &Chain| cell.environment.as_ref() == Some(&chain.environment);
+        let from: Vec<&Cell> = line.cells.iter().filter(|cell| sources.iter().any(|source| is_of(cell, source))).collect();
+        let to: Vec<&Cell> = line.cells.iter().filter(|cell| is_of(cell, destination)).collect();
+
+        let values: BTreeSet<String> = from.iter().filter_map(|cell| version_in(table.key(cell))).collect();
+        if values.len() > 1 {
+            let advice = if sources.len() > 1 { format!("; name one region, such as {}", sources[0].environment) } else { String::new() };
+            let values = Vec::from_iter(values).join(", ");
+            service.obstacle = Some(format!("{} has several values for {}: {values}{advice}", self.direction.from, line.row.key));
+            return;
+        }
+        if let Some(new) = values.first() {
+            let is_other_region = |name: &str| without_region(name) == without_region(self.direction.to);
+            service.left.extend(unreached(table, line, new, self.direction, is_other_region));
+        }
+
+        // The line of the tag takes along a digest that only one side has.
+        let is_beside_tag = |cell: &&Cell| cell.partner.as_ref().is_some_and(|partner| self.has_both_sides(partner, sources, destination));
+        if (from.is_empty() || to.is_empty()) && from.iter().chain(&to).any(is_beside_tag) {
+            return;
+        }
+
+        let source = from.first().and_then(|cell| place_of(table.key(cell)));
+        let sides = [sources[0].files.clone(), destination.files.clone()];
+        let is_sure = line.is_version;
+
+        if to.is_empty() && !values.is_empty() {
+            match source.clone().zip(source.as_ref().and_then(|source| self.in_own_file(&destination.files, source))) {
+                Some((from, to)) => {
+                    service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing: Writing::InPlace });
+                }
+                None => {
+                    service.left.insert(format!("{} lacks {}", destination.environment, line.row.key));
+                }
+            }
+        }
+
+        for cell in to {
+            let Some(to) = place_of(table.key(cell)) else { continue };
+            let writing = Writing::Layered(Box::new(self.layered(line, from.first().copied(), cell, sources)));
+            let Some(from) = source.clone().or_else(|| self.in_own_file(&sources[0].files, &to)) else {
+                service.left.insert(format!("{} lacks {}", self.direction.from, line.row.key));
+                continue;
+            };
+            service.versions.push(Version { pair: Pair { from, to }, is_sure, sides: sides.clone(), writing });
+        }
+    }
+
+    /// Whether the line of this key is a version that the source and the destination have.
+    fn has_both_sides(&self, layers: &Layers, sources: &[&Chain], destination: &Chain) -> bool {
+        let is_in_line = |line: &Line, chain: &Chain| line.cells.iter().any(|cell| cell.chain.environment == chain.environment);
+        let mut lines = self.cells.get(&layers.winner).into_iter().flatten().map(|(line, _)| *line);
+        lines.any(|line| line.is_version && is_in_line(line, sources[0]) && is_in_line(line, destination))
+    }
+
+    /// The same place in the last of these files, which may have it without a history.
+    ///
+    /// `None`: the table knows that key there. So it belongs to another line, such as that of another document.
+    fn in_own_file(&self, files: &[String], other: &FileEdit) -> Option<FileEdit> {
+        let path = files.last()?;
+        let slot = slot_of(&other.edit);
+        let mut places = self.keys.get(path.as_str()).into_iter().flatten().filter_map(|key| key.place.as_ref());
+        if *path == other.path || places.any(|place| slot_of(place) == slot) {
+            return None;
+        }
+        Some(FileEdit { path: path.clone(), edit: edits::Edit { named: None, document: None, ..other.edit.clone() } })
+    }
+
+    fn layered(&self, line: &Line, source: Option<&Cell>, cell: &Cell, sources: &[&Chain]) -> Layered {
+        let table = self.table;
+        let version_of = |cell: &Cell| {
+            let key = table.key(cell);
+            table.known.outlines.get(&key.path)?.any_at(key.place.as_ref()?)
+        };
+        let image_of = |cell: &Cell| version_of(cell)?.image.as_deref();
+        let in_source = |line: &Line| {
+            let source = line.cells.iter().find(|cell| cell.environment.as_ref() == Some(&sources[0].environment));
+            source.and_then(|cell| version_in(table.key(cell)))
+        };
+        let has_image = |other: &&Line| {
+            other.part == line.part && other.cells.iter().any(|one| one.environment == cell.environment && image_of(one) == image_of(cell))
+        };
+
+        let key = |layers_of: fn(&Cell) -> Option<&Layers>| {
+            LayeredKey::of(table, [source.and_then(layers_of), layers_of(cell)], self.followers(line, cell, layers_of))
+        };
+        let chain = &cell.chain;
+        let is_inherited = !chain.is_own(&table.key(cell).path, self.direction.to);
+        Layered {
+            value: key(|cell| Some(&cell.value)),
+            partner: key(|cell| cell.partner.as_ref()),
+            own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
+            object: version_of(cell).and_then(|version| version.object.clone()),
+            image: image_of(cell).map(str::to_owned),
+            may_set_image: is_inherited
+                && image_of(cell).is_some()
+                && table.lines.iter().filter(has_image).all(|other| in_source(other) == in_source(line)),
+        }
+    }
+
+    fn followers(&self, own: &Line, cell: &Cell, layers_of: fn(&Cell) -> Option<&Layers>) -> Vec<(String, Vec<String>)> {
+        let mut followers = BTreeMap::<String, Vec<String>>::new();
+        for (line, other) in cell.value.keys.iter().filter_map(|key| self.cells.get(key)).flatten() {
+            let Chain { environment, files, .. } = &*other.chain;
+            let name = if line.service != own.service {
+                format!("{} in {environment}", line.service)
+            } else if is_in(environment, self.direction.to) {
+                continue;
+            } else {
+                environment.clone()
+            };
+
+            let winner = layers_of(other).map(|layers| &self.table.known.keys[layers.winner]).filter(|key| key.value != Kept::Missing);
+            let first = winner.and_then(|key| other.chain.position(&key.path)).unwrap_or(0);
+            followers.insert(name, files[first..].to_vec());
+        }
+        Vec::from_iter(followers)
+    }
+}

@@ -1,0 +1,142 @@
+//! Finds reasons in the history of values not to promote a version.
+//!
+//! Each history here has the newest change first.
+
+use std::cmp::Reverse;
+
+use edits::Edit;
+use model::decide::values::Kept;
+use model::decide::values::changed::Landed;
+use model::moment::Moment;
+use model::request::FileEdit;
+use model::state::ApplyStatus;
+
+use super::copied::{is_same_key, is_same_version, is_set};
+use super::{Copied, Direction};
+use crate::versions::is_step_down;
+
+fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
+    history.iter().filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
+}
+
+/// The changes that have reached an environment. `layers` has each place of the key with the history of its file, the earliest file first.
+pub fn received(layers: &[(&FileEdit, Vec<Landed>)]) -> Vec<Landed> {
+    let by_file: Vec<Vec<&Landed>> = layers.iter().map(|(place, history)| changes_of(&place.edit, history)).collect();
+
+    let mut received = Vec::<Landed>::new();
+    for (position, changes) in by_file.iter().enumerate() {
+        let mut until = None;
+        for &change in changes {
+            let seen = as_received(change, until, &by_file[position + 1..]);
+            if seen.as_ref().is_some_and(|change| !received.contains(change)) {
+                received.extend(seen);
+            }
+            until = Some(change.merged_at);
+        }
+    }
+    if layers.len() > 1 {
+        received.sort_by_key(|change| Reverse(change.merged_at));
+    }
+    received
+}
+
+/// `None`: a later file has overridden the value from this change `until` the next one.
+fn as_received(change: &Landed, until: Option<Moment>, later: &[Vec<&Landed>]) -> Option<Landed> {
+    let is_overridden = |time: Moment| {
+        later.iter().any(|changes| {
+            let newest = changes.iter().find(|other| other.merged_at <= time || other.merge_sha == change.merge_sha);
+            newest.is_some_and(|other| other.path != change.path && other.new != Kept::Missing)
+        })
+    };
+    if !is_overridden(change.merged_at) {
+        return Some(change.clone());
+    }
+
+    // The environment gets the value when it loses its override.
+    let times = later.iter().flatten().map(|other| other.merged_at);
+    let merged_at =
+        times.filter(|time| *time > change.merged_at && until.is_none_or(|until| *time < until) && !is_overridden(*time)).min()?;
+    Some(Landed { old: change.new.clone(), merged_at, ..change.clone() })
+}
+
+fn has_version(kept: &Kept, copied: &Copied) -> bool {
+    is_same_version(kept, &copied.new)
+}
+
+/// The version that the destination would get. `None`: the key stays, or is removed.
+fn new_version(copied: &Copied) -> Option<String> {
+    if copied.stays() || !is_set(&copied.new) { None } else { copied.new.in_words() }
+}
+
+/// Why the value does not count as applied in the source. The check of a later request of the file has applied it, too.
+pub fn unapplied(copied: &Copied, history: &[Landed], Direction { from, .. }: Direction<'_>) -> Option<String> {
+    let version = new_version(copied)?;
+    let mut with_version = changes_of(&copied.pair.from.edit, history);
+    with_version.truncate(with_version.iter().take_while(|change| has_version(&change.new, copied)).count());
+    let (Some(newest), Some(first)) = (with_version.first(), with_version.last()) else {
+        return Some(format!("{version} is not known to be applied in {from}, because Muster has not read the commit that set it"));
+    };
+    if newest.apply_status == Some(ApplyStatus::Failed) {
+        return Some(format!("{version} has failed to apply in {from}"));
+    }
+
+    let mut since = history.iter().filter(|change| change.position() >= first.position());
+    if since.any(|change| change.apply_status == Some(ApplyStatus::Applied)) {
+        return None;
+    }
+    Some(match newest.apply_status {
+        Some(_) => format!("{version} has not been applied in {from}"),
+        None => format!("{version} is not known to be applied in {from}, because Muster has followed no check of {}", newest.origin()),
+    })
+}
+
+/// Says who has taken the value away in the destination: a hold, or a commit that has returned to an earlier value.
+///
+/// `history` has the changes that it has [`received`].
+pub fn rolled_back(copied: &Copied, history: &[Landed], Direction { to, .. }: Direction<'_>) -> Option<String> {
+    let version = new_version(copied)?;
+    let at = history.iter().position(|change| has_version(&change.old, copied) && !has_version(&change.new, copied))?;
+    let change = &history[at];
+
+    let had_value = history[at + 1..].iter().any(|earlier| earlier.old.is_same(&change.new));
+    let is_revert = change.operation_id.is_none() && change.new != Kept::Missing && had_value;
+    (change.is_hold || is_revert).then(|| format!("{version} was rolled back in {to} {}", who_and_why(change)))
+}
+
+/// Says so if the destination has gone past the version, to one that the source never had.
+///
+/// `destination` is the history of the file that has its present value.
+pub fn hotfix(copied: &Copied, source: &[Landed], destination: &[Landed], Direction { from, to }: Direction<'_>) -> Option<String> {
+    let version = new_version(copied)?;
+    let present = copied.replaced();
+    let is_present = |kept: &Kept| is_same_version(kept, present);
+    let in_source = changes_of(&copied.pair.from.edit, source);
+    let was_in_source = in_source.iter().any(|change| is_present(&change.old) || is_present(&change.new));
+    if !is_set(present) || was_in_source {
+        return None;
+    }
+
+    let changes = changes_of(&copied.pair.to.edit, destination);
+    let has_left_it = has_version(&copied.old, copied) || changes.iter().any(|change| has_version(&change.old, copied));
+    let got_present = changes.iter().find(|change| is_present(&change.new) && !change.changes_nothing());
+    let present = present.in_words()?;
+
+    // A value that a shared file has always had may be a placeholder, which can be any number.
+    let may_be_placeholder = copied.added.is_some() && copied.underway.is_none() && got_present.is_none();
+    let is_higher = !may_be_placeholder && is_step_down(&present, &version);
+    // Hashes have no order. But a build that the source had before the hotfix cannot contain it.
+    let got_version = in_source.iter().find(|change| has_version(&change.new, copied));
+    let is_later = !is_step_down(&version, &present)
+        && got_present.is_some_and(|hotfix| got_version.is_none_or(|build| build.merged_at < hotfix.merged_at));
+
+    (has_left_it || is_higher || is_later)
+        .then(|| format!("{to} has the hotfix {present}, which {from} never had, and {version} would undo it"))
+}
+
+/// `by ann on 2026-10-01 12:30 UTC (bad build)`
+fn who_and_why(change: &Landed) -> String {
+    let who = change.by().unwrap_or_else(|| change.origin());
+    let time = format!("{:.16}", change.merged_at.to_rfc3339()).replace('T', " ");
+    let reason = change.reason.as_ref().map(|reason| format!(" ({reason})")).unwrap_or_default();
+    format!("by {who} on {time} UTC{reason}")
+}

@@ -1,0 +1,74 @@
+//! What a promotion takes from the table about the files of a declared version.
+
+use edits::Step;
+use model::decide::values::Kept;
+use model::request::FileEdit;
+
+use super::copied::is_set;
+use super::pairs::place_of;
+use crate::file_names::is_kustomization;
+use crate::leaves::{item, keys_of, place_at};
+use crate::outline::{is_set_by_kustomize, kustomize_image};
+use crate::table::{Layers, Table};
+use crate::versions::whole_value;
+
+#[derive(Debug)]
+pub(super) struct Layered {
+    pub value: LayeredKey,
+    /// The digest beside the tag, or the tag beside the digest.
+    pub partner: LayeredKey,
+    /// The files of the destination into which a promotion may write.
+    pub own_files: Vec<String>,
+    pub object: Option<String>,
+    pub image: Option<String>,
+    /// No other container with this image needs another version.
+    pub may_set_image: bool,
+}
+
+/// One key in all files of the source and of the destination.
+#[derive(Debug, Clone, Default)]
+pub(super) struct LayeredKey {
+    /// For each side, the place that wins. `None`: no file has the key.
+    pub winners: [Option<FileEdit>; 2],
+    /// For each side, all its places. A later one overrides an earlier one.
+    pub places: [Vec<FileEdit>; 2],
+    /// Without its winner, the destination would get an earlier value.
+    pub covers_value: bool,
+    /// The other environments, each with the files from which a new value would reach it.
+    pub followers: Vec<(String, Vec<String>)>,
+}
+
+impl LayeredKey {
+    pub fn of(table: &Table, sides: [Option<&Layers>; 2], followers: Vec<(String, Vec<String>)>) -> Self {
+        let keys = &table.known.keys;
+        let winner = |layers: &Layers| place_of(&keys[layers.winner]).filter(|_| keys[layers.winner].value != Kept::Missing);
+        let places = |layers: &Layers| layers.keys.iter().filter_map(|key| place_of(&keys[*key])).collect::<Vec<_>>();
+        let covers_value = |layers: &Layers| {
+            let mut earlier = layers.overridden().iter().map(|key| &keys[*key].value);
+            earlier.rfind(|value| **value != Kept::Missing).is_some_and(is_set)
+        };
+        Self {
+            winners: sides.map(|side| side.and_then(winner)),
+            places: sides.map(|side| side.map(places).unwrap_or_default()),
+            covers_value: sides[1].is_some_and(covers_value),
+            followers,
+        }
+    }
+}
+
+impl Layered {
+    /// The place by which each of these files would override the value at `place`.
+    pub fn places_in(&self, paths: &[String], place: &FileEdit) -> Vec<FileEdit> {
+        let in_file = |path: &String| {
+            let at = match &self.image {
+                Some(image) if is_kustomization(path) && is_set_by_kustomize(&place.edit) && kustomize_image(&place.edit).is_none() => {
+                    let key = if keys_of(&place.edit.at).last() == Some(&"digest") { "digest" } else { "newTag" };
+                    vec![Step::Key("images".to_owned()), item("name", image), Step::Key(key.to_owned())]
+                }
+                _ => whole_value(&place.edit.at).to_vec(),
+            };
+            FileEdit { path: path.clone(), edit: place_at(at) }
+        };
+        paths.iter().filter(|path| **path != place.path).map(in_file).collect()
+    }
+}

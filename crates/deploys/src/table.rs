@@ -1,0 +1,207 @@
+//! What each service runs in each environment. The team's layout decides that for its files, and the guess by names for all others.
+
+mod cell;
+mod declared;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use edits::Edit;
+use model::decide::order::ChangedPlace;
+use model::decide::values::Kept;
+use model::decide::values::changed::Landed;
+use model::decide::values::environments::{self, Row};
+use model::decide::values::stages::stage;
+
+use crate::file_names::is_chart_lock;
+use crate::layout::{Part, ServiceLayout};
+use crate::outline::{File, Files, Outline, Version};
+use crate::versions::{is_version, is_version_of_service};
+pub use cell::{Cell, Layers};
+pub(crate) use declared::slot_of;
+
+/// One key of one file.
+#[derive(Debug, Clone)]
+pub struct Key {
+    pub path: String,
+    /// As the history of values names it.
+    pub name: String,
+    pub place: Option<Edit>,
+    /// In a file of the layout, a key that is `Missing` overrides nothing.
+    pub value: Kept,
+    /// A request has set its value. Otherwise Muster has found it.
+    pub is_requested: bool,
+}
+
+/// What Muster knows about the files of one branch.
+#[derive(Debug, Clone, Default)]
+pub struct Known {
+    pub layout: Option<ServiceLayout>,
+    pub keys: Vec<Key>,
+    /// By path. A file of the layout has one even without a key.
+    pub outlines: BTreeMap<String, Outline>,
+}
+
+#[derive(Debug)]
+pub struct Table {
+    pub known: Known,
+    pub parts: Vec<Part>,
+    pub lines: Vec<Line>,
+}
+
+/// One key of one service, in all its environments.
+#[derive(Debug)]
+pub struct Line {
+    pub service: String,
+    pub row: Row,
+    /// Its position in `parts`. `None`: it is guessed.
+    pub part: Option<usize>,
+    pub is_version: bool,
+    /// In the order of promotion. An environment has several if its files give one image several tags.
+    pub cells: Vec<Cell>,
+}
+
+impl Key {
+    pub fn of(newest: &Landed) -> Self {
+        Self {
+            path: newest.path.clone(),
+            name: newest.key.clone(),
+            place: newest.place.clone(),
+            value: newest.new.clone(),
+            is_requested: newest.operation_id.is_some(),
+        }
+    }
+}
+
+fn name_of(place: &Edit) -> String {
+    ChangedPlace(Some(place)).key()
+}
+
+impl Known {
+    /// Replaces what is known about these paths by what their files say.
+    pub fn read(&mut self, paths: &BTreeSet<String>, files: &Files<'_>) {
+        let mut earlier = BTreeMap::<String, Vec<Key>>::new();
+        for key in self.keys.extract_if(.., |key| paths.contains(&key.path)) {
+            if key.place.as_ref().is_some_and(|place| place.action == edits::Action::Unset) {
+                earlier.entry(key.path.clone()).or_default().push(Key { value: Kept::Missing, ..key });
+            }
+        }
+
+        for path in paths {
+            let mut keys = earlier.remove(path).unwrap_or_default();
+            match files.get(path.as_str()) {
+                None => drop(self.outlines.remove(path)),
+                Some(Err(_)) => drop(self.outlines.insert(path.clone(), Outline::UNKNOWN)),
+                Some(Ok(file)) => {
+                    let declared = self.layout.as_ref().and_then(|layout| layout.versions_in(path));
+                    let outline = Outline::of(path, file, declared.as_deref());
+                    read_keys(path, file, &outline, &mut keys);
+                    self.outlines.insert(path.clone(), outline);
+                }
+            }
+            self.keys.extend(keys);
+        }
+    }
+
+    /// What the outline of its file says about a key.
+    pub(crate) fn version(&self, key: &Key) -> Option<&Version> {
+        self.outlines.get(&key.path)?.version_at(key.place.as_ref()?)
+    }
+}
+
+/// Adds the keys of the outline that have no history, and gives all their present values.
+fn read_keys(path: &str, file: &File<'_>, outline: &Outline, keys: &mut Vec<Key>) {
+    let known: BTreeSet<String> = keys.iter().filter_map(|key| Some(name_of(&outline.any_at(key.place.as_ref()?)?.place))).collect();
+    for Version { place, .. } in outline.versions.iter().chain(&outline.possible) {
+        let name = name_of(place);
+        if !known.contains(&name) {
+            keys.push(Key { path: path.to_owned(), name, place: Some(place.clone()), value: Kept::Missing, is_requested: false });
+        }
+    }
+
+    let places: Vec<&Edit> = keys.iter().flat_map(|key| &key.place).collect();
+    let values = model::decide::values::found(file.layout, path, Some(file.text), &places, file.patterns);
+    for (key, value) in keys.iter_mut().zip(values) {
+        key.value = value;
+    }
+}
+
+/// The name that the guess gives to the service of a whole file. `None`: its path tells nothing.
+pub(crate) fn name_of_file(path: &str) -> Option<String> {
+    Some(Row { path: path.to_owned(), key: String::new() }.service()).filter(|name| name != path)
+}
+
+impl Table {
+    pub fn new(known: Known) -> Self {
+        let with_values = known.keys.iter().filter(|key| key.value != Kept::Missing).map(|key| key.path.as_str());
+        let paths: BTreeSet<&str> = with_values.chain(known.outlines.keys().map(String::as_str)).collect();
+        let parts = known.layout.as_ref().map(|layout| layout.parts(&paths)).unwrap_or_default();
+
+        let mut lines = declared::lines(&known, &parts);
+        let declared: BTreeSet<&String> = parts.iter().flat_map(|part| &part.chains).flat_map(|chain| &chain.files).collect();
+        lines.extend(guessed_lines(&known, &declared));
+        Self { known, parts, lines }
+    }
+
+    pub fn key(&self, cell: &Cell) -> &Key {
+        &self.known.keys[cell.value.winner]
+    }
+
+    /// The position in `keys` of the key with this name.
+    pub fn number_of(&self, path: &str, name: &str) -> Option<usize> {
+        self.known.keys.iter().position(|key| key.path == path && key.name == name)
+    }
+
+    /// For each key, the cells that have it in one of their files. It need not win there.
+    pub fn cells_by_key(&self) -> BTreeMap<usize, Vec<(&Line, &Cell)>> {
+        let mut cells = BTreeMap::<usize, Vec<_>>::new();
+        for line in &self.lines {
+            for cell in &line.cells {
+                cell.value.keys.iter().for_each(|key| cells.entry(*key).or_default().push((line, cell)));
+            }
+        }
+        cells
+    }
+
+    /// The files without an environment, by the service that their paths name. The environments of that service probably inherit them.
+    pub(crate) fn shared_files(&self) -> BTreeMap<String, BTreeSet<&str>> {
+        let mut shared = BTreeMap::<String, BTreeSet<&str>>::new();
+        for line in self.lines.iter().filter(|line| line.cells.iter().all(|cell| cell.environment.is_none())) {
+            if let Some(name) = name_of_file(&line.row.path) {
+                shared.entry(name).or_default().insert(&line.row.path);
+            }
+        }
+        shared
+    }
+}
+
+fn guessed_lines(known: &Known, declared: &BTreeSet<&String>) -> Vec<Line> {
+    let is_guessed = |key: &Key| !declared.contains(&key.path) && !is_chart_lock(&key.path);
+    let keys: Vec<(usize, &Key)> = known.keys.iter().enumerate().filter(|(_, key)| is_guessed(key)).collect();
+    let names: Vec<(&str, &str)> = keys.iter().map(|(_, key)| (key.path.as_str(), key.name.as_str())).collect();
+
+    let mut rows = BTreeMap::<Row, BTreeMap<Option<&str>, usize>>::new();
+    for ((number, _), (row, environment)) in keys.iter().zip(environments::rows(&names)) {
+        rows.entry(row).or_default().insert(environment, *number);
+    }
+
+    let mut lines = Vec::new();
+    for (row, by_environment) in rows {
+        let service = row.service();
+        let is_version = by_environment
+            .values()
+            .map(|number| &known.keys[*number])
+            .any(|key| is_version(&key.path, &key.name) || is_version_of_service(&service, &key.name) || known.version(key).is_some());
+        let cell = |(environment, key): (Option<&str>, usize)| Cell {
+            environment: environment.map(str::to_owned),
+            value: Layers::of(key),
+            partner: None,
+            chain: Arc::default(),
+            is_inherited: false,
+        };
+        let mut cells: Vec<Cell> = by_environment.into_iter().map(cell).collect();
+        cells.sort_by_key(|cell| cell.environment.as_deref().and_then(stage));
+        lines.push(Line { service, row, part: None, is_version, cells });
+    }
+    lines
+}

@@ -1,0 +1,51 @@
+//! What one environment gets for one key. Deploys, promotions, rollbacks and holds all take this value.
+
+use std::sync::Arc;
+
+use crate::layout::Chain;
+
+#[derive(Debug, Clone)]
+pub struct Cell {
+    pub environment: Option<String>,
+    pub value: Layers,
+    /// The digest beside a tag, or the tag beside a digest. Each can win in another file.
+    pub partner: Option<Layers>,
+    /// The files of the environment. It has none if the line is guessed.
+    pub chain: Arc<Chain>,
+    /// The key that wins is not in an own file of this environment or region.
+    pub is_inherited: bool,
+}
+
+/// One value in all files of an environment. Each number is a position in the keys of the table.
+#[derive(Debug, Clone)]
+pub struct Layers {
+    /// A later key overrides an earlier one, unless its file has lost it.
+    pub keys: Vec<usize>,
+    /// If the files have lost all keys, this is the first one.
+    pub winner: usize,
+}
+
+impl Layers {
+    pub(super) fn of(key: usize) -> Self {
+        Self { keys: vec![key], winner: key }
+    }
+
+    /// The keys that the winner overrides.
+    pub fn overridden(&self) -> &[usize] {
+        &self.keys[..self.position()]
+    }
+
+    /// The winner, and the overrides that later files have lost. A hold or a change of one of them concerns the environment.
+    pub fn deciding(&self) -> &[usize] {
+        &self.keys[self.position()..]
+    }
+
+    /// The overrides that later files have lost.
+    pub fn removed(&self) -> &[usize] {
+        &self.deciding()[1..]
+    }
+
+    fn position(&self) -> usize {
+        self.keys.iter().position(|key| *key == self.winner).unwrap_or(0)
+    }
+}

@@ -1,0 +1,294 @@
+//! Finds the value that wins among the files of an environment, and the values of other environments that are the same version.
+//!
+//! A later file overrides the same key of the same object. Kustomize's `images` overrides each container's image with its name.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use edits::images::KeyKind;
+use edits::{Action, Edit, Step};
+use model::decide::values::Kept;
+use model::decide::values::environments::Row;
+
+use super::{Cell, Known, Layers, Line};
+use crate::layout::{Chain, Part, folder_of, with_stars};
+use crate::leaves::{INNER, keys_of, place_at};
+use crate::outline::{is_set_by_kustomize, kustomize_image};
+use crate::versions::{is_version, whole_value};
+
+/// A key in the files of one environment.
+#[derive(Clone)]
+struct Found<'k> {
+    /// The other members are those of its winner.
+    layers: Layers,
+    path: &'k str,
+    /// Of its file among those of the environment.
+    position: usize,
+    /// The key without its document.
+    slot: String,
+    /// The steps to its whole text.
+    whole: &'k [Step],
+    object: Option<String>,
+    /// The name of the image that has this value.
+    image: Option<&'k str>,
+    /// It sets each image with this name.
+    selects: Option<&'k str>,
+    is_missing: bool,
+    /// It is a version, or overrides one.
+    is_version: bool,
+    /// Muster has only noted it because it might override a version.
+    is_only_possible: bool,
+}
+
+/// What a later file must set to override this place. An inline patch sets the key that it has inside.
+pub(crate) fn slot_of(place: &Edit) -> String {
+    let at = whole_value(&place.at);
+    let is_patch = |two: &[Step]| keys_of(two) == ["patch", INNER];
+    let inner = at.windows(2).position(is_patch).map_or(at, |start| &at[start + 2..]);
+    match inner {
+        [Step::Item(pairs), Step::Key(_)] if pairs.contains_key("path") => {
+            pairs["path"].as_str().unwrap_or_default().trim_start_matches('/').replace('/', ".")
+        }
+        _ => edits::place(inner),
+    }
+}
+
+impl Found<'_> {
+    /// The slot of the map that has the key.
+    fn map(&self) -> &str {
+        self.slot.rsplit_once('.').map_or("", |(map, _)| map)
+    }
+
+    fn kind(&self) -> KeyKind {
+        KeyKind::of(&self.slot)
+    }
+
+    fn is_digest(&self) -> bool {
+        matches!(self.kind(), KeyKind::Digest | KeyKind::Sha)
+    }
+}
+
+struct Resolver<'k> {
+    known: &'k Known,
+    environments: &'k [String],
+    by_path: BTreeMap<&'k str, Vec<usize>>,
+}
+
+pub(super) fn lines(known: &Known, parts: &[Part]) -> Vec<Line> {
+    let Some(layout) = &known.layout else { return Vec::new() };
+    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new() };
+    for (number, key) in known.keys.iter().enumerate() {
+        resolver.by_path.entry(&key.path).or_default().push(number);
+    }
+    parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect()
+}
+
+impl<'k> Resolver<'k> {
+    fn lines_of(&self, number: usize, part: &'k Part) -> Vec<Line> {
+        let is_unknown = |path: &String| self.known.outlines.get(path).is_some_and(|outline| outline.is_unknown);
+        let chains = part.chains.iter().filter(|chain| chain.is_present && !chain.files.iter().any(is_unknown));
+        let winners: Vec<(&Chain, Vec<Found<'k>>)> = chains.map(|chain| (chain, self.winners(part, chain))).collect();
+
+        let selected: BTreeSet<&str> = winners.iter().flat_map(|(_, found)| found).filter_map(|found| found.selects).collect();
+        let mut repeated = BTreeSet::new();
+        for (_, found) in &winners {
+            let mut seen = BTreeSet::new();
+            repeated.extend(found.iter().map(|one| one.slot.as_str()).filter(|slot| !seen.insert(*slot)));
+        }
+
+        let mut lines = BTreeMap::<String, Line>::new();
+        let mut wanted = BTreeSet::new();
+        for (chain, found) in &winners {
+            let chain = Arc::new(Chain::clone(chain));
+            for (one, partner) in found.iter().zip(self.partners(found)) {
+                let (identity, name) = self.identity(one, &selected, repeated.contains(one.slot.as_str()));
+                if one.is_version || !one.is_only_possible {
+                    wanted.insert(identity.clone());
+                }
+                let line = lines.entry(identity).or_insert_with(|| Line {
+                    service: part.service_of(&name),
+                    row: Row { path: part.path.clone(), key: name },
+                    part: Some(number),
+                    is_version: false,
+                    cells: Vec::new(),
+                });
+
+                line.is_version |= one.is_version;
+                line.cells.push(Cell {
+                    environment: Some(chain.environment.clone()),
+                    value: one.layers.clone(),
+                    partner,
+                    chain: Arc::clone(&chain),
+                    is_inherited: !chain.is_own(one.path, &chain.environment),
+                });
+            }
+        }
+        lines.into_iter().filter(|(identity, _)| wanted.contains(identity)).map(|(_, line)| line).collect()
+    }
+
+    /// For each winner of one environment: the digest beside its tag, or the tag beside its digest.
+    fn partners(&self, winners: &[Found<'k>]) -> Vec<Option<Layers>> {
+        let mut by_map = BTreeMap::<(&str, bool), Vec<&Found<'k>>>::new();
+        for found in winners {
+            by_map.entry((found.map(), found.is_digest())).or_default().push(found);
+        }
+
+        // The documents of two files have other numbers, so the objects decide.
+        let place = |found: &Found<'k>| {
+            let place = self.known.keys[found.layers.winner].place.as_ref()?;
+            Some(place_at(Vec::from_iter(whole_value(&place.at).last().cloned())))
+        };
+        let mut partners = Vec::new();
+        for one in winners {
+            let is_partner = |other: &&Found<'k>| {
+                let is_same_object = one.object.as_ref().zip(other.object.as_ref()).is_none_or(|(a, b)| a == b);
+                is_same_object && place(one).zip(place(other)).is_some_and(|(a, b)| edits::belong_together(&a, &b))
+            };
+            let others = by_map.get(&(one.map(), !one.is_digest())).into_iter().flatten().copied().filter(is_partner);
+            // A key `image` beside a tag has only the name.
+            let partner = others.min_by_key(|other| (other.is_missing, other.kind() != KeyKind::Tag));
+            partners.push(partner.map(|partner| partner.layers.clone()));
+        }
+        partners
+    }
+
+    /// What is equal for the same version in all environments, and its name for people. `selected`: the images that Kustomize sets in one.
+    fn identity(&self, found: &Found<'_>, selected: &BTreeSet<&str>, needs_object: bool) -> (String, String) {
+        if let Some(image) = found.image.filter(|image| selected.contains(image)).or(found.selects) {
+            let name = format!("images[name={image}].{}", if found.slot.ends_with("digest") { "digest" } else { "newTag" });
+            return (name.clone(), name);
+        }
+
+        let key = &self.known.keys[found.layers.winner];
+        let is_tag = key.place.as_ref().is_some_and(|place| keys_of(&place.at).last() == Some(&edits::TAG));
+        let identity = match &found.object {
+            Some(object) if needs_object => format!("#{object} {}", found.slot),
+            _ => found.slot.clone(),
+        };
+        let name = if is_tag { format!("{identity}.{}", edits::TAG) } else { identity.clone() };
+        (identity, name)
+    }
+
+    fn winners(&self, part: &Part, chain: &'k Chain) -> Vec<Found<'k>> {
+        let mut by_slot = BTreeMap::<String, Vec<Found<'k>>>::new();
+        let mut by_name = Vec::new();
+        for position in 0..chain.files.len() {
+            for found in self.keys_in(part, chain, position) {
+                if found.selects.is_some() {
+                    by_name.push(found);
+                } else {
+                    override_key(by_slot.entry(found.slot.clone()).or_default(), found);
+                }
+            }
+        }
+
+        let mut winners: Vec<Found<'k>> = by_slot.into_values().flatten().collect();
+        for found in by_name {
+            override_images(&mut winners, found);
+        }
+        winners
+    }
+
+    fn keys_in(&self, part: &Part, chain: &'k Chain, position: usize) -> Vec<Found<'k>> {
+        let path = &chain.files[position];
+        // If several environments have one file as their own, its keys and the names of its documents tell them apart.
+        let owners: Vec<&str> =
+            part.chains.iter().filter(|one| one.files.last() == Some(path)).map(|one| one.environment.as_str()).collect();
+
+        let mut keys = Vec::<Found<'k>>::new();
+        for &number in self.by_path.get(path.as_str()).into_iter().flatten() {
+            let mut found = self.found(number, position);
+            if owners.len() > 1 {
+                let name = &self.known.keys[number].name;
+                if with_stars(name, &owners) != with_stars(name, &[&chain.environment]) {
+                    continue;
+                }
+                found.slot = with_stars(&found.slot, &owners);
+            }
+            keys.push(found);
+        }
+
+        // After a job has set a whole image, the history of its tag is outdated. So the whole image comes last.
+        let is_whole = |found: &Found<'k>| self.known.keys[found.layers.winner].place.as_ref().is_some_and(|place| place.at == found.whole);
+        keys.sort_by_key(|found| found.selects.is_none() && is_whole(found));
+        keys
+    }
+
+    fn found(&self, number: usize, position: usize) -> Found<'k> {
+        let key = &self.known.keys[number];
+        let place = key.place.as_ref().filter(|place| place.action == Action::Unset);
+        let version = place.and_then(|place| self.known.outlines.get(&key.path)?.any_at(place));
+        let is_sure = self.known.version(key).is_some();
+        let is_only_possible = version.is_some() && !is_sure && !key.is_requested;
+        let slot = place.map_or_else(|| key.name.clone(), slot_of);
+
+        let named = place.and_then(|place| place.named.clone().or(place.document.map(|number| number.to_string())));
+        let object = version.and_then(|version| version.object.clone()).or(named);
+        let image = if place.is_some_and(is_set_by_kustomize) { version.and_then(|version| version.image.as_deref()) } else { None };
+        // A JSON patch names a container by its position, so only its image shows what it overrides.
+        let has_position =
+            place.is_some_and(|place| keys_of(&place.at).contains(&INNER)) && slot.split('.').any(|step| step.parse::<u32>().is_ok());
+        let selects = if has_position { image } else { place.and_then(kustomize_image) };
+
+        Found {
+            layers: Layers::of(number),
+            path: &key.path,
+            position,
+            slot,
+            whole: key.place.as_ref().map_or(&[], |place| whole_value(&place.at)),
+            object: object.map(|object| with_stars(&object, self.environments)),
+            image: image.or(selects),
+            selects,
+            is_missing: key.value == Kept::Missing,
+            is_version: is_sure || !is_only_possible && is_version(&key.path, &key.name),
+            is_only_possible,
+        }
+    }
+}
+
+/// `same` has the keys with this slot so far. A file that names no object overrides the only one.
+fn override_key<'k>(same: &mut Vec<Found<'k>>, new: Found<'k>) {
+    let is_alone = same.len() == 1;
+    let is_overridden = |old: &&mut Found<'k>| match (&old.object, &new.object) {
+        (Some(old), Some(new)) => old == new,
+        // Requests have named one value in two ways, such as `image` and its tag.
+        (None, None) if old.path == new.path && old.whole == new.whole => true,
+        _ => is_alone && (old.position < new.position || old.is_missing || new.is_missing),
+    };
+    match same.iter_mut().find(is_overridden) {
+        Some(old) if new.is_missing => old.layers.keys.push(new.layers.winner),
+        Some(old) => {
+            let layers = Layers { keys: [&old.layers.keys[..], &new.layers.keys].concat(), ..new.layers };
+            *old = Found { layers, object: new.object.clone().or(old.object.clone()), is_version: old.is_version || new.is_version, ..new };
+        }
+        None => same.push(new),
+    }
+}
+
+/// Kustomize applies `images` after the patches of the same folder, whatever the order of the files is.
+fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) {
+    let is_overridden = |old: &Found<'k>| {
+        let is_earlier = old.position <= new.position || old.selects.is_none() && folder_of(old.path) == folder_of(new.path);
+        let is_beside = old.path == new.path && old.selects.is_some() && old.slot.starts_with("images[");
+        old.image == new.selects && is_earlier && !is_beside
+    };
+
+    // A tag also drops an earlier digest, but it is no later value of that key.
+    let is_same_value = |old: &Found<'k>| is_overridden(old) && old.is_digest() == new.is_digest();
+
+    if !new.is_missing {
+        // Later patches have set each container that has this image.
+        let has_no_effect =
+            !winners.iter().any(is_overridden) && winners.iter().any(|other| other.selects.is_none() && other.image == new.image);
+        let earlier = winners.iter().filter(|old| is_same_value(old)).flat_map(|old| &old.layers.keys);
+        let layers = Layers { keys: earlier.chain(&new.layers.keys).copied().collect(), winner: new.layers.winner };
+        winners.retain(|old| !is_overridden(old));
+        if !has_no_effect {
+            winners.push(Found { layers, is_version: true, ..new });
+        }
+    } else if winners.iter().any(is_same_value) {
+        winners.iter_mut().filter(|old| is_same_value(old)).for_each(|old| old.layers.keys.push(new.layers.winner));
+    } else {
+        winners.push(new);
+    }
+}

@@ -1,0 +1,117 @@
+//! The stored layout of the services on each branch, and the outlines of its files.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use deploys::inheritance::Readers;
+use deploys::layout::{Part, ServiceLayout};
+use deploys::outline::Outline;
+use deploys::table::{Key, Known};
+use model::ids::PartitionKey;
+use shared::StoreError;
+use shared::read::values::layouts::{self, LayoutRow};
+use shared::read::values::{self, Asked, Present};
+use shared::store::Store;
+
+/// What Muster has read in `muster-services.yaml`.
+#[derive(Debug, Clone)]
+pub struct StoredLayout {
+    pub partition_key: PartitionKey,
+    pub project: String,
+    pub target_branch: String,
+    pub blob_id: String,
+    /// The last valid content. It stays in force while the file is broken.
+    pub layout: Option<ServiceLayout>,
+    pub problem: Option<String>,
+}
+
+impl StoredLayout {
+    /// The declared services that read one of these files. `None`: none of them has an environment with several files.
+    pub async fn readers(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
+        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.versions_in(path).is_some())) else {
+            return Ok(None);
+        };
+        let mut outlines = outlines(store, &self.project, &self.target_branch).await?;
+
+        let parts = layout.parts(&outlines.keys().map(String::as_str).chain(files.iter().copied()).collect());
+        let is_reader = |part: &&Part| {
+            part.chains.iter().any(|chain| chain.files.len() > 1 && chain.files.iter().any(|path| files.contains(path.as_str())))
+        };
+        let chains = parts.iter().filter(is_reader).flat_map(|part| &part.chains);
+        let paths: BTreeSet<String> = chains.flat_map(|chain| &chain.files).cloned().collect();
+        if paths.is_empty() {
+            return Ok(None);
+        }
+
+        outlines.retain(|path, _| paths.contains(path));
+        let present = Present::in_files(store, &self.partition_key, &paths.iter().map(String::as_str).collect()).await?;
+        // Deploys leaves out a key that only might be a version. A rollback can set any key.
+        let keys = present.iter().map(|newest| Key { is_requested: true, ..Key::of(newest) }).collect();
+        Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines }, paths }))
+    }
+
+    /// A sentence for those who rely on the layout.
+    pub fn warning(&self) -> Option<String> {
+        let instead = if self.layout.is_some() { "uses its last valid content" } else { "guesses the services from the paths" };
+        self.problem.as_ref().map(|problem| format!("{problem}. Until that is corrected, Muster {instead}."))
+    }
+}
+
+/// One for each partition whose branch has the file.
+#[derive(Debug, Default)]
+pub struct Layouts(Vec<StoredLayout>);
+
+impl Layouts {
+    pub async fn read(store: &Store) -> Result<Self, StoreError> {
+        let mut all = Vec::new();
+        for LayoutRow { partition_key, project, target_branch, blob_id, layout, problem } in layouts::all(store).await? {
+            all.push(StoredLayout { partition_key, project, target_branch, blob_id, layout: serde_json::from_str(&layout)?, problem });
+        }
+        Ok(Self(all))
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &StoredLayout> {
+        self.0.iter()
+    }
+
+    pub fn stored(&self, partition: &str) -> Option<&StoredLayout> {
+        self.0.iter().find(|stored| stored.partition_key.as_str() == partition)
+    }
+
+    pub fn of(&self, partition: &str) -> Option<&ServiceLayout> {
+        self.stored(partition)?.layout.as_ref()
+    }
+
+    pub fn of_branch(&self, project: &str, branch: &str) -> Option<&StoredLayout> {
+        self.0.iter().find(|stored| stored.project == project && stored.target_branch == branch)
+    }
+}
+
+/// By path.
+pub async fn outlines(store: &Store, project: &str, branch: &str) -> Result<BTreeMap<String, Outline>, StoreError> {
+    let mut outlines = BTreeMap::new();
+    for (path, outline) in layouts::outlines(store, project, branch).await? {
+        outlines.insert(path, serde_json::from_str(&outline)?);
+    }
+    Ok(outlines)
+}
+
+/// As [`values::of_requests`], with the service and the environment that the team has declared for each value.
+pub async fn asked_values(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMap<String, Asked>, StoreError> {
+    let mut found = values::of_requests(store, ids).await?;
+    if found.is_empty() {
+        return Ok(found);
+    }
+
+    let layouts = Layouts::read(store).await?;
+    for asked in found.values_mut() {
+        let Some(layout) = layouts.of(&asked.partition_key) else { continue };
+        for value in &mut asked.values {
+            value.declared = layout.locate(&value.path, &value.key);
+        }
+    }
+    Ok(found)
+}
