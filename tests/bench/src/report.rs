@@ -54,3 +54,17 @@ pub fn write(name: &str, text: &str) -> Result<()> {
     eprintln!("wrote {}", path.display());
     Ok(())
 }
+
+/// Replaces the results of one benchmark in `docs/benchmarks/admission.md`. The rest of that page says what is measured and how.
+///
+/// # Errors
+/// If the page cannot be read or written, or lacks the comments around these results.
+pub fn write_results(benchmark: &str, results: &str) -> Result<()> {
+    let page = fs::read_to_string("docs/benchmarks/admission.md").context("cannot read docs/benchmarks/admission.md")?;
+    let begin = format!("<!-- {benchmark} -->\n");
+    let end = format!("<!-- end of {benchmark} -->");
+
+    let (before, rest) = page.split_once(begin.as_str()).with_context(|| format!("admission.md lacks {begin}"))?;
+    let (_, after) = rest.split_once(end.as_str()).with_context(|| format!("admission.md lacks {end}"))?;
+    write("admission.md", &format!("{before}{begin}{results}{end}{after}"))
+}

@@ -132,6 +132,24 @@ Ten times as many files were not measured. They need a higher `max_requests`, an
     )
 }
 
+/// The method of the reviewed day, if the page shows it.
+fn reviewed_day(results: &Results) -> String {
+    if results.runs.iter().all(|run| run.load != Kind::ReviewedDay) {
+        return String::new();
+    }
+
+    format!(
+        "\
+**The reviewed day** has the same arrivals. The branch requires one approval, and merges only what is up to date. Every {review} a reviewer approves
+the open pull request. A person pushes another file to the branch each hour, first after {push}.
+After Muster has replaced a value, it leaves the new pull request open for a review. Skipped time counts for this wait, too.
+
+",
+        review = time(REVIEW_EVERY_S),
+        push = time(FIRST_PUSH_S),
+    )
+}
+
 fn method(results: &Results) -> String {
     format!(
         "## Method
@@ -143,11 +161,7 @@ fn method(results: &Results) -> String {
 finds such a tag. In {naming:.0}% of these failures, the description of its status names the bad files. Other pipelines fail by chance, in {flaky:.0}% of the
 cases. A seed chooses the bad changes and the random failures. In all other runs, every pipeline passes.
 
-**The reviewed day** has the same arrivals. The branch requires one approval, and merges only what is up to date. Every {review} a reviewer approves
-the open pull request. A person pushes another file to the branch each hour, first after {push}.
-After Muster has replaced a value, it leaves the new pull request open for a review. Skipped time counts for this wait, too.
-
-**Time.** Each run has its own repository and its own clock. The clock skips the time in which all programs only wait, for a pipeline or
+{reviewed}**Time.** Each run has its own repository and its own clock. The clock skips the time in which all programs only wait, for a pipeline or
 for the next change. All other time counts in full: every call of Gitea and of Muster, and every delay of Muster before and after a pipeline.
 The time to merge is that of the good changes. It ends when the target branch has the change's value, or a newer one. A file is left with an old
 value if Git does not show its newest good tag at the end.
@@ -165,8 +179,7 @@ value if Git does not show its newest good tag at the end.
 ",
         other_loads(results),
         machine(results),
-        review = time(REVIEW_EVERY_S),
-        push = time(FIRST_PUSH_S),
+        reviewed = reviewed_day(results),
         naming = NAMING_SHARE * 100.0,
         flaky = FLAKY_SHARE * 100.0,
     )

@@ -1,4 +1,4 @@
-//! Grants of one popular target: `make bench-admission`. The introduction in [`page`] says what is measured and how.
+//! Grants of one popular target: `make bench-admission`. docs/benchmarks/admission.md says what is measured and how.
 //!
 //! `--quick`: a few cells, and no file is written. `--rounds N`, `--seconds S`. `--landing FILE`: the result of
 //! `make bench-landing`, which is added to the figures. `--lambda PROGRAM`: measures this binary of `admit` instead, see [`lambda`].
@@ -114,11 +114,11 @@ async fn measure() -> Result<()> {
         format!("{rounds} rounds of {seconds} s a cell; measured round trip, by added delay: {trips}"),
     ];
     let (table, figures) = figures::of(&results, &landings);
-    let text = page::page(&results, &table, &around, delays[0], callers);
-    println!("{text}\nProcessor time of the source in µs:\n\n{}", profile::table(&profiles).text());
+    let text = page::page(&results, &around, delays[0], callers);
+    println!("{text}{}\nProcessor time of the source in µs:\n\n{}", table.text(), profile::table(&profiles).text());
     if !is_quick {
         let json = json!({ "figures": figures, "cells": figures::cells(&results), "statement_us": profile::json(&profiles) });
-        report::write("admission.md", &text)?;
+        report::write_results("bench-admission", &text)?;
         report::write("admission.json", &format!("{json:#}\n"))?;
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The real `admit` program behind a Runtime API: `make bench-lambda`. [`INTRODUCTION`] says what is measured and how.
+//! The real `admit` program behind a Runtime API: `make bench-lambda`. docs/benchmarks/admission.md says what is measured and how.
 
 mod runtime_api;
 mod sandboxes;
@@ -12,30 +12,6 @@ use muster_bench::report::{self, Table};
 use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
 use sandboxes::{AT_ONCE, Callers, Cell, Sandboxes};
-
-const INTRODUCTION: &str = "\
-# Grants of one popular target on Lambda
-
-Written by `make bench-lambda`. **This was not run on AWS.** The `admit` program of `make package` takes its invocations from a local copy of Lambda's Runtime API.
-64 invocations run at all times. Each grants a new subject access to the same target, which has a capacity. The partition has no rules.
-The database is that of [admission.md](admission.md), with TLS and without an added delay.
-
-- *64 sandboxes*: 64 processes with one invocation each, as on plain Lambda
-- *one process*: it has `AWS_LAMBDA_MAX_CONCURRENCY=64`, as on Lambda Managed Instances
-- *a program*: one caller of IAM sends all grants
-- *a person*: one signed-in person sends them. For each call, `admit` first reads the person's names and account, and does not merge these reads
-
-Each value is the median of the rounds, with their range in brackets. A factor compares two measurements of the same round.
-";
-
-const LEFT_OUT: &str = "\
-## What this leaves out
-
-- API Gateway, the check of a token's signature, Secrets Manager, and the network.
-- Lambda's routing. It spreads invocations over several processes, so the same load gives smaller groups.
-- Cold starts, a person's first sign-in, and the limit of a sandbox's processor time. Here all processes share the cores with the database.
-- Rounds, and the delivery of logs. `admit` writes its logs and metrics, and the benchmark discards them.
-";
 
 struct Round {
     plain: Cell,
@@ -77,14 +53,13 @@ pub async fn measure(program: String, mut flags: Flags) -> Result<()> {
             count(sandboxes.granted.len())
         ),
     ];
-    let mut text = format!("{INTRODUCTION}\n- {}\n\n", around.join("\n- "));
+    let mut text = format!("- {}\n\n", around.join("\n- "));
     for (callers, measured) in &results {
         text += &section(*callers, measured).context("--rounds must be 1 or more")?;
     }
-    text += LEFT_OUT;
     println!("{text}");
     if !is_quick {
-        report::write("lambda.md", &text)?;
+        report::write_results("bench-lambda", &text)?;
     }
     Ok(())
 }
@@ -104,5 +79,5 @@ fn section(callers: Callers, rounds: &[Round]) -> Option<String> {
     row("the same: `admit`", |cell| cell.admit_ms)?;
     row("the same: Runtime API", |cell| cell.driver_ms)?;
     let factor = Spread::of(rounds.iter().map(|round| round.merged.rate / round.plain.rate))?;
-    Some(format!("## Grants by {}\n\nOne process admits **{} times** as many grants.\n\n{}\n", callers.name(), factor.text(), table.text()))
+    Some(format!("For {}, one process admits **{} times** as many grants.\n\n{}\n", callers.name(), factor.text(), table.text()))
 }
