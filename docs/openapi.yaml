@@ -7,7 +7,8 @@ info:
     name: Apache-2.0
     identifier: Apache-2.0
   description: |
-    A request names a subject, a target, and whether to grant or revoke the access between them. The request waits until a round
+    A request is a change, a grant or a revoke. A **change** sets values in files, such as the tag of an image. A **grant** gives a
+    person (the subject) access to a target, and a **revoke** takes it away. The request waits until a round
     claims it into a batch. The batch ends with its merge request. The request is MERGED when its change is on the target branch.
 
     In a partition without **rules**, Muster treats each request as approved. In a partition with rules, a rule must allow the

@@ -84,3 +84,16 @@ fn every_address_that_a_release_prints_still_exists() {
     let lost: Vec<String> = PRINTED.map(str::to_owned).into_iter().chain(of_alarms).filter(|one| !is_reachable(&readme, one)).collect();
     assert!(lost.is_empty(), "keep a page or heading at these addresses: {lost:?}");
 }
+
+#[test]
+fn the_architecture_shows_the_tested_drawings_of_the_states() {
+    let read = |path: &str| std::fs::read_to_string(local::places::checkout().join(path)).expect("a page");
+    let architecture = read("ARCHITECTURE.md");
+    let tested = read("tests/tests/all/project/architecture/TRANSITIONS.md");
+
+    let drawings: Vec<&str> = architecture.split("```").filter(|block| block.starts_with("mermaid")).collect();
+    assert!(!drawings.is_empty(), "ARCHITECTURE.md has no drawing");
+    for drawing in drawings {
+        assert!(tested.contains(&format!("{drawing}```")), "copy this drawing from TRANSITIONS.md again:\n{drawing}");
+    }
+}
