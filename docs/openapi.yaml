@@ -552,7 +552,7 @@ paths:
         - { name: search, in: query, description: A part of the file or the key., schema: { type: string } }
         - { name: value, in: query, description: A part of the present value., schema: { type: string } }
         - { name: cursor, in: query, description: "`next_cursor` of the page before.", schema: { type: integer, minimum: 1, maximum: 4294967295 } }
-        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 100, default: 50 } }
+        - { name: limit, in: query, description: A page also ends at 3 MB., schema: { type: integer, minimum: 1, maximum: 10000, default: 50 } }
       responses:
         "200":
           description: One page of rows.

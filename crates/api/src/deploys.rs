@@ -73,6 +73,9 @@ pub struct HoldOfValue {
     pub may_release: bool,
 }
 
+/// The highest `limit` of `GET /values`. With a layout, each page needs all its files, so a few large pages cost least.
+pub const ROWS_MAX: u32 = 10_000;
+
 /// The answer of `GET /values`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct ValuePage {
@@ -80,7 +83,7 @@ pub struct ValuePage {
     /// Those of the rows, in the order of promotion.
     #[serde(default)]
     pub environments: Vec<Environment>,
-    /// Why the layout file of a branch is not used.
+    /// Why the layout file of a branch is not used, and which of its parts or files give no version.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub layout_problems: Vec<String>,
     pub next_cursor: Option<String>,

@@ -23,6 +23,9 @@ pub struct FoundValue {
     pub value: Value,
     /// The head of the target branch at which it was read.
     pub commit: String,
+    /// The partition lets a bot write the file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_generated: bool,
 }
 
 /// The member `code` of a refusal.

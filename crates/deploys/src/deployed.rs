@@ -6,6 +6,9 @@ use model::paths::check_path;
 use places::Places;
 use serde_json::Value;
 
+use crate::charts;
+use crate::file_names::is_chart_lock;
+use crate::layout::{Declared, ServiceLayout};
 use crate::leaves::{self, INNER, Leaf, text_of};
 use crate::markers::Markers;
 use crate::versions::is_release;
@@ -46,21 +49,23 @@ const PUBLISHED: [(&[&str], &[&str], Field); 11] = [
 ];
 
 /// Whether the file is worth a read.
-pub fn may_have_keys(layout: &Places, path: &str) -> bool {
-    Format::of(path).is_some_and(|format| format != Format::Lines) && check_path(path).is_ok() && !layout.is_source(path, None)
+pub fn may_have_keys(places: &Places, layout: Option<&ServiceLayout>, path: &str) -> bool {
+    let format = Format::of(path).or_else(|| layout?.format_of(path));
+    format.is_some_and(|format| format != Format::Lines) && check_path(path).is_ok() && !places.is_source(path, None)
 }
 
 /// The places, as a job names them. A file that cannot be read has none.
 pub fn keys(path: &str, text: &str) -> Vec<Edit> {
-    keys_with(path, text, None)
+    if is_chart_lock(path) { charts::keys_of_lock(text) } else { keys_with(path, text, None) }
 }
 
-/// As [`keys`]. `declared` has the keys that the team has declared as versions, if the layout has the file.
+/// As [`keys`], with what the layout declares about the file.
 ///
 /// Such a file can override the version of another. So it also gives each key that may hold one, such as a lone `tag` or a branch.
-pub fn keys_with(path: &str, text: &str, declared: Option<&[String]>) -> Vec<Edit> {
+pub fn keys_with(path: &str, text: &str, declared: Option<&Declared>) -> Vec<Edit> {
+    let documents = edits::documents_resolved(path, text, declared.and_then(|declared| declared.format)).unwrap_or_default();
     let mut keys = Vec::new();
-    each_version(path, text, declared, |_, place, _| keys.push(place));
+    each_version(&documents, text, declared, |_, place, _| keys.push(place));
     keys
 }
 
@@ -71,16 +76,22 @@ pub(crate) enum Certainty {
     Possible,
 }
 
-pub(crate) fn each_version(path: &str, text: &str, declared: Option<&[String]>, mut on_version: impl FnMut(&Leaf<'_>, Edit, Certainty)) {
+pub(crate) fn each_version(
+    documents: &[Value],
+    text: &str,
+    declared: Option<&Declared>,
+    mut on_version: impl FnMut(&Leaf<'_>, Edit, Certainty),
+) {
     let markers = Markers::of(text);
     let mut count = 0;
-    leaves::visit(path, text, &mut |leaf| {
+    let versions = declared.map_or(&[][..], |declared| &declared.versions);
+    leaves::visit(documents, declared.and_then(|declared| declared.format), &mut |leaf| {
         if count >= KEYS_MAX || !leaf.is_reachable {
             return;
         }
 
         let field = field_of(leaf);
-        let is_declared = is_declared(leaf, declared.unwrap_or_default(), &markers);
+        let is_declared = is_declared(leaf, versions, &markers);
         if let Some(place) = sure_place(leaf, field, is_declared) {
             count += 1;
             on_version(leaf, place, Certainty::Sure);
@@ -107,7 +118,16 @@ fn sure_place(leaf: &Leaf<'_>, field: Option<Field>, is_declared: bool) -> Optio
 
 fn has_name_of_version(leaf: &Leaf<'_>) -> bool {
     let kind = KeyKind::of_place(leaf.at);
-    (kind.selects_release() || kind == KeyKind::Sha) && !leaf.value.is_boolean() && leaf.keys().last() != Some(&"apiVersion")
+    (kind.selects_release() || kind == KeyKind::Sha) && !leaf.value.is_boolean() && !is_version_of_api(leaf)
+}
+
+/// Kubernetes names the kind of an object with such a version, also in the target of a patch.
+pub(crate) fn is_version_of_api(leaf: &Leaf<'_>) -> bool {
+    match leaf.keys()[..] {
+        [.., "apiVersion"] | [.., "target", "version"] => true,
+        [.., "version"] => leaf.holder["kind"].is_string() && leaf.holder["group"].is_string(),
+        _ => false,
+    }
 }
 
 fn is_declared(leaf: &Leaf<'_>, declared: &[String], markers: &Markers<'_>) -> bool {

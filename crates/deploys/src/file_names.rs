@@ -12,7 +12,7 @@ pub(crate) fn is_kustomization(path: &str) -> bool {
 }
 
 /// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.
-pub(crate) fn is_chart_lock(path: &str) -> bool {
+pub fn is_chart_lock(path: &str) -> bool {
     file_name(path) == CHART_LOCK
 }
 

@@ -8,8 +8,8 @@ use model::request::{Change, FileEdit, place_of};
 use model::secrets::Patterns;
 use places::Places;
 
+use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
-use crate::outline::{File, Files};
 use crate::table::{Cell, Key, Known, Layers, Table};
 use crate::versions::without_name;
 
@@ -35,10 +35,11 @@ impl Readers {
     }
 
     /// What the environments get from these texts.
-    pub fn table(&self, texts: &Texts, layout: &Places, patterns: &Patterns) -> Table {
+    pub fn table(&self, texts: &Texts, places: &Places, patterns: &Patterns) -> Table {
         let mut files = Files::new();
         for (path, text) in texts {
-            files.insert(path, text.as_ref().map(|text| File { text, layout, patterns }).map_err(String::clone));
+            let format = self.known.layout.as_ref().and_then(|layout| layout.format_of(path));
+            files.insert(path, text.as_ref().map(|text| File::new(path, text, places, patterns, format)).map_err(String::clone));
         }
         let mut known = self.known.clone();
         known.read(&self.paths, &files);

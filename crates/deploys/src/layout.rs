@@ -1,24 +1,64 @@
 //! The layout that a team declares in `muster-services.yaml`: its environments, and the files that each service has in them.
 
 mod chain;
+mod index;
 mod parse;
+mod part;
 mod pattern;
 mod propose;
+mod slips;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::Format;
 use model::decide::values::environments::{Location, Row};
 use serde::{Deserialize, Serialize};
 
 pub use chain::{Chain, last_with};
+use index::Index;
+pub use parse::{MISNAMED_FILE, Unusable};
+pub use part::Part;
 use pattern::Names;
-pub use propose::propose;
+pub use propose::{EXAMPLE, propose};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Stored")]
 pub struct ServiceLayout {
     /// In the order of promotion.
     pub environments: Vec<String>,
     entries: Vec<Entry>,
+    #[serde(skip)]
+    index: Index,
+}
+
+#[derive(Deserialize)]
+struct Stored {
+    environments: Vec<String>,
+    entries: Vec<Entry>,
+}
+
+impl From<Stored> for ServiceLayout {
+    fn from(Stored { environments, entries }: Stored) -> Self {
+        Self { environments, index: Index::of(&entries), entries }
+    }
+}
+
+/// What the layout says about the content of one file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Declared {
+    /// More keys that hold a version.
+    pub versions: Vec<String>,
+    /// `None`: the name of the file shows it.
+    pub format: Option<Format>,
+}
+
+/// A service in one environment that reads a file.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Reader {
+    pub service: String,
+    pub environment: String,
+    /// The position of the entry that gives it the file. `None`: the file only lies in its folder.
+    pub entry: Option<usize>,
 }
 
 /// One item of `services`.
@@ -28,19 +68,8 @@ struct Entry {
     /// The patterns of each environment, with its name filled in.
     files: BTreeMap<String, Vec<String>>,
     versions: Vec<String>,
-}
-
-/// What one entry says about one service. Two parts of a service do not override each other.
-#[derive(Debug, Clone)]
-pub struct Part {
-    /// `None`: no path names a service, so the keys do.
-    service: Option<String>,
-    entry: usize,
-    names: Names,
-    /// The last file, with `*` for the environment.
-    pub path: String,
-    /// In the order of promotion.
-    pub chains: Vec<Chain>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    format: Option<Format>,
 }
 
 /// A pattern that fits a path.
@@ -73,14 +102,9 @@ pub(crate) fn with_stars(text: &str, names: &[impl AsRef<str>]) -> String {
     starred
 }
 
-impl Part {
-    pub fn service(&self) -> Option<&str> {
-        self.service.as_deref()
-    }
-
-    pub fn service_of(&self, key: &str) -> String {
-        self.service.clone().unwrap_or_else(|| named_by_key(key, &self.path))
-    }
+/// Whether the text has this name as a word.
+fn has_word(text: &str, name: &str) -> bool {
+    with_stars(text, &[name]) != text
 }
 
 fn named_by_key(key: &str, path: &str) -> String {
@@ -106,33 +130,45 @@ impl Entry {
 impl ServiceLayout {
     /// `apps/shop-prod.yaml` fits `apps/{service}-prod.yaml` and `apps/{service}.yaml`. Only the patterns that leave the least open count.
     fn fits(&self, path: &str) -> Vec<Fit<'_>> {
-        let mut fits = Vec::new();
-        for (number, entry) in self.entries.iter().enumerate() {
-            for (environment, patterns) in &entry.files {
-                for (position, text) in patterns.iter().enumerate() {
-                    let is_own = position + 1 == patterns.len();
-                    fits.extend(pattern::read(text, path).map(|names| Fit { entry: number, environment, is_own, names }));
-                }
-            }
-        }
-
+        let mut fits = self.index.fits(path);
         let least = fits.iter().map(|fit| fit.names.bytes()).min();
         fits.retain(|fit| Some(fit.names.bytes()) == least);
         fits
     }
 
-    /// The keys of this file that the team has declared as versions. `None`: the layout does not have the file.
-    pub fn versions_in(&self, path: &str) -> Option<Vec<String>> {
-        let entries: BTreeSet<usize> = self.fits(path).iter().map(|fit| fit.entry).collect();
-        (!entries.is_empty()).then(|| entries.into_iter().flat_map(|entry| self.entries[entry].versions.clone()).collect())
+    /// `None`: the layout does not have the file.
+    pub fn declared(&self, path: &str) -> Option<Declared> {
+        let numbers: BTreeSet<usize> = self.fits(path).iter().map(|fit| fit.entry).collect();
+        let entries = || numbers.iter().map(|number| &self.entries[*number]);
+        let versions = entries().flat_map(|entry| entry.versions.clone()).collect();
+        (!numbers.is_empty()).then(|| Declared { versions, format: entries().find_map(|entry| entry.format) })
+    }
+
+    /// `None`: the layout declares no format for the file.
+    pub fn format_of(&self, path: &str) -> Option<Format> {
+        self.declared(path)?.format
+    }
+
+    /// The services that the path names, each in the environments that read it.
+    pub(crate) fn readers(&self, path: &str) -> Vec<Reader> {
+        let reader = |fit: Fit<'_>| {
+            let entry = &self.entries[fit.entry];
+            let service = entry.service(&entry.identity(&fit.names)?)?;
+            Some(Reader { service, environment: fit.names.with_region(fit.environment), entry: Some(fit.entry) })
+        };
+        self.fits(path).into_iter().filter_map(reader).collect()
     }
 
     /// The own file that each other entry would give to the service of this part. It may not exist.
     pub fn files_of_other_parts(&self, part: &Part, environment: &str) -> Vec<String> {
+        let Some(service) = part.service() else { return Vec::new() };
         let mut files = Vec::new();
         for entry in self.entries.iter().enumerate().filter(|(number, _)| *number != part.entry).map(|(_, entry)| entry) {
+            if entry.name.as_ref().is_some_and(|name| !service.ends_with(name)) {
+                continue;
+            }
             let names = if entry.name.is_some() { Names { service: None, ..part.names.clone() } } else { part.names.clone() };
-            if part.service.is_some() && entry.identity(&names).is_some() && entry.service(&names) == part.service {
+            if entry.identity(&names).is_some() && entry.service(&names) == part.service {
                 let own = entry.files.get(environment).and_then(|patterns| patterns.last());
                 files.extend(own.filter(|text| !text.contains(pattern::REGION)).map(|text| pattern::fill(text, &names)));
             }
@@ -158,46 +194,6 @@ impl ServiceLayout {
         let environment = if environments.len() == 1 { environments.pop_first() } else { None };
         Some(Location { service: service.unwrap_or_else(|| named_by_key(&with_stars(key, &self.environments), path)), environment })
     }
-
-    /// The parts that these files of the branch give.
-    pub fn parts(&self, paths: &BTreeSet<&str>) -> Vec<Part> {
-        let mut identities = BTreeSet::<(usize, Names)>::new();
-        let mut regions = BTreeMap::<(usize, &str), BTreeSet<String>>::new();
-        for fit in paths.iter().flat_map(|path| self.fits(path)) {
-            identities.extend(self.entries[fit.entry].identity(&fit.names).map(|names| (fit.entry, names)));
-            regions.entry((fit.entry, fit.environment)).or_default().extend(fit.names.region);
-        }
-
-        let mut parts = Vec::new();
-        for (number, names) in identities {
-            let entry = &self.entries[number];
-            let mut chains = Vec::new();
-            for environment in &self.environments {
-                let Some(patterns) = entry.files.get(environment) else { continue };
-                let mut own_regions = vec![None];
-                if patterns.iter().any(|text| text.contains(pattern::REGION)) {
-                    own_regions = regions.get(&(number, environment.as_str())).into_iter().flatten().cloned().map(Some).collect();
-                }
-                chains
-                    .extend(own_regions.into_iter().map(|region| chain(environment, patterns, &Names { region, ..names.clone() }, paths)));
-            }
-
-            let Some(own) = chains.iter().rfind(|chain| chain.is_present).and_then(|chain| chain.files.last()) else { continue };
-            parts.push(Part { service: entry.service(&names), entry: number, path: with_stars(own, &self.environments), names, chains });
-        }
-        chain::find_owners(&mut parts);
-        parts
-    }
-}
-
-fn chain(environment: &str, patterns: &[String], names: &Names, paths: &BTreeSet<&str>) -> Chain {
-    let files: Vec<String> = patterns.iter().map(|text| pattern::fill(text, names)).collect();
-    let own_folder = files.last().map(|own| folder_of(own));
-    let existing = || patterns.iter().zip(&files).filter(|(_, path)| paths.contains(path.as_str()));
-    // Another service may be the only one in this region.
-    let is_in_region = names.region.is_none() || existing().any(|(text, _)| text.contains(pattern::REGION));
-    let is_present = is_in_region && existing().any(|(_, path)| Some(folder_of(path)) == own_folder);
-    Chain { environment: names.with_region(environment), files, is_present, owners: Vec::new() }
 }
 
 #[cfg(test)]

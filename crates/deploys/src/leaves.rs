@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use edits::images::ImageRef;
-use edits::{Action, Edit, Step};
+use edits::{Action, Edit, Format, Step};
 use serde_json::{Map, Value};
 
 /// The step into a YAML document inside a text.
@@ -75,12 +75,11 @@ pub(crate) fn text_of(value: &Value) -> String {
     edits::written(value).or(value.as_str()).map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// A file that cannot be read has no values.
-pub(crate) fn visit(path: &str, text: &str, on_leaf: &mut dyn FnMut(&Leaf<'_>)) {
-    let documents = edits::documents_resolved(path, text).unwrap_or_default();
+/// `format`: the one that each place must name.
+pub(crate) fn visit(documents: &[Value], format: Option<Format>, on_leaf: &mut dyn FnMut(&Leaf<'_>)) {
     let names: Vec<Option<String>> = documents.iter().map(name_of).collect();
     for (number, root) in documents.iter().enumerate() {
-        let mut document = place_at(Vec::new());
+        let mut document = Edit { format, ..place_at(Vec::new()) };
         if documents.len() > 1 {
             if names[number].is_some() && names.iter().filter(|name| **name == names[number]).count() == 1 {
                 document.named.clone_from(&names[number]);
@@ -147,7 +146,7 @@ impl Walk<'_> {
     }
 
     fn inner_document(&mut self, text: &str, holder: &Value, is_reachable: bool) {
-        let documents = edits::documents_resolved("inner.yaml", text).unwrap_or_default();
+        let documents = edits::documents_resolved("inner.yaml", text, None).unwrap_or_default();
         let [inner] = &documents[..] else { return };
 
         let target = &holder["target"];

@@ -7,9 +7,11 @@
 //! 3. `promotion.rs` and `rollback.rs`: the two plans that use this value.
 //! 4. `inheritance.rs`: a round compares what the environments get before and after a change.
 
+pub mod charts;
 pub mod deployed;
 pub mod differences;
 pub mod differing;
+pub mod file;
 pub mod file_names;
 pub mod inheritance;
 mod items;

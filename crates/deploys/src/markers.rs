@@ -4,6 +4,7 @@ use edits::Edit;
 use model::decide::order::ChangedPlace;
 use serde_json::Value;
 
+use crate::file::File;
 use crate::leaves::{keys_of, text_of};
 use crate::versions::whole_value;
 
@@ -14,6 +15,9 @@ pub(crate) struct Markers<'t>(Vec<(&'t str, &'t str)>);
 
 impl<'t> Markers<'t> {
     pub fn of(text: &'t str) -> Self {
+        if !text.contains(MARKER) {
+            return Self(Vec::new());
+        }
         let marked = |line: &'t str| {
             let (entry, comment) = line.split_once(" #")?;
             if !comment.contains(MARKER) || comment.trim_end_matches([' ', '}', '"', '\r']).ends_with(":name") {
@@ -31,19 +35,19 @@ impl<'t> Markers<'t> {
 }
 
 /// A warning if Flux writes this place too.
-pub fn flux_warning(path: &str, text: &str, place: &Edit) -> Option<String> {
-    let markers = Markers::of(text);
+pub fn flux_warning(file: &File<'_>, place: &Edit) -> Option<String> {
+    let markers = Markers::of(file.text);
     if markers.0.is_empty() {
         return None;
     }
 
     let whole = Edit { at: whole_value(&place.at).to_vec(), ..place.clone() };
-    let value = edits::value_at(path, text, &whole).ok()??;
+    let value = file.raw_value(&whole).ok()??;
     markers.has(keys_of(&whole.at).last()?, &value).then(|| {
         format!(
             "Flux also writes {}, and a hold does not stop it. So it can undo this change. Remove the comment with {MARKER}, \
              or run `flux suspend image update`.",
-            ChangedPlace(Some(place)).in_words(path)
+            ChangedPlace(Some(place)).in_words(file.path)
         )
     })
 }

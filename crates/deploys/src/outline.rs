@@ -2,37 +2,52 @@
 //!
 //! These names decide which value overrides which. An outline has no value.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::OnceLock;
 
 use edits::images::ImageRef;
 use edits::{Edit, Step};
-use model::secrets::{Patterns, SecretPlaces, is_secret};
-use places::Places;
+use model::decide::order::ChangedPlace;
+use model::secrets::{SecretPlaces, is_secret};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::deployed::{Certainty, each_version};
+use crate::file::File;
+use crate::file_names::is_kustomization;
+use crate::layout::Declared;
 use crate::leaves::Leaf;
 use crate::versions::whole_value;
-
-/// A file at the head of the branch, with the settings of its partition.
-pub struct File<'f> {
-    pub text: &'f str,
-    pub layout: &'f Places,
-    pub patterns: &'f Patterns,
-}
-
-/// By path. An error says why the file is not available. A file that does not exist has no entry.
-pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Outline {
-    pub versions: Vec<Version>,
+    pub(crate) versions: Vec<Version>,
     /// These keys are versions if they override one of an earlier file.
-    pub possible: Vec<Version>,
-    /// The file is a symbolic link, or no text. So nobody knows what it overrides.
-    pub is_unknown: bool,
+    pub(crate) possible: Vec<Version>,
+    /// Muster cannot read the file. So nobody knows what it overrides.
+    pub(crate) is_unknown: bool,
+    /// Why it is unknown. `None`: it is a symbolic link, or no text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cause: Option<String>,
+    /// The images that a kustomization renames, by their old names.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) new_names: BTreeMap<String, String>,
+    #[serde(skip)]
+    positions: Positions,
 }
+
+/// The position of each key among the sure and then the possible versions, by its name. It follows from them, so it does not count in a comparison.
+#[derive(Debug, Clone, Default)]
+struct Positions(OnceLock<HashMap<String, usize>>);
+
+impl PartialEq for Positions {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Positions {}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Version {
@@ -44,41 +59,66 @@ pub struct Version {
 }
 
 impl Outline {
-    pub const UNKNOWN: Self = Self { versions: Vec::new(), possible: Vec::new(), is_unknown: true };
+    /// Of a symbolic link, or of a file that is no text.
+    pub fn unknown() -> Self {
+        Self { is_unknown: true, ..Self::default() }
+    }
 
-    /// `declared`: the keys that the team has declared as versions, if the layout has the file. Secrets are left out.
-    pub fn of(path: &str, file: &File<'_>, declared: Option<&[String]>) -> Self {
+    /// `declared` is `None` if the layout does not have the file. Secrets are left out.
+    pub fn of(file: &File<'_>, declared: Option<&Declared>) -> Self {
         // The text of a link is the path to which it points.
         if !file.text.is_empty() && !file.text.contains(['\n', ':', '=', '#', '{', ' ']) {
-            return Self::UNKNOWN;
+            return Self::unknown();
         }
+        let documents = match file.documents() {
+            Ok(documents) => documents,
+            Err(refusal) if declared.is_some() => return Self { cause: Some(refusal.cause.to_string()), ..Self::unknown() },
+            Err(_) => &[],
+        };
 
-        let secrets = Secrets::of(path, file);
+        let secrets = Secrets::of(file);
         let mut outline = Self::default();
-        each_version(path, file.text, declared, |leaf, place, certainty| {
+        each_version(documents, file.text, declared, |leaf, place, certainty| {
             if !secrets.hide(leaf) {
                 let list = if certainty == Certainty::Sure { &mut outline.versions } else { &mut outline.possible };
                 list.push(Version { object: leaf.object.map(str::to_owned), image: image_of(leaf, &place), place });
             }
         });
+        if is_kustomization(file.path) {
+            outline.new_names = new_names(documents);
+        }
         outline
     }
 
-    pub fn version_at(&self, place: &Edit) -> Option<&Version> {
-        find(&self.versions, place)
+    pub(crate) fn version_at(&self, place: &Edit) -> Option<&Version> {
+        self.versions.get(self.position(place)?)
     }
 
     /// A sure version, or a possible one.
     pub(crate) fn any_at(&self, place: &Edit) -> Option<&Version> {
-        self.version_at(place).or_else(|| find(&self.possible, place))
+        let position = self.position(place)?;
+        self.versions.get(position).or_else(|| self.possible.get(position - self.versions.len()))
+    }
+
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Version> {
+        self.versions.iter().chain(&self.possible)
+    }
+
+    fn position(&self, place: &Edit) -> Option<usize> {
+        let name = |place: &Edit| ChangedPlace(Some(place)).key();
+        let positions = self.positions.0.get_or_init(|| self.all().map(|version| name(&version.place)).zip(0..).collect());
+
+        // A job can name the same place in another way.
+        let steps = whole_value(&place.at);
+        let is_same = |version: &Version| whole_value(&version.place.at).len() == steps.len() && edits::collide(&version.place, place);
+        positions.get(&name(place)).copied().or_else(|| self.all().position(is_same))
     }
 }
 
-/// A job can name the same place in another way.
-fn find<'v>(versions: &'v [Version], place: &Edit) -> Option<&'v Version> {
-    let is_same =
-        |version: &&Version| whole_value(&version.place.at).len() == whole_value(&place.at).len() && edits::collide(&version.place, place);
-    versions.iter().find(|version| version.place == *place).or_else(|| versions.iter().find(is_same))
+fn new_names(kustomization: &[Value]) -> BTreeMap<String, String> {
+    let images = kustomization.iter().filter_map(|document| document["images"].as_array()).flatten();
+    let names = images.filter_map(|image| image["name"].as_str().zip(image["newName"].as_str()));
+    names.filter(|(old, new)| old != new).map(|(old, new)| (old.to_owned(), new.to_owned())).collect()
 }
 
 fn image_of(leaf: &Leaf<'_>, place: &Edit) -> Option<String> {
@@ -107,19 +147,18 @@ pub(crate) fn is_set_by_kustomize(place: &Edit) -> bool {
 
 /// Tells which values of one file nobody may see.
 pub(crate) struct Secrets<'s> {
-    path: &'s str,
     file: &'s File<'s>,
     places: SecretPlaces,
 }
 
 impl<'s> Secrets<'s> {
-    pub fn of(path: &'s str, file: &'s File<'s>) -> Self {
-        Self { path, file, places: SecretPlaces::of(path, [file.text], None, file.patterns) }
+    pub fn of(file: &'s File<'s>) -> Self {
+        Self { file, places: SecretPlaces::of(file.path, [file.text], file.format, file.patterns) }
     }
 
     pub fn hide(&self, leaf: &Leaf<'_>) -> bool {
+        let File { path, places, patterns, .. } = *self.file;
         let place = leaf.place(None);
-        self.file.layout.touches_access(self.path, Some(&place))
-            || is_secret(leaf.at, leaf.value, self.file.patterns.in_file(self.path, self.places.origin(&place)))
+        places.touches_access(path, Some(&place)) || is_secret(leaf.at, leaf.value, patterns.in_file(path, self.places.origin(&place)))
     }
 }

@@ -17,14 +17,15 @@ mod notes;
 mod overrides;
 mod pairs;
 mod settings;
+mod trials;
+mod uncompared;
 mod underway;
 
 use api::promotions::State;
 
-pub use crate::outline::{File, Files};
 pub use copied::Copied;
 pub use copy::{Plan, Planner};
-pub use doubts::{hotfix, received, rolled_back, unapplied};
+pub use doubts::{History, hotfix, received, rolled_back, unapplied};
 pub use pairs::{Pair, Selection, Service, select};
 
 /// The two environments of a promotion. A name without a region means all its regions.

@@ -14,6 +14,7 @@ use places::Places;
 
 use crate::deployed;
 use crate::items::{Items, is_moved};
+use crate::layout::Declared;
 
 /// A longer key is not named. `forget` can make a key longer, and its column has 1,024 bytes.
 pub const KEY_BYTES_MAX: usize = 500;
@@ -120,7 +121,8 @@ fn of_aliases(layout: &Places, path: &str, before: &str, own: &[(&OperationId, &
     let written = own.iter().map(|(_, edit)| *edit).filter(|edit| !edits::is_repeated(path, before, edit));
     let Some(after) = edits::apply(path, Some(before), &[written.cloned().collect()]).text else { return Vec::new() };
 
-    let mut keys: Vec<Edit> = [before, &after].into_iter().flat_map(|text| deployed::keys_with(path, text, Some(&[]))).collect();
+    let declared = Declared { versions: Vec::new(), format: own[0].1.format };
+    let mut keys: Vec<Edit> = [before, &after].into_iter().flat_map(|text| deployed::keys_with(path, text, Some(&declared))).collect();
     keys.retain(|key| !own.iter().any(|(_, edit)| edits::collide(edit, key)));
     let [old, new] = [before, &after].map(|text| found(layout, path, Some(text), &Vec::from_iter(&keys), patterns));
 

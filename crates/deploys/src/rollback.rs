@@ -4,6 +4,7 @@
 
 mod image_names;
 mod inherited;
+mod locks;
 mod request;
 mod service;
 mod stack;
@@ -19,6 +20,7 @@ use model::decide::values::changed::{ChangedValue, Landed};
 
 pub use image_names::align;
 pub use inherited::{Inheritance, Returned};
+pub use locks::{locks_of, with_locks};
 pub use request::{is_from_history, undoes_only_its_change};
 pub use service::ServiceHistory;
 use stack::{ByHand, Point, Stack, Time};

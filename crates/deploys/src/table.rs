@@ -2,6 +2,8 @@
 
 mod cell;
 mod declared;
+mod folders;
+mod warnings;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,14 +13,17 @@ use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::environments::{self, Row};
-use model::decide::values::stages::stage;
+use model::decide::values::stages::{stage, without_region};
 
+use crate::file::{File, Files};
 use crate::file_names::is_chart_lock;
 use crate::layout::{Part, ServiceLayout};
-use crate::outline::{File, Files, Outline, Version};
+use crate::outline::{Outline, Version};
 use crate::versions::{is_version, is_version_of_service};
 pub use cell::{Cell, Layers};
 pub(crate) use declared::slot_of;
+use folders::Folders;
+pub(crate) use warnings::IdleEntry;
 
 /// One key of one file.
 #[derive(Debug, Clone)]
@@ -40,6 +45,8 @@ pub struct Known {
     pub keys: Vec<Key>,
     /// By path. A file of the layout has one even without a key.
     pub outlines: BTreeMap<String, Outline>,
+    /// The files with keys or an outline that the caller may not read. No answer may have these paths.
+    pub hidden: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -47,6 +54,8 @@ pub struct Table {
     pub known: Known,
     pub parts: Vec<Part>,
     pub lines: Vec<Line>,
+    pub(crate) idle_entries: Vec<IdleEntry>,
+    folders: Folders,
 }
 
 /// One key of one service, in all its environments.
@@ -91,10 +100,10 @@ impl Known {
             let mut keys = earlier.remove(path).unwrap_or_default();
             match files.get(path.as_str()) {
                 None => drop(self.outlines.remove(path)),
-                Some(Err(_)) => drop(self.outlines.insert(path.clone(), Outline::UNKNOWN)),
+                Some(Err(_)) => drop(self.outlines.insert(path.clone(), Outline::unknown())),
                 Some(Ok(file)) => {
-                    let declared = self.layout.as_ref().and_then(|layout| layout.versions_in(path));
-                    let outline = Outline::of(path, file, declared.as_deref());
+                    let declared = self.layout.as_ref().and_then(|layout| layout.declared(path));
+                    let outline = Outline::of(file, declared.as_ref());
                     read_keys(path, file, &outline, &mut keys);
                     self.outlines.insert(path.clone(), outline);
                 }
@@ -112,17 +121,15 @@ impl Known {
 /// Adds the keys of the outline that have no history, and gives all their present values.
 fn read_keys(path: &str, file: &File<'_>, outline: &Outline, keys: &mut Vec<Key>) {
     let known: BTreeSet<String> = keys.iter().filter_map(|key| Some(name_of(&outline.any_at(key.place.as_ref()?)?.place))).collect();
-    for Version { place, .. } in outline.versions.iter().chain(&outline.possible) {
+    for Version { place, .. } in outline.all() {
         let name = name_of(place);
         if !known.contains(&name) {
             keys.push(Key { path: path.to_owned(), name, place: Some(place.clone()), value: Kept::Missing, is_requested: false });
         }
     }
 
-    let places: Vec<&Edit> = keys.iter().flat_map(|key| &key.place).collect();
-    let values = model::decide::values::found(file.layout, path, Some(file.text), &places, file.patterns);
-    for (key, value) in keys.iter_mut().zip(values) {
-        key.value = value;
+    for key in keys {
+        key.value = key.place.as_ref().map_or(Kept::Unknown, |place| file.value(place));
     }
 }
 
@@ -135,12 +142,19 @@ impl Table {
     pub fn new(known: Known) -> Self {
         let with_values = known.keys.iter().filter(|key| key.value != Kept::Missing).map(|key| key.path.as_str());
         let paths: BTreeSet<&str> = with_values.chain(known.outlines.keys().map(String::as_str)).collect();
-        let parts = known.layout.as_ref().map(|layout| layout.parts(&paths)).unwrap_or_default();
+        let mut parts = known.layout.as_ref().map(|layout| layout.parts(&paths)).unwrap_or_default();
+        share_with_hidden_regions(&known, &mut parts);
 
-        let mut lines = declared::lines(&known, &parts);
+        let (lines, idle_entries) = declared::lines(&known, &parts);
         let declared: BTreeSet<&String> = parts.iter().flat_map(|part| &part.chains).flat_map(|chain| &chain.files).collect();
-        lines.extend(guessed_lines(&known, &declared));
-        Self { known, parts, lines }
+        let guessed = guessed_lines(&known, &declared);
+
+        let mut table = Self { folders: Folders::of(&parts), known, parts, lines, idle_entries };
+        for line in guessed {
+            let service = table.service_around(&line).map_or(line.service.clone(), str::to_owned);
+            table.lines.push(Line { service, ..line });
+        }
+        table
     }
 
     pub fn key(&self, cell: &Cell) -> &Key {
@@ -172,6 +186,20 @@ impl Table {
             }
         }
         shared
+    }
+}
+
+fn share_with_hidden_regions(known: &Known, parts: &mut [Part]) {
+    let Some(layout) = &known.layout else { return };
+    let readers = known.hidden.iter().flat_map(|path| layout.readers(path));
+    let hidden: BTreeSet<_> = readers.map(|reader| (Some(reader.service), without_region(&reader.environment).to_owned())).collect();
+    for part in parts {
+        let service = part.service().map(str::to_owned);
+        for chain in &mut part.chains {
+            if hidden.contains(&(service.clone(), without_region(&chain.environment).to_owned())) {
+                chain.share_with_other_regions();
+            }
+        }
     }
 }
 

@@ -75,7 +75,9 @@ pub use names::{distance, folded, is_same_entry};
 pub use number::{AsWritten, number, rounded, written};
 pub use parts::{NAME, REF, TAG};
 pub use plan::{Applied, MemberResult, apply, holds, inverse};
-pub use read::{documents, documents_as_written, documents_resolved, entries_at, is_alias, is_repeated, merged, value_at, values_at};
+pub use read::{
+    Parsed, documents, documents_as_written, documents_resolved, entries_at, is_alias, is_repeated, merged, value_at, values_at,
+};
 pub use refusal::{Cause, Refusal};
 pub use restore::{Return, restore};
 pub use unfit::UnfitValue;

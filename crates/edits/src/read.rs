@@ -33,8 +33,8 @@ pub fn documents_as_written(path: &str, text: &str, format: Option<Format>) -> R
 ///
 /// # Errors
 /// If the file cannot be read, or its aliases stand for too many values.
-pub fn documents_resolved(path: &str, text: &str) -> Result<Vec<Value>, Refusal> {
-    read_with(path, text, None, |tree| expand::within_limits(tree, &tree.documents), resolved)
+pub fn documents_resolved(path: &str, text: &str, format: Option<Format>) -> Result<Vec<Value>, Refusal> {
+    read_with(path, text, format, |tree| expand::within_limits(tree, &tree.documents), resolved)
 }
 
 /// Whether the place gets its value through a YAML alias or a merge key. Then only an edit of the anchor can change it.
@@ -53,20 +53,56 @@ pub fn is_repeated(path: &str, text: &str, edit: &Edit) -> bool {
 /// # Errors
 /// If the file cannot be read, or the edit does not select one document or one item.
 pub fn value_at(path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
-    value_in(&mut None, path, text, edit, whole_value)
+    Parsed::default().value_at(path, text, edit)
 }
 
 /// As [`value_at`] for many edits. It reads the file once, unless the edits name different formats.
 pub fn values_at(path: &str, text: &str, edits: &[&Edit]) -> Vec<Result<Option<Value>, Refusal>> {
-    let mut parsed = None;
-    edits.iter().map(|edit| value_in(&mut parsed, path, text, edit, whole_value)).collect()
+    let mut parsed = Parsed::default();
+    edits.iter().map(|edit| parsed.value_at(path, text, edit)).collect()
 }
 
 /// As [`values_at`], but an edit that adds or removes an item gets that item, and not its list. That is an error if several different
 /// items or an alias match.
 pub fn entries_at(path: &str, text: &str, edits: &[&Edit]) -> Vec<Result<Option<Value>, Refusal>> {
-    let mut parsed = None;
-    edits.iter().map(|edit| value_in(&mut parsed, path, text, edit, entry)).collect()
+    let mut parsed = Parsed::default();
+    edits.iter().map(|edit| parsed.entry_at(path, text, edit)).collect()
+}
+
+/// Keeps a file between several reads, so that it is parsed once. Each call must give the same text.
+#[derive(Default)]
+pub struct Parsed(Option<(Format, Tree, Index)>);
+
+impl Parsed {
+    /// As [`value_at`].
+    ///
+    /// # Errors
+    /// As [`value_at`].
+    pub fn value_at(&mut self, path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
+        value_in(self, path, text, edit, whole_value)
+    }
+
+    /// As [`entries_at`], for one edit.
+    ///
+    /// # Errors
+    /// As [`entries_at`].
+    pub fn entry_at(&mut self, path: &str, text: &str, edit: &Edit) -> Result<Option<Value>, Refusal> {
+        value_in(self, path, text, edit, entry)
+    }
+
+    /// Whether the file has a YAML alias. A file that cannot be read has none.
+    pub fn has_aliases(&mut self, path: &str, text: &str, format: Option<Format>) -> bool {
+        self.tree(path, text, format).is_ok_and(|(tree, _)| !tree.aliased.is_empty())
+    }
+
+    fn tree(&mut self, path: &str, text: &str, format: Option<Format>) -> Result<(&mut Tree, &mut Index), Cause> {
+        let format = format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
+        let (_, tree, index) = match self.0.take() {
+            Some(known) if known.0 == format => self.0.insert(known),
+            _ => self.0.insert((format, syntax::read(format, text)?, Index::default())),
+        };
+        Ok((tree, index))
+    }
 }
 
 /// Takes a value from the node at the end of an edit's path.
@@ -103,13 +139,9 @@ pub(crate) fn items_of(tree: &Tree, list: Id, edit: &Edit) -> Vec<Id> {
     items.filter(|item| fits(tree, *item, &wanted) || begins(*item) || edit.any_case && has_name(*item)).collect()
 }
 
-fn value_in(parsed: &mut Option<(Format, Tree, Index)>, path: &str, text: &str, edit: &Edit, take: Take) -> Result<Option<Value>, Refusal> {
+fn value_in(parsed: &mut Parsed, path: &str, text: &str, edit: &Edit, take: Take) -> Result<Option<Value>, Refusal> {
     let mut read = || {
-        let format = edit.format.or_else(|| Format::of(path)).ok_or(Cause::UnknownFormat)?;
-        let (_, tree, index) = match parsed.take() {
-            Some(known) if known.0 == format => parsed.insert(known),
-            _ => parsed.insert((format, syntax::read(format, text)?, Index::default())),
-        };
+        let (tree, index) = parsed.tree(path, text, edit.format)?;
         let (at, part) = parts::split(&edit.at);
         let Some(document) = crate::documents::choose(tree, edit)? else { return Ok(None) };
         let (id, []) = follow_by(tree, Some(index), document, at)? else { return Ok(None) };
@@ -208,7 +240,7 @@ mod tests {
     #[test]
     fn both_readers_follow_aliases_and_nested_merge_keys() {
         let text = "a: &a {tag: 1.10, size: 1}\nb: &b {<<: *a, size: 2}\nc: {<<: [*b]}\nd: *a\n";
-        let read = documents_resolved("a.yaml", text).unwrap();
+        let read = documents_resolved("a.yaml", text, None).unwrap();
         assert_eq!(json!([read[0]["c"], read[0]["d"]]), json!([{ "tag": "1.10", "size": 2 }, { "tag": "1.10", "size": 1 }]));
 
         let place = |map: &str, key: &str| serde_json::from_value::<Edit>(json!({ "at": [map, key], "unset": true })).unwrap();

@@ -100,7 +100,20 @@ pub async fn follow_files(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<
 /// # Errors
 /// As [`head`], or if one of them is still unread.
 pub async fn follow_history(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<String>) -> Result<String, EffectError> {
-    reach(relay, project, Goal::History(OwnFiles { paths, matches: &no_other_file })).await
+    follow_history_with(relay, project, paths, &no_other_file).await
+}
+
+/// As [`follow_history`], also for each unread file that `matches` accepts.
+///
+/// # Errors
+/// As [`follow_history`].
+pub async fn follow_history_with(
+    relay: &Relay,
+    project: &ProjectRef,
+    paths: &BTreeSet<String>,
+    matches: &(dyn Fn(&str) -> bool + Sync),
+) -> Result<String, EffectError> {
+    reach(relay, project, Goal::History(OwnFiles { paths, matches })).await
 }
 
 /// Reads the commits that concern these files, also at each later path. Returns the moves of each file that has left its path.

@@ -3,14 +3,38 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::inheritance::Readers;
-use deploys::layout::{Part, ServiceLayout};
+use deploys::layout::{MISNAMED_FILE, Part, ServiceLayout, Unusable};
 use deploys::outline::Outline;
-use deploys::table::{Key, Known};
+use deploys::table::{Key, Known, Table};
+use model::decide::render::{BaseFiles, Kind};
 use model::ids::PartitionKey;
+use model::paths::SERVICES_FILE;
 use shared::StoreError;
 use shared::read::values::layouts::{self, LayoutRow};
 use shared::read::values::{self, Asked, Present};
 use shared::store::Store;
+
+/// The paths at which a branch can have its layout file. The second one is a mistake that Muster names.
+pub const PATHS: [&str; 2] = [SERVICES_FILE, MISNAMED_FILE];
+
+/// The layout file of a commit.
+pub struct LayoutFile {
+    pub blob_id: String,
+    pub unusable: Option<Unusable>,
+}
+
+impl LayoutFile {
+    /// Takes it out of the files that a commit has at [`PATHS`] and elsewhere.
+    pub fn take(files: &mut BaseFiles) -> Option<Self> {
+        let [file, misnamed] = PATHS.map(|path| files.remove(path));
+        match (file, misnamed) {
+            // A request might change the file that a link points to.
+            (Some(file), _) => Some(Self { blob_id: file.blob_id, unusable: (file.kind != Kind::File).then_some(Unusable::NoFile) }),
+            (None, Some(file)) => Some(Self { blob_id: file.blob_id, unusable: Some(Unusable::Misnamed) }),
+            (None, None) => None,
+        }
+    }
+}
 
 /// What Muster has read in `muster-services.yaml`.
 #[derive(Debug, Clone)]
@@ -27,7 +51,7 @@ pub struct StoredLayout {
 impl StoredLayout {
     /// The declared services that read one of these files. `None`: none of them has an environment with several files.
     pub async fn readers(&self, store: &Store, files: &BTreeSet<&str>) -> Result<Option<Readers>, StoreError> {
-        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.versions_in(path).is_some())) else {
+        let Some(layout) = self.layout.as_ref().filter(|layout| files.iter().any(|path| layout.declared(path).is_some())) else {
             return Ok(None);
         };
         let mut outlines = outlines(store, &self.project, &self.target_branch).await?;
@@ -46,7 +70,14 @@ impl StoredLayout {
         let present = Present::in_files(store, &self.partition_key, &paths.iter().map(String::as_str).collect()).await?;
         // Deploys leaves out a key that only might be a version. A rollback can set any key.
         let keys = present.iter().map(|newest| Key { is_requested: true, ..Key::of(newest) }).collect();
-        Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines }, paths }))
+        Ok(Some(Readers { known: Known { layout: Some(layout.clone()), keys, outlines, ..Known::default() }, paths }))
+    }
+
+    /// The table of all files that the layout names.
+    pub async fn table(&self, store: &Store) -> Result<Table, StoreError> {
+        let outlines = outlines(store, &self.project, &self.target_branch).await?;
+        let present = Present::in_files(store, &self.partition_key, &outlines.keys().map(String::as_str).collect()).await?;
+        Ok(Table::new(Known { layout: self.layout.clone(), keys: present.iter().map(Key::of).collect(), outlines, ..Known::default() }))
     }
 
     /// A sentence for those who rely on the layout.

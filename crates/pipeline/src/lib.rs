@@ -6,6 +6,7 @@
 pub mod accesses;
 pub mod apply;
 pub mod branch;
+pub mod charts;
 pub mod contents;
 pub mod deadline;
 pub mod difference;

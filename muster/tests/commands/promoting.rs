@@ -1,9 +1,13 @@
 //! `muster deploys` and `muster promote`.
 
+mod charts;
+mod folders;
+mod growth;
 mod inherited;
 mod layouts;
 mod one_sided;
 mod rendered;
+mod slips;
 mod underway;
 
 use std::sync::Arc;

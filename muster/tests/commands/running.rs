@@ -84,6 +84,13 @@ impl Server {
         Self { url, process, lines: kept }
     }
 
+    /// The processor time that the server has used, in hundredths of a second.
+    pub fn processor_ticks(&self) -> u64 {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.process.id().expect("it runs"))).expect("Linux shows the process");
+        let (_, fields) = stat.rsplit_once(") ").expect("the fields after its name");
+        fields.split(' ').skip(11).take(2).map(|ticks| ticks.parse::<u64>().expect("a number")).sum()
+    }
+
     /// Runs a command against this server.
     pub async fn run(&self, words: &[&str]) -> Done {
         let mut command = command_of(&program(), &[&["--url", &self.url], words].concat());

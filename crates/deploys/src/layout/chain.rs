@@ -35,6 +35,13 @@ impl Chain {
         owner.is_some_and(|owner| is_in(owner, environment))
     }
 
+    /// The environment has a region that the caller may not read. That region may read each of these files, except the last.
+    pub(crate) fn share_with_other_regions(&mut self) {
+        for owner in self.owners.iter_mut().rev().skip(1).flatten() {
+            *owner = without_region(owner).to_owned();
+        }
+    }
+
     /// The files that can override this one.
     pub fn after(&self, path: &str) -> &[String] {
         self.position(path).map_or(&[], |position| &self.files[position + 1..])

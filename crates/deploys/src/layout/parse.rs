@@ -7,12 +7,36 @@ use model::paths::SERVICES_FILE;
 use serde_json::Value;
 
 use super::pattern::{self, ENVIRONMENT, REGION, SERVICE};
-use super::{Entry, ServiceLayout};
+use super::{Entry, ServiceLayout, Stored, has_word};
 use crate::leaves::text_of;
 
-/// Each path of the branch is compared with each pattern.
+/// People also give the file this name. Muster does not read it.
+pub const MISNAMED_FILE: &str = "muster-services.yml";
+
 const FILE_BYTES_MAX: usize = 64 * 1024;
 const ENVIRONMENTS_MAX: usize = 50;
+/// Each path counts once for each environment, and for each YAML alias that repeats it.
+const PATTERNS_MAX: usize = 20_000;
+/// Each file of a folder is compared with each pattern whose placeholders begin there.
+const PATTERNS_OF_FOLDER_MAX: usize = 1_000;
+
+/// Why a layout file has no text to parse. The command and the server say the same.
+#[derive(Debug, Clone, Copy)]
+pub enum Unusable {
+    Misnamed,
+    NoFile,
+    NoText,
+}
+
+impl Unusable {
+    pub fn in_words(self) -> String {
+        match self {
+            Self::Misnamed => format!("Muster does not read {MISNAMED_FILE}; rename it to {SERVICES_FILE}"),
+            Self::NoFile => format!("{SERVICES_FILE} is a folder or a link, but it must be a regular file"),
+            Self::NoText => format!("{SERVICES_FILE} is no UTF-8 text, or is too large; save it as UTF-8"),
+        }
+    }
+}
 
 struct Mistake {
     /// The first line with this text is the wrong one.
@@ -40,11 +64,31 @@ impl ServiceLayout {
         let (environments, items) = top(&root).map_err(|mistake| in_words(mistake, 0))?;
         let starts = starts_of_entries(&lines);
         let mut entries = Vec::new();
+        let mut count = 0;
         for (number, item) in items.iter().enumerate() {
-            entries.push(entry(item, &environments).map_err(|mistake| in_words(mistake, starts.get(number).copied().unwrap_or(0)))?);
+            let entry = entry(item, &environments).map_err(|mistake| in_words(mistake, starts.get(number).copied().unwrap_or(0)))?;
+            count += entry.files.values().map(Vec::len).sum::<usize>();
+            if count > PATTERNS_MAX {
+                return Err(too_many(PATTERNS_MAX, "paths"));
+            }
+            entries.push(entry);
         }
-        Ok(Self { environments, entries })
+
+        let layout = Self::from(Stored { environments, entries });
+        match layout.index.fullest_folder() {
+            Some((folder, count)) if count > PATTERNS_OF_FOLDER_MAX => {
+                Err(too_many(PATTERNS_OF_FOLDER_MAX, &format!("paths with a placeholder directly below /{folder}")))
+            }
+            _ => Ok(layout),
+        }
     }
+}
+
+fn too_many(limit: usize, what: &str) -> String {
+    format!(
+        "{SERVICES_FILE} gives more than {limit} {what}, counted for each environment and each YAML alias; \
+         use {SERVICE} for services with the same files"
+    )
 }
 
 /// YAML takes `{` in a list with brackets for a map, and `*` at the start of a text for an alias.
@@ -89,7 +133,11 @@ fn top(root: &Value) -> Result<(Vec<String>, &[Value]), Mistake> {
 }
 
 fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
-    check_keys(item, &["name", "files", "versions"], "an item of services")?;
+    check_keys(item, &["name", "files", "versions", "format"], "an item of services")?;
+    let format = match serde_json::from_value(item["format"].clone()) {
+        Ok(format @ (None | Some(Format::Yaml | Format::Json | Format::Toml | Format::Hcl))) => format,
+        _ => return mistake("format:", "format must be yaml, json, toml or hcl".to_owned()),
+    };
 
     let mut written = BTreeMap::new();
     match &item["files"] {
@@ -99,17 +147,11 @@ fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
                     let cause = format!("{environment} is not among the environments: {}", environments.join(", "));
                     return mistake(&format!("{environment}:"), cause);
                 }
-                written.insert(environment.clone(), patterns(list, environment)?);
+                written.insert(environment.clone(), patterns(list, environment, format)?);
             }
         }
         list => {
-            let patterns = patterns(list, "files")?;
-            if let [earlier @ .., last] = &patterns[..]
-                && !last.contains(ENVIRONMENT)
-                && earlier.iter().any(|text| text.contains(ENVIRONMENT))
-            {
-                return mistake(last, format!("{last} would override the file of each environment; put the environment's own file last"));
-            }
+            let patterns = patterns(list, "files", format)?;
             written.extend(environments.iter().map(|environment| (environment.clone(), patterns.clone())));
         }
     }
@@ -128,14 +170,33 @@ fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
         let patterns: Vec<String> = patterns.iter().map(|text| text.replace(ENVIRONMENT, &environment)).collect();
         (environment, patterns)
     };
-    Ok(Entry { name, files: written.into_iter().map(filled).collect(), versions })
+    let entry = Entry { name, files: written.into_iter().map(filled).collect(), versions, format };
+    check_order(&entry)?;
+    Ok(entry)
 }
 
-fn patterns(list: &Value, key: &str) -> Result<Vec<String>, Mistake> {
+/// The last file of an environment counts as its own. So a shared file there would hide all differences between the environments.
+fn check_order(entry: &Entry) -> Result<(), Mistake> {
+    for (environment, patterns) in &entry.files {
+        let [earlier @ .., last] = &patterns[..] else { continue };
+        let is_own = |text: &&String| has_word(text, environment) && !entry.is_shared(text, environment);
+        if let Some(own) = earlier.iter().find(is_own)
+            && entry.is_shared(last, environment)
+        {
+            let cause = format!("{last} would override the file of each environment, such as {own}; put the environment's own file last");
+            let own_line = format!("{environment}:");
+            let has_one_list = entry.files.values().all(|patterns| patterns.last() == Some(last));
+            return mistake(if has_one_list { last } else { &own_line }, cause);
+        }
+    }
+    Ok(())
+}
+
+fn patterns(list: &Value, key: &str, format: Option<Format>) -> Result<Vec<String>, Mistake> {
     let mut patterns = Vec::new();
     for text in texts(list, key, "[\"apps/{service}/{environment}/values.yaml\"]")? {
         let text = text.trim_start_matches("./").trim_start_matches('/');
-        pattern::check(text).or_else(|cause| mistake(text, cause))?;
+        pattern::check(text, format).or_else(|cause| mistake(text, cause))?;
         patterns.push(text.to_owned());
     }
     Ok(patterns)

@@ -1,5 +1,9 @@
 //! Paths with placeholders. Each placeholder stands for a part of one name, and has the same text in all files of a service.
 
+use edits::Format;
+
+use super::folder_of;
+
 pub(super) const SERVICE: &str = "{service}";
 pub(super) const REGION: &str = "{region}";
 pub(super) const ENVIRONMENT: &str = "{environment}";
@@ -48,6 +52,32 @@ fn split(pattern: &str) -> Option<(&str, &'static str, &str)> {
     Some((&pattern[..start], placeholder, &pattern[start + placeholder.len()..]))
 }
 
+/// The folder before the first placeholder. Without a placeholder, the whole pattern.
+pub(super) fn fixed_beginning(pattern: &str) -> &str {
+    split(pattern).map_or(pattern, |(before, ..)| folder_of(before))
+}
+
+/// The folder that has the name of the service. For `prod/{service}.yaml`, that is `prod/shop/`. `name` is that of the entry.
+///
+/// `None`: the pattern does not name the service, so several services can share its file.
+pub(super) fn folder_of_service(pattern: &str, names: &Names, name: Option<&str>) -> Option<String> {
+    if pattern.matches(STAR).count() != names.stars.len() || pattern.contains(SERVICE) != names.service.is_some() {
+        return None;
+    }
+
+    let end_of_name = |name: &str| {
+        let is_whole =
+            |start: &usize| (*start == 0 || pattern[..*start].ends_with('/')) && pattern[start + name.len()..].starts_with(['/', '.']);
+        pattern.match_indices(name).map(|(start, _)| start).find(is_whole).map(|start| start + name.len())
+    };
+    let end = match name {
+        Some(name) => end_of_name(name)?,
+        None => [SERVICE, STAR].into_iter().filter_map(|placeholder| Some(pattern.rfind(placeholder)? + placeholder.len())).max()?,
+    };
+    let end = pattern[end..].find('/').map_or(end, |slash| end + slash);
+    Some(fill(&pattern[..end], names) + "/")
+}
+
 /// `None`: the path does not fit.
 pub(super) fn read(pattern: &str, path: &str) -> Option<Names> {
     if pattern.matches('/').count() != path.matches('/').count() {
@@ -89,7 +119,7 @@ pub(super) fn fill(pattern: &str, names: &Names) -> String {
 }
 
 /// The error says what is wrong with a pattern as the team has written it.
-pub(super) fn check(pattern: &str) -> Result<(), String> {
+pub(super) fn check(pattern: &str, format: Option<Format>) -> Result<(), String> {
     let starred = pattern.replace(ENVIRONMENT, "e").replace(SERVICE, STAR).replace(REGION, STAR);
     if starred.contains(['{', '}']) {
         return Err(format!("{pattern} has an unknown placeholder; write {SERVICE}, {ENVIRONMENT}, {REGION} or *"));
@@ -102,8 +132,17 @@ pub(super) fn check(pattern: &str) -> Result<(), String> {
     }
 
     let example = starred.replace('*', "a");
-    if edits::Format::of(&example).is_none_or(|format| format == edits::Format::Lines) {
-        return Err(format!("{pattern} does not end with the name of a YAML, JSON, TOML or HCL file, such as values.yaml"));
+    match (Format::of(&example), format) {
+        (None | Some(Format::Lines), None) => {
+            return Err(format!(
+                "{pattern} does not end with the name of a YAML, JSON, TOML or HCL file, such as values.yaml; \
+                 for a file with another name, add `format: yaml` to its entry"
+            ));
+        }
+        (Some(shown), Some(declared)) if shown != declared => {
+            return Err(format!("{pattern} has the extension of another format than {declared}; give it its own entry"));
+        }
+        _ => {}
     }
     model::paths::check_path(&example).map_err(|why| why.replacen(&format!("path {example:?}"), pattern, 1))
 }

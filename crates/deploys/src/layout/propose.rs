@@ -1,23 +1,39 @@
-//! Writes today's guess as a layout file, so that a person can correct it.
+//! Proposes a layout file from the paths, so that a person can correct it. It proposes none if the paths leave too much open.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::decide::values::environments::rows;
 use model::decide::values::stages::stage;
 
-use super::pattern::{ENVIRONMENT, SERVICE};
-use super::{ServiceLayout, folder_of, with_stars};
+use super::pattern::ENVIRONMENT;
+use super::{ServiceLayout, folder_of};
 use crate::file_names::is_kustomization;
 use crate::table::{Table, name_of_file};
+
+/// For a repository that gets no proposal.
+pub const EXAMPLE: &str = "\
+environments: [staging, prod]
+services:
+  - files:
+      - \"apps/{service}/values.yaml\"
+      - \"apps/{service}/values-{environment}.yaml\"
+";
 
 const HEADING: &str = "\
 # The services of this repository, for `muster deploys` and `muster promote`. Muster has guessed them, so check each line.
 # The environments are in the order of promotion. A later file overrides an earlier one, and the last is the environment's own.
 ";
+/// Nobody checks each line of a longer file.
+const LINES_MAX: usize = 40;
+/// The guess writes this for the environment.
+const MARK: char = '*';
+const SEPARATORS: [char; 3] = ['-', '_', '.'];
 
 /// The files of one entry.
 #[derive(Default)]
 struct Files {
+    /// Only if no path has a placeholder for the service.
+    name: Option<String>,
     inherited: BTreeSet<String>,
     own: BTreeSet<String>,
 }
@@ -32,35 +48,129 @@ impl Files {
     }
 }
 
-/// `table` is that of the guess, with an outline for each file. `None`: no path names an environment.
-pub fn propose(table: &Table) -> Option<String> {
-    let with_versions: BTreeSet<&str> =
-        table.lines.iter().map(|line| line.row.path.as_str()).filter(|path| path.contains('*') && !path.contains(['{', '}'])).collect();
+/// The path of an environment's own file, with [`MARK`] for that environment.
+struct OwnFile<'p> {
+    path: &'p str,
+    /// The names that can tell services apart: its folders. If they tell nothing, also its name without the extension.
+    names: Vec<&'p str>,
+    rest: &'p str,
+}
+
+/// Equal for the files that one pattern can fit.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Shape<'p> {
+    /// For each name that has the environment, the characters before and after it.
+    around_environment: Vec<Option<[Option<char>; 2]>>,
+    /// Only if the name of the file tells the services apart.
+    extension: Option<&'p str>,
+}
+
+impl<'p> OwnFile<'p> {
+    fn of(path: &'p str) -> Self {
+        let folder = folder_of(path);
+        let is_named_by_file = name_of_file(folder).is_none() && name_of_file(path).is_some();
+        let end = if is_named_by_file { path.rfind('.').unwrap_or(path.len()) } else { folder.len().saturating_sub(1) };
+        Self { path, names: path[..end].split('/').collect(), rest: &path[end..] }
+    }
+
+    fn shape(&self) -> Shape<'p> {
+        let around = |name: &&str| name.split_once(MARK).map(|(before, after)| [before.chars().last(), after.chars().next()]);
+        Shape { around_environment: self.names.iter().map(around).collect(), extension: self.rest.strip_prefix('.') }
+    }
+
+    /// The pattern that fits all files of the group, and the texts of its stars in this file.
+    fn pattern(&self, group: &[Self]) -> (String, Vec<&'p str>) {
+        let mut texts = Vec::new();
+        let mut names = Vec::new();
+        for (position, name) in self.names.iter().enumerate() {
+            let mut sides = Vec::new();
+            for (side, own) in name.split(MARK).enumerate() {
+                let is_common = group.iter().all(|other| other.names[position].split(MARK).nth(side) == Some(own));
+                let text = if name.contains(MARK) { own.trim_matches(SEPARATORS) } else { own };
+                if is_common {
+                    sides.push(own.to_owned());
+                } else {
+                    texts.push(text);
+                    sides.push(own.replacen(text, "*", 1));
+                }
+            }
+            names.push(sides.join(ENVIRONMENT));
+        }
+        (names.join("/") + &self.rest.replace(MARK, ENVIRONMENT), texts)
+    }
+}
+
+/// `table` is that of the guess, with an outline for each file. `None`: the repository needs no layout. An error says why there is no proposal.
+pub fn propose(table: &Table) -> Result<Option<String>, String> {
+    let with_versions: BTreeSet<&str> = table.lines.iter().flat_map(|line| &line.cells).map(|cell| table.key(cell).path.as_str()).collect();
+    if with_versions.len() < 2 {
+        return Ok(None);
+    }
+
+    let (environments, own_paths) = own_files(table);
+    if environments.len() < 2 {
+        return Err("the paths do not have the usual names of two environments, such as staging and prod".to_owned());
+    }
+
+    let mut text = format!("{HEADING}environments: [{}]\nservices:\n", environments.join(", "));
+    for Files { name, inherited, own } in entries(table, &own_paths) {
+        text += &name.map_or_else(|| "  - files:\n".to_owned(), |name| format!("  - name: {name:?}\n    files:\n"));
+        for mut files in [inherited, own].map(Vec::from_iter) {
+            files.sort_by_key(|path| is_kustomization(path));
+            text.extend(files.iter().map(|file| format!("      - {file:?}\n")));
+        }
+    }
+
+    let lines = text.lines().count();
+    if lines > LINES_MAX {
+        return Err(format!("the paths have so many forms that it would need {lines} lines"));
+    }
+    ServiceLayout::parse(&text).map_err(|_| "the paths do not fit its patterns".to_owned())?;
+    Ok(Some(text))
+}
+
+/// The environments in the order of promotion, and the paths of their own files. Only a usual name counts, because `values-blog.yaml` may be a service.
+fn own_files(table: &Table) -> (Vec<&str>, BTreeSet<String>) {
+    let with_versions: BTreeSet<&str> = table.lines.iter().map(|line| line.row.path.as_str()).collect();
     let folders: BTreeSet<&str> = with_versions.iter().map(|path| folder_of(path)).collect();
 
     // An environment that only inherits has a file, but no version.
-    let names: Vec<(&str, &str)> = table.known.outlines.keys().map(|path| (path.as_str(), "")).collect();
+    let names: Vec<(&str, &str)> =
+        table.known.outlines.keys().filter(|path| !path.contains(['{', '}', MARK])).map(|path| (path.as_str(), "")).collect();
     let mut environments = BTreeSet::new();
-    let mut own_files: BTreeSet<String> = with_versions.iter().map(|path| (*path).to_owned()).collect();
+    let mut paths = BTreeSet::new();
     for (row, environment) in rows(&names) {
-        if environment.is_some()
-            && (with_versions.contains(row.path.as_str()) || is_kustomization(&row.path) && folders.contains(folder_of(&row.path)))
-        {
-            environments.extend(environment);
-            own_files.insert(row.path);
+        let is_wanted = with_versions.contains(row.path.as_str()) || is_kustomization(&row.path) && folders.contains(folder_of(&row.path));
+        if let Some(environment) = environment.filter(|name| is_wanted && stage(name).is_some()) {
+            environments.insert(environment);
+            paths.insert(row.path);
         }
     }
+
     let mut environments = Vec::from_iter(environments);
     environments.sort_by_key(|name| stage(name));
+    (environments, paths)
+}
+
+fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Vec<Files> {
+    let mut groups = BTreeMap::<_, Vec<OwnFile<'_>>>::new();
+    for file in own_paths.iter().map(|path| OwnFile::of(path)) {
+        groups.entry(file.shape()).or_default().push(file);
+    }
+    let services: BTreeSet<String> = own_paths.iter().filter_map(|path| name_of_service(path)).collect();
 
     let shared = table.shared_files();
     let mut entries = Vec::<Files>::new();
-    for path in &own_files {
-        let name = name_of_file(path);
-        let service = name.as_deref().and_then(|name| name.rsplit('/').next());
-        let inherited = name.as_ref().and_then(|name| shared.get(name)).into_iter().flatten();
-        let mut files =
-            Files { inherited: inherited.map(|path| pattern_of(path, service)).collect(), own: [pattern_of(path, service)].into() };
+    for (file, group) in groups.values().flat_map(|group| group.iter().map(move |file| (file, group))) {
+        let (own, texts) = file.pattern(group);
+        let inherited = name_of_file(file.path).and_then(|name| shared.get(&name)).into_iter().flatten();
+        // `cart/migrate` is a part of `cart`.
+        let whole = |name: String| services.iter().find(|whole| name.starts_with(&format!("{whole}/"))).cloned().unwrap_or(name);
+        let mut files = Files {
+            name: if texts.is_empty() { name_of_service(file.path).map(whole) } else { None },
+            inherited: inherited.filter_map(|path| shared_pattern(path, &texts)).collect(),
+            own: [own].into(),
+        };
 
         // A missing file counts as empty, so one list also describes a service without one of its files.
         while let Some(position) = entries.iter().position(|other| other.render_with(&files)) {
@@ -70,20 +180,25 @@ pub fn propose(table: &Table) -> Option<String> {
         }
         entries.push(files);
     }
-
-    let mut text = format!("{HEADING}environments: [{}]\nservices:\n", environments.join(", "));
-    for Files { inherited, own } in entries {
-        text += "  - files:\n";
-        for mut files in [inherited, own].map(Vec::from_iter) {
-            files.sort_by_key(|path| is_kustomization(path));
-            text.extend(files.iter().map(|file| format!("      - {file:?}\n")));
-        }
-    }
-    ServiceLayout::parse(&text).is_ok().then_some(text)
+    entries
 }
 
-/// `path` has `*` for the environment.
-fn pattern_of(path: &str, service: Option<&str>) -> String {
-    let path = path.replace('*', "\0");
-    with_stars(&path, &Vec::from_iter(service)).replace('*', SERVICE).replace('\0', ENVIRONMENT)
+fn name_of_service(path: &str) -> Option<String> {
+    name_of_file(folder_of(path)).or_else(|| name_of_file(path))
+}
+
+/// The path with a star for each of these texts. `None`: it lacks one, so no pattern says which service it belongs to.
+fn shared_pattern(path: &str, texts: &[&str]) -> Option<String> {
+    let mut pattern = String::new();
+    let mut rest = path;
+    for text in texts {
+        let is_word = |start: &usize| {
+            !rest[..*start].ends_with(char::is_alphanumeric) && !rest[start + text.len()..].starts_with(char::is_alphanumeric)
+        };
+        let start = rest.match_indices(text).map(|(start, _)| start).find(is_word)?;
+        pattern += &rest[..start];
+        pattern.push('*');
+        rest = &rest[start + text.len()..];
+    }
+    Some(pattern + rest)
 }

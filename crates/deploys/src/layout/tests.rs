@@ -4,13 +4,14 @@ use model::secrets::Patterns;
 use places::Places;
 
 use super::{ServiceLayout, propose};
-use crate::outline::File;
+use crate::file::File;
 use crate::table::{Known, Table};
 
 fn table(layout: Option<&str>, texts: &[(&str, &str)]) -> Table {
     let places = Places::of_path_template("access/{target_key}/{subject_id}.json");
-    let files = texts.iter().map(|&(path, text)| (path, Ok(File { text, layout: &places, patterns: Patterns::NONE }))).collect();
     let mut known = Known { layout: layout.map(|text| ServiceLayout::parse(text).unwrap()), ..Known::default() };
+    let format = |path: &str| known.layout.as_ref()?.format_of(path);
+    let files = texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, &places, Patterns::NONE, format(path))))).collect();
     known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
     Table::new(known)
 }
@@ -90,6 +91,14 @@ fn a_mistake_has_its_line_and_its_cause() {
         (with("files:\n      prod: [b.yaml]"), "line 5: prod is not among the environments: pre, prd"),
         (with("files: 'a/{service}.yaml'\n    name: shop"), "line 5: the paths have {service}"),
         (with("files: [a/{service}/b.yaml]"), "put each path in quotes"),
+        (
+            with("files:\n      pre: [v.yaml, v-pre.yaml]\n      prd: [v-prd.yaml, v.yaml]"),
+            "line 6: v.yaml would override the file of each",
+        ),
+        (with("files: {pre: [v-pre.yaml, v.yaml], prd: [v-prd.yaml, v.yaml]}"), "line 4: v.yaml would override the file of each"),
+        (with("files: 'pins/{environment}/{service}'"), "add `format: yaml` to its entry"),
+        (with("files: b.json\n    format: yaml"), "line 4: b.json has the extension of another format than YAML"),
+        (with("files: b\n    format: yml"), "line 5: format must be yaml, json, toml or hcl"),
         (with("files: ['v-{environment}.yaml', v.yaml]"), "line 4: v.yaml would override the file of each environment"),
     ] {
         let found = ServiceLayout::parse(&text).unwrap_err();
@@ -105,11 +114,11 @@ fn the_proposal_has_the_guess_with_the_files_that_it_inherits() {
         ("apps/mail/values-staging.yaml", "imageTag: v4"),
         ("apps/mail/values-prod.yaml", "imageTag: v3"),
     ];
-    let text = propose(&table(None, &texts)).unwrap();
-    let files = "  - files:\n      - \"apps/{service}/values.yaml\"\n      - \"apps/{service}/values-{environment}.yaml\"\n";
+    let text = propose(&table(None, &texts)).unwrap().unwrap();
+    let files = "  - files:\n      - \"apps/*/values.yaml\"\n      - \"apps/*/values-{environment}.yaml\"\n";
     assert!(text.ends_with(&format!("environments: [staging, prod]\nservices:\n{files}")), "{text}");
     assert_eq!(shown(&text, &texts), ["cart staging=v2 prod=(v1)", "mail staging=v4 prod=v3"]);
-    assert_eq!(propose(&table(None, &texts[..1])), None);
+    assert_eq!(propose(&table(None, &texts[..1])), Ok(None));
 }
 
 const OVERLAID: &str = "environments: [pre, prd]\nservices:\n- name: shop\n  files: [b/kustomization.yaml, b/a.yaml, '{environment}/a.yaml', '{environment}/kustomization.yaml']";
@@ -162,7 +171,103 @@ fn the_proposal_joins_patches_and_images_and_keeps_an_inheriting_environment() {
     for name in ["kustomization.yaml", "kustomization.yml"] {
         let paths = texts.map(|(path, _)| path.replace("kustomization.yaml", name));
         let texts: Vec<(&str, &str)> = paths.iter().zip(texts).map(|(path, (_, text))| (path.as_str(), text)).collect();
-        let proposal = propose(&table(None, &texts)).unwrap();
+        let proposal = propose(&table(None, &texts)).unwrap().unwrap();
         assert_eq!(shown(&proposal, &texts), ["cart staging=v3 prod=(v1)", "mail staging=v2 prod=(v1)"], "{name}");
     }
+}
+
+#[test]
+fn a_layout_that_expands_to_many_patterns_is_refused() {
+    let environments = Vec::from_iter((0..50).map(|number| format!("e{number}"))).join(", ");
+    let layout = |folder: &str, aliases: usize| {
+        let files = Vec::from_iter((0..30).map(|number| format!("'{folder}/{number}/{{environment}}.yaml'"))).join(", ");
+        format!("environments: [{environments}]\nservices:\n- &e {{files: [{files}]}}\n{}", "- *e\n".repeat(aliases))
+    };
+    assert!(ServiceLayout::parse(&layout("a", 0)).is_ok());
+    assert!(ServiceLayout::parse(&layout("a", 300)).unwrap_err().contains("more than 20000 paths"));
+    assert!(ServiceLayout::parse(&layout("a/*", 0)).unwrap_err().contains("more than 1000 paths with a placeholder directly below /a/"));
+}
+
+#[test]
+fn a_stored_layout_finds_its_files() {
+    let layout = ServiceLayout::parse("environments: [pre]\nservices:\n- files: [a.yaml, 'b/*/{environment}.yaml']").unwrap();
+    let stored: ServiceLayout = serde_json::from_value(serde_json::json!(layout)).unwrap();
+    assert_eq!(["a.yaml", "b/x/pre.yaml", "b/pre.yaml"].map(|path| stored.declared(path).is_some()), [true, true, false]);
+}
+
+#[test]
+fn a_service_without_regions_uses_the_file_of_its_environment() {
+    let layout =
+        "environments: [pre, prd]\nservices:\n- files: ['{service}/{environment}/a.yaml', '{service}/{environment}/{region}/a.yaml']";
+    let texts =
+        [("a/pre/a.yaml", "imageTag: v2"), ("a/prd/a.yaml", "imageTag: v1"), ("b/pre/a.yaml", "imageTag: v3"), ("b/pre/eu/a.yaml", "{}")];
+    assert_eq!(shown(layout, &texts), ["a pre=v2 prd=v1", "b pre/eu=v3"]);
+
+    // A file that all environments share is no own file.
+    let layout = "environments: [pre, prd]\nservices:\n- files: ['{service}/v.yaml', '{service}/v-{environment}-{region}.yaml']";
+    assert_eq!(shown(layout, &[("a/v.yaml", "imageTag: v1"), ("a/v-pre-eu.yaml", "{}")]), ["a pre/eu=v1"]);
+}
+
+#[test]
+fn each_slip_is_named_and_a_clean_layout_has_no_warning() {
+    let texts = [("a/cart/v.yaml", "plugin: {release: r1}"), ("a/cart/pre.yaml", "imageTag: v2"), ("a/cart/prd.yaml", "imageTag: v1")];
+    let clean = "environments: [pre, prd]\nservices:\n- files: ['a/{service}/v.yaml', 'a/{service}/{environment}.yaml']\n  versions: [plugin.release]";
+    let warnings = |layout: &str, texts: &[(&str, &str)]| table(Some(layout), texts).all_warnings().join("\n");
+    assert_eq!(warnings(clean, &texts), "");
+
+    for (right, wrong, expected) in [
+        ("{environment}.yaml", "{environment}.yml", "a/{service}/{environment}.yml fits no file"),
+        ("v.yaml", "value.yaml", "a/{service}/value.yaml fits no file"),
+        ("[plugin.release]", "[.plugin.release]", "no file of its entry has the key .plugin.release"),
+        ("prd]", "prod]", "no service has a file of its own in prod"),
+    ] {
+        let found = warnings(&clean.replace(right, wrong), &texts);
+        assert!(found.contains(expected), "{wrong}: {found}");
+    }
+
+    let twice = [texts[0], texts[1], ("a/cart/prd.yaml", "imageTag: v1\nimageTag: v3\n")];
+    assert!(warnings(clean, &twice).starts_with("a/cart/prd.yaml: "), "{}", warnings(clean, &twice));
+    assert_eq!(shown(clean, &twice), ["cart pre=v2", "cart pre=(r1)"]);
+}
+
+#[test]
+fn an_entry_for_a_renamed_image_has_no_effect() {
+    let container = ("b/a.yaml", "containers: [{name: app, image: 'shop:v0'}]");
+    for (base, runs) in [("images: [{name: shop, newName: r/shop, newTag: v1}]", "v1"), ("images: [{name: shop, newName: r/shop}]", "v0")] {
+        let texts = [container, ("b/kustomization.yaml", base), ("pre/kustomization.yaml", "images: [{name: shop, newTag: v2}]")];
+        assert_eq!(shown(OVERLAID, &texts), [format!("shop pre=({runs})")]);
+        let expected = "images[name=shop] of pre/kustomization.yaml matches no image, because b/kustomization.yaml renames it; write name: r/shop there.";
+        assert_eq!(table(Some(OVERLAID), &texts).warnings(), [expected]);
+    }
+
+    let base = ("b/kustomization.yaml", "images: [{name: shop, newName: r/shop, newTag: v1}]");
+    let texts = [container, base, ("pre/kustomization.yaml", "images: [{name: r/shop, newTag: v2}]")];
+    assert_eq!((shown(OVERLAID, &texts), table(Some(OVERLAID), &texts).warnings()), (vec!["shop pre=v2".to_owned()], Vec::new()));
+}
+
+#[test]
+fn a_proposal_keeps_the_services_apart() {
+    let services = |paths: &[&str]| {
+        let paths: Vec<String> = paths.iter().flat_map(|path| ["staging", "prod"].map(|name| path.replace("ENV", name))).collect();
+        let texts: Vec<(&str, &str)> = paths.iter().map(|path| (path.as_str(), "imageTag: v1")).collect();
+        let proposal = propose(&table(None, &texts)).unwrap().unwrap();
+        let table = table(Some(&proposal), &texts);
+        assert!(table.lines.iter().all(|line| line.part.is_some()) && table.all_warnings().is_empty(), "{proposal}");
+        Vec::from_iter(table.lines.iter().map(|line| line.service.as_str())).join(" ")
+    };
+    assert_eq!(services(&["api/run/ENV/01/patch.yaml", "web/run/ENV/01/patch.yaml"]), "api web");
+    assert_eq!(services(&["alpha/ENV/build.yaml", "beta/ENV/build.yaml"]), "alpha beta");
+    assert_eq!(services(&["apps/ENV/cart.yaml", "apps/ENV/mail.yaml"]), "cart mail");
+    assert_eq!(services(&["apps/cart-ENV/values.yaml", "apps/web-shop-ENV/values.yaml"]), "cart web-shop");
+    assert_eq!(services(&["cart/ENV/site.yaml", "cart/migrate/ENV/job.yaml"]), "cart cart");
+}
+
+#[test]
+fn a_repository_without_a_short_layout_gets_the_reason() {
+    let reason =
+        |paths: &[String]| propose(&table(None, &Vec::from_iter(paths.iter().map(|path| (path.as_str(), "imageTag: v1"))))).unwrap_err();
+    assert!(reason(&["blog", "fans"].map(|site| format!("wordpress/values-{site}.yaml"))).contains("the usual names of two environments"));
+
+    let depths = (1..20).flat_map(|depth| ["staging", "prod"].map(|name| format!("{}{name}/values.yaml", "x/".repeat(depth))));
+    assert!(reason(&Vec::from_iter(depths)).contains("so many forms"));
 }

@@ -2,18 +2,18 @@
 
 use edits::Edit;
 use model::decide::order::ChangedPlace;
-use model::decide::values::found;
 use model::decide::values::values_of;
 use model::request::FileEdit;
 
 use super::Direction;
 use super::copied::{is_same_version, is_set};
-use super::files::{Files, read_last};
+use super::files::read_last;
+use crate::file::{File, Files};
 use crate::leaves;
 
 /// The edits of one file.
 pub(super) struct FileEdits<'f> {
-    pub path: &'f str,
+    pub file: &'f File<'f>,
     pub written: Vec<Edit>,
     /// No request can make these, because their keys are aliases. They must follow from the written ones.
     pub repeated: Vec<Edit>,
@@ -23,13 +23,13 @@ pub(super) struct FileEdits<'f> {
 
 /// A note for each alias that the edits change. An error if an alias would not have the source's value.
 pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, .. }: Direction<'_>) -> Result<Vec<String>, String> {
-    let FileEdits { path, written, repeated, sides } = own;
-    let path = *path;
-    let Some(Ok(file)) = files.get(path) else { return Ok(Vec::new()) };
-    let Some(edited) = edits::apply(path, Some(file.text), std::slice::from_ref(written)).text else { return Ok(Vec::new()) };
-    let values = |text: &str, places: &[Edit]| found(file.layout, path, Some(text), &Vec::from_iter(places), file.patterns);
+    let FileEdits { file, written, repeated, sides } = own;
+    let path = file.path;
+    let Some(text) = edits::apply(path, Some(file.text), std::slice::from_ref(written)).text else { return Ok(Vec::new()) };
+    let edited = file.with_text(&text);
 
-    for (edit, new) in repeated.iter().zip(values(&edited, repeated)) {
+    for edit in repeated {
+        let new = edited.value(edit);
         let wanted = values_of(edit).1;
         if !is_same_version(&wanted, &new) && (is_set(&wanted) || is_set(&new)) {
             let named = ChangedPlace(Some(edit)).in_words(path);
@@ -39,16 +39,20 @@ pub(super) fn changed(own: &FileEdits<'_>, files: &Files<'_>, Direction { from, 
     }
 
     let mut others = Vec::new();
-    leaves::visit(path, &edited, &mut |leaf| {
+    leaves::visit(edited.documents().unwrap_or_default(), file.format, &mut |leaf| {
         let place = leaf.place(None);
         if leaf.is_reachable && !written.iter().any(|edit| edits::collide(edit, &place)) {
             others.push(place);
         }
     });
-    let [before, after] = [file.text, edited.as_str()].map(|text| values(text, &others));
 
     let mut notes = Vec::new();
-    for ((alias, old), new) in others.into_iter().zip(before).zip(after).filter(|((_, old), new)| old != new) {
+    for alias in others {
+        let [old, new] = [file.value(&alias), edited.value(&alias)];
+        if old == new {
+            continue;
+        }
+
         let named = ChangedPlace(Some(&alias)).in_words(path);
         let is_planned = repeated.iter().any(|edit| edits::collide(edit, &alias));
         let place = FileEdit { path: path.to_owned(), edit: alias };

@@ -10,9 +10,10 @@ use model::decide::values::changed::ChangedValue;
 use model::request::FileEdit;
 use serde_json::Value;
 
-use super::files::{Files, keys_of, read, read_version};
+use super::files::{keys_of, read, read_version};
 use super::layers::{Layered, LayeredKey};
 use super::pairs::{Pair, Version, Writing};
+use crate::file::Files;
 use crate::file_names::is_chart_lock;
 use crate::leaves::{self, text_of};
 use crate::outline::kustomize_image;

@@ -10,10 +10,12 @@ use model::request::FileEdit;
 
 use super::aliases::{self, FileEdits};
 use super::copied::{Copied, is_same_key, is_same_version, is_set, with_partners};
-use super::files::{Files, check_readable, try_edits};
+use super::files::check_readable;
 use super::pairs::{Service, Version, Writing, has_version};
 use super::settings::{follows_others, is_setting};
+use super::trials::{self, Trial};
 use super::{Direction, Pair, State, guessed, left, locks, names, notes, overrides, underway};
+use crate::file::Files;
 use crate::table::{Table, slot_of};
 
 /// The promotion of one service.
@@ -33,6 +35,20 @@ pub struct Plan {
     pub left: BTreeSet<String>,
     /// The names that differ by more than their registries.
     pub other_image: Option<String>,
+    /// By path. All services of a file are tried together.
+    trials: BTreeMap<String, Trial>,
+}
+
+impl Plan {
+    /// Leaves the whole service out.
+    pub fn refuse(&mut self, reason: String) {
+        self.state = State::Refused;
+        self.reason = Some(reason);
+        self.values.clear();
+        self.edits.clear();
+        self.expects.clear();
+        self.trials.clear();
+    }
 }
 
 /// Plans the services of one promotion.
@@ -61,7 +77,31 @@ impl<'p> Planner<'p> {
         Self { files, direction, open, anchors, known, compared: BTreeSet::new(), readable: BTreeSet::new() }
     }
 
-    pub fn plan(&mut self, service: &Service) -> Plan {
+    /// One plan for each service, by its name.
+    pub fn plans(mut self, services: BTreeMap<String, Service>) -> Vec<(String, Plan)> {
+        let mut plans: Vec<(String, Plan)> = services.into_iter().map(|(name, service)| (name, self.plan(&service))).collect();
+
+        let mut by_path = BTreeMap::<&str, (Vec<usize>, Vec<&Trial>)>::new();
+        for (number, (_, plan)) in plans.iter().enumerate() {
+            for (path, trial) in &plan.trials {
+                let (numbers, trials) = by_path.entry(path).or_default();
+                numbers.push(number);
+                trials.push(trial);
+            }
+        }
+
+        let mut refused = BTreeMap::new();
+        for (path, (numbers, trials)) in by_path {
+            let Some(Ok(file)) = self.files.get(path) else { continue };
+            refused.extend(numbers.into_iter().zip(trials::refusals(file, &trials)).filter_map(|(number, why)| Some((number, why?))));
+        }
+        for (number, reason) in refused {
+            plans[number].1.refuse(reason);
+        }
+        plans
+    }
+
+    fn plan(&mut self, service: &Service) -> Plan {
         let mut plan = Plan {
             state: State::Ready,
             reason: None,
@@ -69,19 +109,13 @@ impl<'p> Planner<'p> {
             values: Vec::new(),
             edits: Vec::new(),
             expects: Vec::new(),
-            notes: BTreeSet::new(),
+            notes: service.notes.clone(),
             left: service.left.clone(),
             other_image: None,
+            trials: BTreeMap::new(),
         };
         if let Err(reason) = self.fill(service, &mut plan) {
-            return Plan {
-                state: State::Refused,
-                reason: Some(reason),
-                values: Vec::new(),
-                edits: Vec::new(),
-                expects: Vec::new(),
-                ..plan
-            };
+            plan.refuse(reason);
         }
         plan
     }
@@ -92,6 +126,11 @@ impl<'p> Planner<'p> {
                 check_readable(path, self.files, service.presence.is_some())?;
                 self.readable.insert(path.clone());
             }
+        }
+        for (path, environment) in &service.lacking {
+            // The caller may not learn whether a forbidden file exists.
+            let unavailable = self.files.get(path.as_str()).and_then(|file| file.as_ref().err());
+            plan.left.insert(unavailable.cloned().unwrap_or_else(|| format!("{environment} lacks {path}")));
         }
         for path in &service.possible_parts {
             if let Some(Err(why)) = self.files.get(path.as_str()) {
@@ -268,6 +307,7 @@ impl<'p> Planner<'p> {
         }
         let locks = locks::copies(&plan.values, self.files, self.direction)?;
         plan.values.extend(locks);
+        plan.left.extend(locks::behind_ranges(service, &plan.values, self.files, self.direction));
 
         let mut by_path = BTreeMap::<String, Vec<Edit>>::new();
         for FileEdit { path, edit } in plan.values.iter().map(Copied::edit) {
@@ -290,22 +330,30 @@ impl<'p> Planner<'p> {
     }
 
     fn add_edits(&self, service: &Service, path: &str, own: Vec<Edit>, plan: &mut Plan) -> Result<(), String> {
-        let text = self.files.get(path).and_then(|file| file.as_ref().ok()).map_or("", |file| file.text);
-        let (repeated, written): (Vec<Edit>, Vec<Edit>) = own.into_iter().partition(|edit| edits::is_repeated(path, text, edit));
+        let Some(Ok(file)) = self.files.get(path) else { return Err(format!("{} lacks {path}", self.direction.to)) };
+        let own = own.iter().map(|edit| file.with_format(edit));
+        let (repeated, written): (Vec<Edit>, Vec<Edit>) = own.partition(|edit| file.is_repeated(edit));
 
         let is_written = |one: &&Copied| one.place().path == path && written.iter().any(|edit| is_same_key(edit, &one.place().edit));
         let must_change = plan.values.iter().filter(is_written).any(|one| one.underway.is_none() && !one.stays());
-        try_edits(path, written.clone(), must_change, self.files)?;
+        let trial = Trial { edits: written.clone(), must_change };
         plan.edits.extend(written.iter().map(|edit| FileEdit { path: path.to_owned(), edit: edit.clone() }));
 
-        if self.anchors || !repeated.is_empty() {
-            // The request itself can change these.
-            plan.expects.retain(|condition| condition.path != path || !edits::is_repeated(path, text, &condition.edit));
-
-            let no_files = Default::default();
-            let sides = service.sides.iter().find(|sides| sides[1].iter().any(|file| file == path)).unwrap_or(&no_files);
-            plan.notes.extend(aliases::changed(&FileEdits { path, written, repeated, sides }, self.files, self.direction)?);
+        if repeated.is_empty() && !(self.anchors && file.has_aliases()) {
+            plan.trials.insert(path.to_owned(), trial);
+            return Ok(());
         }
+
+        // The aliases are compared with the edited file, so its edits must work.
+        if let Some(reason) = trials::refusals(file, &[&trial]).remove(0) {
+            return Err(reason);
+        }
+        // The request itself can change these.
+        plan.expects.retain(|condition| condition.path != path || !file.is_repeated(&condition.edit));
+
+        let no_files = Default::default();
+        let sides = service.sides.iter().find(|sides| sides[1].iter().any(|file| file == path)).unwrap_or(&no_files);
+        plan.notes.extend(aliases::changed(&FileEdits { file, written, repeated, sides }, self.files, self.direction)?);
         Ok(())
     }
 }

@@ -12,23 +12,41 @@ use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::differences::sources_for;
 use crate::layout::{Chain, Part};
-use crate::table::{Cell, Key, Layers, Line, Table, slot_of};
+use crate::outline;
+use crate::table::{Cell, Layers, Line, Table, slot_of};
 
 struct Pairing<'p> {
     table: &'p Table,
     direction: Direction<'p>,
-    /// The keys that each file has.
-    keys: BTreeMap<&'p str, Vec<&'p Key>>,
+    /// The slots of the keys that each file has.
+    slots: BTreeMap<&'p str, BTreeSet<String>>,
     /// The cells that have each key.
     cells: BTreeMap<usize, Vec<(&'p Line, &'p Cell)>>,
+    /// The lines that have each image, by their part and the environment.
+    images: BTreeMap<(Option<usize>, &'p str, &'p str), Vec<&'p Line>>,
+}
+
+fn version_of<'t>(table: &'t Table, cell: &Cell) -> Option<&'t outline::Version> {
+    let key = table.key(cell);
+    table.known.outlines.get(&key.path)?.any_at(key.place.as_ref()?)
+}
+
+fn image_of<'t>(table: &'t Table, cell: &Cell) -> Option<&'t str> {
+    version_of(table, cell)?.image.as_deref()
 }
 
 /// `lines` and `names` are those of the selected services.
 pub(super) fn services(table: &Table, lines: &[&Line], names: &BTreeSet<&str>, direction: Direction<'_>) -> BTreeMap<String, Service> {
-    let mut pairing = Pairing { table, direction, keys: BTreeMap::new(), cells: table.cells_by_key() };
+    let mut pairing = Pairing { table, direction, slots: BTreeMap::new(), cells: table.cells_by_key(), images: BTreeMap::new() };
     for key in table.known.keys.iter().filter(|key| key.value != Kept::Missing) {
-        pairing.keys.entry(&key.path).or_default().push(key);
+        pairing.slots.entry(&key.path).or_default().extend(key.place.as_ref().map(slot_of));
     }
+    for line in &table.lines {
+        for (cell, image) in line.cells.iter().filter_map(|cell| Some((cell, image_of(table, cell)?))) {
+            pairing.images.entry((line.part, &cell.chain.environment, image)).or_default().push(line);
+        }
+    }
+
     let mut of_parts = BTreeMap::<(&str, usize), Vec<&Line>>::new();
     for (number, part) in table.parts.iter().enumerate() {
         // Its files may have a version that Muster does not know.
@@ -55,12 +73,11 @@ impl Pairing<'_> {
         let chains_in = |name: &str| Vec::from_iter(part.chains.iter().filter(|chain| chain.is_present && is_in(&chain.environment, name)));
         let sources = chains_in(from);
         // Without a file of its own, an environment can only inherit, and may not have the service at all.
-        let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.keys.contains_key(path.as_str());
+        let exists = |path: &String| self.table.known.outlines.contains_key(path) || self.slots.contains_key(path.as_str());
         let has_own_file = |chain: &&Chain| chain.files.iter().any(|path| exists(path) && chain.is_own(path, to));
         let (destinations, inheriting): (Vec<&Chain>, Vec<&Chain>) = chains_in(to).into_iter().partition(has_own_file);
         if !destinations.is_empty() {
-            let own_files = inheriting.iter().filter_map(|chain| Some((&chain.environment, chain.files.last()?)));
-            service.left.extend(own_files.map(|(region, path)| format!("{region} lacks {path}")));
+            service.lacking.extend(inheriting.iter().filter_map(|chain| Some((chain.files.last()?.clone(), chain.environment.clone()))));
         }
 
         let presence = service.presence.get_or_insert([false; 2]);
@@ -69,7 +86,10 @@ impl Pairing<'_> {
         if sources.is_empty() != destinations.is_empty() {
             let lacking = if sources.is_empty() { from } else { to };
             let files = part.chains.iter().find(|chain| is_in(&chain.environment, lacking)).map_or(&[][..], |chain| &chain.files);
-            service.left.insert(format!("{lacking} lacks {}", files.last().unwrap_or(&part.path)));
+            match files.last() {
+                Some(own) => drop(service.lacking.insert(own.clone(), lacking.to_owned())),
+                None => drop(service.left.insert(format!("{lacking} has no file of the form {}", part.path))),
+            }
             service.other_files.extend(files.iter().cloned());
         }
         if sources.is_empty() {
@@ -78,7 +98,15 @@ impl Pairing<'_> {
         let others = self.table.known.layout.iter().flat_map(|layout| layout.files_of_other_parts(part, without_region(to)));
         service.possible_parts.extend(others);
 
-        for destination in destinations {
+        let read = || sources.iter().chain(&destinations).flat_map(|chain| &chain.files);
+        if let Some(idle) = self.table.idle_entries.iter().find(|idle| read().any(|path| *path == idle.path))
+            && (part.service().is_some() || lines.iter().any(|line| line.row.key.contains(&format!("[name={}]", idle.name))))
+        {
+            service.obstacle = Some(idle.in_words());
+        }
+
+        for &destination in &destinations {
+            service.compared_entries.insert(part.entry);
             let sources = sources_for(&destination.environment, &sources, |source| &source.environment);
             service.sides.extend(sources.iter().map(|source| [source.files.clone(), destination.files.clone()]));
             for line in lines {
@@ -149,9 +177,7 @@ impl Pairing<'_> {
     /// `None`: the table knows that key there. So it belongs to another line, such as that of another document.
     fn in_own_file(&self, files: &[String], other: &FileEdit) -> Option<FileEdit> {
         let path = files.last()?;
-        let slot = slot_of(&other.edit);
-        let mut places = self.keys.get(path.as_str()).into_iter().flatten().filter_map(|key| key.place.as_ref());
-        if *path == other.path || places.any(|place| slot_of(place) == slot) {
+        if *path == other.path || self.slots.get(path.as_str()).is_some_and(|slots| slots.contains(&slot_of(&other.edit))) {
             return None;
         }
         Some(FileEdit { path: path.clone(), edit: edits::Edit { named: None, document: None, ..other.edit.clone() } })
@@ -159,18 +185,12 @@ impl Pairing<'_> {
 
     fn layered(&self, line: &Line, source: Option<&Cell>, cell: &Cell, sources: &[&Chain]) -> Layered {
         let table = self.table;
-        let version_of = |cell: &Cell| {
-            let key = table.key(cell);
-            table.known.outlines.get(&key.path)?.any_at(key.place.as_ref()?)
-        };
-        let image_of = |cell: &Cell| version_of(cell)?.image.as_deref();
+        let image = image_of(table, cell);
         let in_source = |line: &Line| {
             let source = line.cells.iter().find(|cell| cell.environment.as_ref() == Some(&sources[0].environment));
             source.and_then(|cell| version_in(table.key(cell)))
         };
-        let has_image = |other: &&Line| {
-            other.part == line.part && other.cells.iter().any(|one| one.environment == cell.environment && image_of(one) == image_of(cell))
-        };
+        let with_image = image.and_then(|image| self.images.get(&(line.part, cell.chain.environment.as_str(), image)));
 
         let key = |layers_of: fn(&Cell) -> Option<&Layers>| {
             LayeredKey::of(table, [source.and_then(layers_of), layers_of(cell)], self.followers(line, cell, layers_of))
@@ -181,11 +201,9 @@ impl Pairing<'_> {
             value: key(|cell| Some(&cell.value)),
             partner: key(|cell| cell.partner.as_ref()),
             own_files: chain.files.iter().filter(|path| chain.is_own(path, self.direction.to)).cloned().collect(),
-            object: version_of(cell).and_then(|version| version.object.clone()),
-            image: image_of(cell).map(str::to_owned),
-            may_set_image: is_inherited
-                && image_of(cell).is_some()
-                && table.lines.iter().filter(has_image).all(|other| in_source(other) == in_source(line)),
+            object: version_of(table, cell).and_then(|version| version.object.clone()),
+            image: image.map(str::to_owned),
+            may_set_image: is_inherited && with_image.is_some_and(|lines| lines.iter().all(|other| in_source(other) == in_source(line))),
         }
     }
 

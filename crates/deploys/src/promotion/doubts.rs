@@ -3,6 +3,7 @@
 //! Each history here has the newest change first.
 
 use std::cmp::Reverse;
+use std::collections::HashMap;
 
 use edits::Edit;
 use model::decide::values::Kept;
@@ -13,15 +14,39 @@ use model::state::ApplyStatus;
 
 use super::copied::{is_same_key, is_same_version, is_set};
 use super::{Copied, Direction};
-use crate::versions::is_step_down;
+use crate::versions::{is_step_down, whole_value};
+
+/// The changes of one file. It finds those of one key at once, because a file can have the keys of all services.
+#[derive(Debug, Default)]
+pub struct History {
+    changes: Vec<Landed>,
+    /// The positions of the changes, by the steps to their values.
+    by_steps: HashMap<String, Vec<usize>>,
+}
+
+impl History {
+    pub fn new(changes: Vec<Landed>) -> Self {
+        let mut by_steps = HashMap::<String, Vec<usize>>::new();
+        for (position, place) in changes.iter().enumerate().filter_map(|(position, change)| Some((position, change.place.as_ref()?))) {
+            by_steps.entry(edits::place(whole_value(&place.at))).or_default().push(position);
+        }
+        Self { changes, by_steps }
+    }
+
+    fn of(&self, place: &Edit) -> Vec<&Landed> {
+        let changes =
+            self.by_steps.get(&edits::place(whole_value(&place.at))).into_iter().flatten().map(|position| &self.changes[*position]);
+        changes.filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
+    }
+}
 
 fn changes_of<'h>(place: &Edit, history: &'h [Landed]) -> Vec<&'h Landed> {
     history.iter().filter(|change| change.place.as_ref().is_some_and(|other| is_same_key(other, place))).collect()
 }
 
 /// The changes that have reached an environment. `layers` has each place of the key with the history of its file, the earliest file first.
-pub fn received(layers: &[(&FileEdit, Vec<Landed>)]) -> Vec<Landed> {
-    let by_file: Vec<Vec<&Landed>> = layers.iter().map(|(place, history)| changes_of(&place.edit, history)).collect();
+pub fn received(layers: &[(&FileEdit, &History)]) -> Vec<Landed> {
+    let by_file: Vec<Vec<&Landed>> = layers.iter().map(|(place, history)| history.of(&place.edit)).collect();
 
     let mut received = Vec::<Landed>::new();
     for (position, changes) in by_file.iter().enumerate() {
@@ -69,9 +94,9 @@ fn new_version(copied: &Copied) -> Option<String> {
 }
 
 /// Why the value does not count as applied in the source. The check of a later request of the file has applied it, too.
-pub fn unapplied(copied: &Copied, history: &[Landed], Direction { from, .. }: Direction<'_>) -> Option<String> {
+pub fn unapplied(copied: &Copied, history: &History, Direction { from, .. }: Direction<'_>) -> Option<String> {
     let version = new_version(copied)?;
-    let mut with_version = changes_of(&copied.pair.from.edit, history);
+    let mut with_version = history.of(&copied.pair.from.edit);
     with_version.truncate(with_version.iter().take_while(|change| has_version(&change.new, copied)).count());
     let (Some(newest), Some(first)) = (with_version.first(), with_version.last()) else {
         return Some(format!("{version} is not known to be applied in {from}, because Muster has not read the commit that set it"));
@@ -80,7 +105,7 @@ pub fn unapplied(copied: &Copied, history: &[Landed], Direction { from, .. }: Di
         return Some(format!("{version} has failed to apply in {from}"));
     }
 
-    let mut since = history.iter().filter(|change| change.position() >= first.position());
+    let mut since = history.changes.iter().filter(|change| change.position() >= first.position());
     if since.any(|change| change.apply_status == Some(ApplyStatus::Applied)) {
         return None;
     }

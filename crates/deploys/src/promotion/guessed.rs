@@ -13,9 +13,10 @@ use model::request::FileEdit;
 
 use super::Direction;
 use super::copied::is_set;
-use super::files::{Files, read_last};
+use super::files::read_last;
 use super::left::unreached;
 use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
+use crate::file::Files;
 use crate::file_names::KUSTOMIZATIONS;
 use crate::layout::folder_of;
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -57,12 +58,13 @@ impl<'g> Guess<'g> {
         guess
     }
 
-    /// `lines` are those of the selected services.
-    pub fn add_services(&self, lines: &[&Line], services: &mut BTreeMap<String, Service>) {
+    /// `names` are those of the selected services.
+    pub fn add_services(&self, names: &BTreeSet<&str>, services: &mut BTreeMap<String, Service>) {
         let mut groups = BTreeMap::<String, Vec<&Line>>::new();
         for folder in self.folders.values() {
             for (&line, whole) in folder.iter().zip(self.wholes(folder)) {
-                if lines.iter().any(|selected| std::ptr::eq(*selected, line)) {
+                if names.contains(line.service.as_str()) {
+                    let whole = self.table.service_around(line).map_or(whole, str::to_owned);
                     groups.entry(whole).or_default().push(line);
                 }
             }
@@ -83,10 +85,13 @@ impl<'g> Guess<'g> {
         let of_folder = lines.first().and_then(|line| name_of_file(folder_of(&line.row.path)));
         let has_general_file = of_folder.is_some() && of_files.contains(&of_folder);
         let images: Vec<Option<&str>> = lines.iter().map(|line| self.image_of(line)).collect();
+        let mut files_by_image = BTreeMap::<&str, BTreeSet<&str>>::new();
+        for (image, line) in images.iter().zip(lines).filter_map(|(image, line)| Some(((*image)?, line))) {
+            files_by_image.entry(image).or_default().insert(&line.row.path);
+        }
 
         let widest = |number: usize| {
-            let is_in_other_file = |other: usize| images[other] == images[number] && lines[other].row.path != lines[number].row.path;
-            let shares_image = images[number].is_some() && (0..lines.len()).any(is_in_other_file);
+            let shares_image = images[number].is_some_and(|image| files_by_image[image].len() > 1);
             if of_folder.is_some() && (has_general_file || shares_image) { of_folder.clone() } else { of_files[number].clone() }
         };
         let widest: Vec<Option<String>> = (0..lines.len()).map(widest).collect();

@@ -1,6 +1,6 @@
 //! What a promotion takes from the table about the files of a declared version.
 
-use edits::Step;
+use edits::{Edit, Step};
 use model::decide::values::Kept;
 use model::request::FileEdit;
 
@@ -67,7 +67,7 @@ impl Layered {
                 }
                 _ => whole_value(&place.edit.at).to_vec(),
             };
-            FileEdit { path: path.clone(), edit: place_at(at) }
+            FileEdit { path: path.clone(), edit: Edit { format: place.edit.format, ..place_at(at) } }
         };
         paths.iter().filter(|path| **path != place.path).map(in_file).collect()
     }

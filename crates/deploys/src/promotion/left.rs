@@ -6,8 +6,9 @@ use edits::images::{ImageRef, KeyKind};
 use model::decide::values::stages::is_in;
 
 use super::Direction;
-use super::files::Files;
 use super::pairs::version_in;
+use crate::deployed::is_version_of_api;
+use crate::file::Files;
 use crate::layout::{last_with, with_stars};
 use crate::leaves::{self, Leaf, text_of};
 use crate::outline::Secrets;
@@ -88,9 +89,9 @@ fn versions_in<'c>(
     let mut by_file = BTreeMap::new();
     for path in paths {
         let Some(Ok(file)) = files.get(path.as_str()) else { continue };
-        let secrets = Secrets::of(path, file);
+        let secrets = Secrets::of(file);
         let mut own = BTreeMap::<String, Candidate<'c>>::new();
-        leaves::visit(path, file.text, &mut |leaf| {
+        leaves::visit(file.documents().unwrap_or_default(), file.format, &mut |leaf| {
             let Some(version) = like_version(leaf) else { return };
             if secrets.hide(leaf) {
                 return;
@@ -112,7 +113,7 @@ fn versions_in<'c>(
 
 /// The part of a value that looks like a version.
 fn like_version(leaf: &Leaf<'_>) -> Option<String> {
-    if !leaf.value.is_string() && !leaf.value.is_number() {
+    if !leaf.value.is_string() && !leaf.value.is_number() || is_version_of_api(leaf) {
         return None;
     }
     let text = text_of(leaf.value);
@@ -122,9 +123,7 @@ fn like_version(leaf: &Leaf<'_>) -> Option<String> {
     let version = ImageRef::of(&text).version;
     match KeyKind::of(&key) {
         KeyKind::Image if is_one_word && !version.is_empty() => Some(version.trim_start_matches(':').to_owned()),
-        KeyKind::Tag | KeyKind::Digest | KeyKind::Version | KeyKind::Revision | KeyKind::Sha if is_one_word && key != "apiversion" => {
-            Some(text)
-        }
+        KeyKind::Tag | KeyKind::Digest | KeyKind::Version | KeyKind::Revision | KeyKind::Sha if is_one_word => Some(text),
         _ => Some(release_numbers(&text).join(" ")).filter(|numbers| !numbers.is_empty()),
     }
 }

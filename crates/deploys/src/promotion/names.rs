@@ -7,8 +7,9 @@ use model::decide::values::stages::stage;
 use model::request::FileEdit;
 
 use super::Direction;
-use super::files::{Files, read_last};
+use super::files::read_last;
 use super::pairs::Version;
+use crate::file::Files;
 use crate::leaves::{item, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
 

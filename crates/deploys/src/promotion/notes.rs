@@ -4,7 +4,7 @@ use model::decide::values::Kept;
 use model::request::FileEdit;
 
 use super::copied::Copied;
-use super::files::Files;
+use crate::file::Files;
 use crate::markers::flux_warning;
 use crate::versions::is_step_down;
 
@@ -37,7 +37,7 @@ pub(super) fn of(copied: &Copied, files: &Files<'_>, to: &str) -> Vec<String> {
         notes.push(format!("Warning: the tag latest names no fixed image, so {to} may run one that nobody has tested."));
     }
     if let Some(Ok(file)) = files.get(path.as_str()) {
-        notes.extend(flux_warning(path, file.text, edit).map(|warning| format!("Warning: {warning}")));
+        notes.extend(flux_warning(file, edit).map(|warning| format!("Warning: {warning}")));
     }
     notes
 }

@@ -7,8 +7,8 @@ use model::request::FileEdit;
 use serde_json::Value;
 
 use super::copied::{Copied, Override};
-use super::files::Files;
 use super::layers::Layered;
+use crate::file::{File, Files};
 use crate::file_names::is_kustomization;
 use crate::leaves::{INNER, item, keys_of, name_of, place_at, text_of};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -27,9 +27,9 @@ pub(super) fn find(copied: &Copied, inherited: &Layered, files: &Files<'_>) -> O
     };
     let can_override = |path: &&String| copied.later.iter().any(|place| place.path == **path);
     inherited.own_files.iter().rev().filter(can_override).find_map(|path| {
-        let text = files.get(path.as_str())?.as_ref().ok()?.text;
+        let file = files.get(path.as_str())?.as_ref().ok()?;
         let (edit, value) =
-            if is_kustomization(path) { in_images(copied, new, inherited)? } else { in_same_key(copied, new, inherited, path, text)? };
+            if is_kustomization(path) { in_images(copied, new, inherited)? } else { in_same_key(copied, new, inherited, file)? };
         Some(Override { place: FileEdit { path: path.clone(), edit }, value })
     })
 }
@@ -47,7 +47,7 @@ fn in_images(copied: &Copied, new: &Value, inherited: &Layered) -> Option<(Edit,
     Some((place_at(at), text_of(new).into()))
 }
 
-fn in_same_key(copied: &Copied, new: &Value, inherited: &Layered, path: &str, text: &str) -> Option<(Edit, Value)> {
+fn in_same_key(copied: &Copied, new: &Value, inherited: &Layered, file: &File<'_>) -> Option<(Edit, Value)> {
     // A patch cannot have the `images` of a kustomization, but the source may show which container to set.
     let places = [&copied.pair.to.edit, &copied.pair.from.edit];
     let model = places.into_iter().find(|place| kustomize_image(place).is_none())?;
@@ -63,13 +63,12 @@ fn in_same_key(copied: &Copied, new: &Value, inherited: &Layered, path: &str, te
     }
     let value = if is_tag { format!("{}:{}", inherited.image.as_deref()?, text_of(new)).into() } else { new.clone() };
 
-    let documents = edits::documents_as_written(path, text, None).ok()?;
-    let (named, document) = document_for(&documents, inherited.object.as_deref())?;
-    let edit = Edit { named, ..place_at(at.to_vec()) };
+    let (named, document) = document_for(file.documents().ok()?, inherited.object.as_deref())?;
+    let edit = Edit { named, format: file.format, ..place_at(at.to_vec()) };
 
     let is_workload = document["kind"].as_str().is_some_and(|kind| WORKLOADS.contains(&kind));
     let keeps_list = |end: usize| {
-        let has_item = edits::value_at(path, text, &Edit { at: at[..=end].to_vec(), ..edit.clone() }).is_ok_and(|found| found.is_some());
+        let has_item = file.raw_value(&Edit { at: at[..=end].to_vec(), ..edit.clone() }).is_ok_and(|found| found.is_some());
         has_item || is_workload && matches!(keys_of(&at[..end]).last(), Some(&("containers" | "initContainers")))
     };
     let keeps_lists = (0..at.len()).filter(|end| matches!(at[*end], Step::Item(_))).all(keeps_list);

@@ -8,7 +8,7 @@ use model::decide::values::Kept;
 use model::request::FileEdit;
 
 use super::layers::Layered;
-use super::{Direction, declared, guessed};
+use super::{Direction, declared, guessed, uncompared};
 use crate::file_names::lock_of;
 use crate::layout::Part;
 use crate::services::{self, UnclearName};
@@ -36,14 +36,19 @@ pub struct Service {
     pub(super) sides: BTreeSet<[Vec<String>; 2]>,
     /// Files that the environments probably inherit, or that they lack as far as Muster knows.
     pub(super) other_files: BTreeSet<String>,
+    /// The own files that Muster has not found, each with its environment.
+    pub(super) lacking: BTreeMap<String, String>,
     /// The files that other entries of the layout would give to it.
     pub(super) possible_parts: BTreeSet<String>,
+    /// The positions of the entries whose files both environments have.
+    pub(super) compared_entries: BTreeSet<usize>,
     /// The team has declared the service. If the source has it, and if the destination has it.
     pub(super) presence: Option<[bool; 2]>,
     /// Why Muster cannot tell what to copy.
     pub(super) obstacle: Option<String>,
     /// Sentences about what the promotion does not reach.
     pub(super) left: BTreeSet<String>,
+    pub(super) notes: BTreeSet<String>,
 }
 
 /// One version in the source and in one region of the destination.
@@ -76,7 +81,7 @@ impl Service {
     pub fn paths(&self) -> BTreeSet<String> {
         let own: Vec<&String> = self.sides.iter().flatten().flatten().collect();
         let locks = own.iter().filter_map(|path| lock_of(path));
-        own.iter().copied().chain(&self.other_files).chain(&self.possible_parts).cloned().chain(locks).collect()
+        own.iter().copied().chain(&self.other_files).chain(self.lacking.keys()).chain(&self.possible_parts).cloned().chain(locks).collect()
     }
 }
 
@@ -155,7 +160,8 @@ pub fn select(table: &Table, selection: Selection<'_>, direction: Direction<'_>)
     let guess = guessed::Guess::new(table, &lines, direction);
     lines.retain(|line| names.contains(line.service.as_str()));
     let mut services = declared::services(table, &lines, &names, direction);
-    guess.add_services(&lines, &mut services);
+    guess.add_services(&names, &mut services);
+    uncompared::name_files(table, direction, &mut services);
     Ok(services)
 }
 

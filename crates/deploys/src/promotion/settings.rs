@@ -6,7 +6,8 @@ use model::decide::values::Kept;
 
 use super::Pair;
 use super::copied::{Copied, is_set};
-use super::files::{Files, read};
+use super::files::read;
+use crate::file::Files;
 use crate::leaves::keys_of;
 use crate::versions::{is_range, is_release, is_version};
 

@@ -12,6 +12,7 @@ use serde_json::json;
 
 use super::*;
 use crate::deployed;
+use crate::file::{File, Files};
 use crate::table::{Key, Known, Table};
 
 const DIRECTION: Direction<'static> = Direction { from: "staging", to: "prod" };
@@ -64,12 +65,11 @@ fn plans(texts: &[(&str, &str)], of_jobs: &[&str]) -> Vec<(String, Plan)> {
     let mut known = Known { keys: places.map(key).collect(), ..Known::default() };
 
     let layout = Places::of_path_template("access/{target_key}/{subject_id}.json");
-    let files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File { text, layout: &layout, patterns: Patterns::NONE }))).collect();
+    let files: Files<'_> = texts.iter().map(|&(path, text)| (path, Ok(File::new(path, text, &layout, Patterns::NONE, None)))).collect();
     known.read(&texts.iter().map(|(path, _)| (*path).to_owned()).collect(), &files);
     let table = Table::new(known);
-    let mut planner = Planner::new(&table, &files, DIRECTION, &[], false);
     let services = select(&table, Selection::All, DIRECTION).unwrap();
-    services.into_iter().map(|(name, service)| (name, planner.plan(&service))).filter(|(name, _)| name != "other").collect()
+    Planner::new(&table, &files, DIRECTION, &[], false).plans(services).into_iter().filter(|(name, _)| name != "other").collect()
 }
 
 fn in_words((name, plan): &(String, Plan)) -> String {
@@ -203,7 +203,7 @@ fn a_version_is_applied_by_its_own_check_or_by_a_later_one() {
         (vec![by_hand(), other(1)], Some("no check of commit 1a2b3c4d")),
         (vec![request("image.tag", 1, ["v0", "v1"], Some(ApplyStatus::Applied))], Some("has not read the commit")),
     ] {
-        let found = unapplied(&copied(), &history, DIRECTION);
+        let found = unapplied(&copied(), &History::new(history.clone()), DIRECTION);
         assert_eq!(found.is_some(), expected.is_some(), "{history:?}");
         assert!(found.unwrap_or_default().contains(expected.unwrap_or_default()), "{expected:?}");
     }

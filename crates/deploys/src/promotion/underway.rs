@@ -2,11 +2,12 @@
 
 use edits::{Action, Edit};
 use model::decide::order::Mark;
-use model::decide::values::{Kept, found};
+use model::decide::values::Kept;
 use model::request::FileEdit;
 
 use super::copied::{Copied, is_same_version};
-use super::files::{Files, read};
+use super::files::read;
+use crate::file::Files;
 
 /// The value that each open change would leave at this place. `open` has their marks, the oldest first.
 fn values_at(place: &FileEdit, open: &[&Mark], files: &Files<'_>) -> Vec<Kept> {
@@ -30,7 +31,7 @@ fn values_at(place: &FileEdit, open: &[&Mark], files: &Files<'_>) -> Vec<Kept> {
         }
         let is_touched = own.iter().any(touches);
         let edited = edits::apply(&place.path, Some(file.text), &[own]).text;
-        let value = found(file.layout, &place.path, edited.as_deref(), &[&place.edit], file.patterns).pop().unwrap_or_default();
+        let value = edited.map_or(Kept::Missing, |text| file.with_text(&text).value(&place.edit));
         if value.is_known() && (is_touched || read(place, files).is_ok_and(|present| present != value)) {
             values.push(value);
         }

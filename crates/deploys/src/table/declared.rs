@@ -10,7 +10,7 @@ use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::environments::Row;
 
-use super::{Cell, Known, Layers, Line};
+use super::{Cell, IdleEntry, Known, Layers, Line};
 use crate::layout::{Chain, Part, folder_of, with_stars};
 use crate::leaves::{INNER, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -72,20 +72,23 @@ struct Resolver<'k> {
     known: &'k Known,
     environments: &'k [String],
     by_path: BTreeMap<&'k str, Vec<usize>>,
+    idle_entries: BTreeSet<IdleEntry>,
 }
 
-pub(super) fn lines(known: &Known, parts: &[Part]) -> Vec<Line> {
-    let Some(layout) = &known.layout else { return Vec::new() };
-    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new() };
+pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, Vec<IdleEntry>) {
+    let Some(layout) = &known.layout else { return Default::default() };
+    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), idle_entries: BTreeSet::new() };
     for (number, key) in known.keys.iter().enumerate() {
         resolver.by_path.entry(&key.path).or_default().push(number);
     }
-    parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect()
+    let lines = parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect();
+    (lines, Vec::from_iter(resolver.idle_entries))
 }
 
 impl<'k> Resolver<'k> {
-    fn lines_of(&self, number: usize, part: &'k Part) -> Vec<Line> {
-        let is_unknown = |path: &String| self.known.outlines.get(path).is_some_and(|outline| outline.is_unknown);
+    fn lines_of(&mut self, number: usize, part: &'k Part) -> Vec<Line> {
+        let known = self.known;
+        let is_unknown = |path: &String| known.outlines.get(path).is_some_and(|outline| outline.is_unknown);
         let chains = part.chains.iter().filter(|chain| chain.is_present && !chain.files.iter().any(is_unknown));
         let winners: Vec<(&Chain, Vec<Found<'k>>)> = chains.map(|chain| (chain, self.winners(part, chain))).collect();
 
@@ -169,7 +172,7 @@ impl<'k> Resolver<'k> {
         (identity, name)
     }
 
-    fn winners(&self, part: &Part, chain: &'k Chain) -> Vec<Found<'k>> {
+    fn winners(&mut self, part: &Part, chain: &'k Chain) -> Vec<Found<'k>> {
         let mut by_slot = BTreeMap::<String, Vec<Found<'k>>>::new();
         let mut by_name = Vec::new();
         for position in 0..chain.files.len() {
@@ -182,11 +185,32 @@ impl<'k> Resolver<'k> {
             }
         }
 
-        let mut winners: Vec<Found<'k>> = by_slot.into_values().flatten().collect();
-        for found in by_name {
-            override_images(&mut winners, found);
+        let mut by_image = BTreeMap::<Option<&str>, Vec<Found<'k>>>::new();
+        for found in by_slot.into_values().flatten() {
+            by_image.entry(found.image).or_default().push(found);
         }
-        winners
+        for found in by_name {
+            let same_image = by_image.entry(found.selects).or_default();
+            if let Some(idle) = self.idle_entry(chain, &found, same_image) {
+                self.idle_entries.insert(idle);
+            } else if let Some(winner) = override_images(same_image, found) {
+                by_image.entry(winner.image).or_default().push(winner);
+            }
+        }
+        by_image.into_values().flatten().collect()
+    }
+
+    /// `same_image` has the winners so far whose image has the name that the entry selects.
+    fn idle_entry(&self, chain: &Chain, entry: &Found<'k>, same_image: &[Found<'k>]) -> Option<IdleEntry> {
+        let name = kustomize_image(self.known.keys[entry.layers.winner].place.as_ref()?).filter(|_| !entry.is_missing)?;
+        let mut earlier = chain.files[..entry.position].iter().enumerate().rev();
+        let (position, renamed_by, new_name) =
+            earlier.find_map(|(position, path)| Some((position, path, self.known.outlines.get(path)?.new_names.get(name)?)))?;
+
+        // A later folder can add a container with the old name.
+        let has_later_image = same_image.iter().any(|other| other.position > position && folder_of(other.path) != folder_of(renamed_by));
+        let [path, name] = [entry.path, name].map(str::to_owned);
+        (!has_later_image).then(|| IdleEntry { path, name, renamed_by: renamed_by.clone(), new_name: new_name.clone() })
     }
 
     fn keys_in(&self, part: &Part, chain: &'k Chain, position: usize) -> Vec<Found<'k>> {
@@ -266,29 +290,30 @@ fn override_key<'k>(same: &mut Vec<Found<'k>>, new: Found<'k>) {
 }
 
 /// Kustomize applies `images` after the patches of the same folder, whatever the order of the files is.
-fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) {
+///
+/// `winners` are those with the image that `new` selects. Returns the winner to add.
+fn override_images<'k>(winners: &mut Vec<Found<'k>>, new: Found<'k>) -> Option<Found<'k>> {
     let is_overridden = |old: &Found<'k>| {
         let is_earlier = old.position <= new.position || old.selects.is_none() && folder_of(old.path) == folder_of(new.path);
         let is_beside = old.path == new.path && old.selects.is_some() && old.slot.starts_with("images[");
-        old.image == new.selects && is_earlier && !is_beside
+        is_earlier && !is_beside
     };
 
     // A tag also drops an earlier digest, but it is no later value of that key.
     let is_same_value = |old: &Found<'k>| is_overridden(old) && old.is_digest() == new.is_digest();
 
-    if !new.is_missing {
-        // Later patches have set each container that has this image.
-        let has_no_effect =
-            !winners.iter().any(is_overridden) && winners.iter().any(|other| other.selects.is_none() && other.image == new.image);
-        let earlier = winners.iter().filter(|old| is_same_value(old)).flat_map(|old| &old.layers.keys);
-        let layers = Layers { keys: earlier.chain(&new.layers.keys).copied().collect(), winner: new.layers.winner };
-        winners.retain(|old| !is_overridden(old));
-        if !has_no_effect {
-            winners.push(Found { layers, is_version: true, ..new });
+    if new.is_missing {
+        if !winners.iter().any(is_same_value) {
+            return Some(new);
         }
-    } else if winners.iter().any(is_same_value) {
         winners.iter_mut().filter(|old| is_same_value(old)).for_each(|old| old.layers.keys.push(new.layers.winner));
-    } else {
-        winners.push(new);
+        return None;
     }
+
+    // Later patches have set each container that has this image.
+    let has_no_effect = !winners.iter().any(is_overridden) && winners.iter().any(|other| other.selects.is_none());
+    let earlier = winners.iter().filter(|old| is_same_value(old)).flat_map(|old| &old.layers.keys);
+    let layers = Layers { keys: earlier.chain(&new.layers.keys).copied().collect(), winner: new.layers.winner };
+    winners.retain(|old| !is_overridden(old));
+    (!has_no_effect).then_some(Found { layers, is_version: true, ..new })
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use edits::Format;
-use model::paths::{SERVICES_FILE, is_allowed};
+use model::paths::is_allowed;
 use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
 use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
@@ -14,6 +14,7 @@ use super::next::{PART_FILES, is_final, is_unlisted};
 use super::reader::{Compared, Reader};
 use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult};
+use crate::layouts;
 use crate::relay::EffectError;
 
 /// A longer series is halved. A shorter one is divided into its commits.
@@ -62,7 +63,7 @@ impl Reader<'_> {
         };
 
         // A new layout can name other files and other versions.
-        if files.iter().any(|file| file.path == SERVICES_FILE) {
+        if files.iter().any(|file| layouts::PATHS.contains(&file.path.as_str())) {
             next.push(Work { kind: WorkKind::AllFiles, files: None, ..work.clone() });
         }
         Ok(next)

@@ -2,9 +2,11 @@
 //!
 //! A change must not alter what a hold protects, and a rollback must bring back what its environment had.
 
+mod charts;
+
 use std::collections::{BTreeMap, BTreeSet};
 
-use deploys::inheritance::{Readers, Restored, Texts, expects_only_own_environment, has_other_source, passed_hold, restored};
+use deploys::inheritance::{Restored, Texts, expects_only_own_environment, has_other_source, passed_hold, restored};
 use edits::Action;
 use model::decide::order::{ChangedPlace, HELD, Mark};
 use model::decide::render::{BaseFiles, Expelled, Kind, Members, render};
@@ -54,7 +56,11 @@ impl Relay {
             let (operation, change) = member;
             let layout = layouts.of(scope.partition.as_str());
             if change.is_rollback() {
-                refused.extend(check.unrestored(member).await?.map(|reason| refusal(operation, reason)));
+                let reason = match check.unrestored(member).await? {
+                    Some(reason) => Some(reason),
+                    None => Box::pin(check.broken_chart(member)).await?,
+                };
+                refused.extend(reason.map(|reason| refusal(operation, reason)));
             } else if change.expects().is_empty() || layout.is_some_and(|layout| expects_only_own_environment(change, layout)) {
                 others.push(member);
             } else {
@@ -146,7 +152,7 @@ impl Check<'_> {
         // No value is compared before each source is confirmed. Otherwise the reason would tell whether a guess is right.
         let mut tables = Vec::new();
         for (commit, edits) in &by_commit {
-            let earlier = readers.table(&self.earlier_texts(commit, &readers).await?, self.scope.places, self.scope.secrets);
+            let earlier = readers.table(&self.earlier_texts(commit, &readers.paths).await?, self.scope.places, self.scope.secrets);
             for edit in edits {
                 if edit.1.inherited_from().is_some_and(|from| has_other_source(&earlier, &after, edit.0, from)) {
                     return Ok(unconfirmed(edit));
@@ -175,11 +181,11 @@ impl Check<'_> {
     }
 
     /// A file that has moved since this commit stands at its present path.
-    async fn earlier_texts(&self, commit: &str, readers: &Readers) -> Result<Texts, EffectError> {
+    async fn earlier_texts(&self, commit: &str, wanted: &BTreeSet<String>) -> Result<Texts, EffectError> {
         let project = self.scope.project;
-        let paths = readers.paths.iter().map(String::as_str).collect();
+        let paths = wanted.iter().map(String::as_str).collect();
         let moves = moves::backwards(&self.relay.store, &project.path, &project.target_branch, &paths).await?;
-        let all = moves.values().flatten().map(|moved| &moved.from).chain(&readers.paths).cloned().collect();
+        let all = moves.values().flatten().map(|moved| &moved.from).chain(wanted).cloned().collect();
 
         let mut texts = match texts_at(At { commit, ..self.head }, &all).await {
             // After a force-push, the forge can delete the commit.

@@ -8,7 +8,6 @@ use serde_json::{Map, Value, json};
 use shared::StoreError;
 use shared::read::access::access_list::expired_grants;
 use shared::read::settle::events::{self, BatchNow, RequestNow};
-use shared::read::values;
 use shared::store::Store;
 use shared::transactions::deliveries::Delivery;
 

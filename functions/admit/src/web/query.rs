@@ -87,7 +87,11 @@ impl Query {
     }
 
     pub fn limit(&mut self) -> u32 {
-        self.number("limit", LIMIT_MAX).unwrap_or(LIMIT_DEFAULT)
+        self.limit_up_to(LIMIT_MAX)
+    }
+
+    pub fn limit_up_to(&mut self, most: u32) -> u32 {
+        self.number("limit", most).unwrap_or(LIMIT_DEFAULT)
     }
 
     pub fn end(self) -> Result<(), Problem> {

@@ -4,6 +4,7 @@ mod accesses;
 mod deploy_files;
 mod files;
 mod holds;
+mod layouts;
 mod lost;
 mod moves;
 mod persons;
@@ -143,6 +144,7 @@ pub async fn examine(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Ans
             checks.extend(lost::examine(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
             checks.extend(lost::examine_merges(relay, partition, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         }
+        checks.extend(layouts::examine(&relay.store).await?);
         checks.extend(accesses::examine_places(relay, stop_at.min(Instant::now() + PREFLIGHT_LIMIT)).await?);
         // These checks make the most calls, so they come last. All partitions share their time.
         let until = stop_at.min(Instant::now() + PREFLIGHT_LIMIT);

@@ -67,7 +67,10 @@ pub async fn value(relay: &Relay, mut fields: Fields, caller: Option<&Identity>)
     let secrets = partition(&relay.store, &found.key).await?.map_or_else(|| found.settings.secrets.clone(), |now| now.settings.secrets);
     Ok(match read.map(|(head, found)| (head, found.and_then(|found| found.text))) {
         // A refusal names the commit, too.
-        Ok((head, Some(Ok(text)))) => shown(&file, &text, &head, &secrets).with("commit", head.into()),
+        Ok((head, Some(Ok(text)))) => {
+            let is_generated = paths::is_generated(path, &found.settings.generated_paths);
+            shown(&file, &text, &head, &secrets, is_generated).with("commit", head.into())
+        }
         Ok((_, Some(Err(why)))) => refused(NoValue::Unreadable, format!("{path}: {why}")),
         Ok((_, None)) => match moves::away_from(&relay.store, &project.path, &project.target_branch, path).await? {
             Some(moved) => refused(NoValue::NotFound, moved.in_words(path)),
@@ -129,7 +132,7 @@ pub async fn readable_partition(
     Ok(Ok(found))
 }
 
-fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns: &Patterns) -> OpsAnswer {
+fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns: &Patterns, is_generated: bool) -> OpsAnswer {
     let place = format!("{path}: {}", edits::place(&edit.at));
     let origin = Origin::of_file(path, text, edit, patterns);
     let file = patterns.in_file(path, origin);
@@ -139,7 +142,7 @@ fn shown(FileEdit { path, edit }: &FileEdit, text: &str, commit: &str, patterns:
         }
         Ok(Some(value)) if !is_single(&value) => refused(NoValue::Unreadable, format!("{place}: this is a list or a map; name one value")),
         Ok(None | Some(Value::Null)) => refused(NoValue::NotFound, format!("{place}: there is no value")),
-        Ok(Some(value)) => OpsAnswer::done(&FoundValue { value, commit: commit.to_owned() }),
+        Ok(Some(value)) => OpsAnswer::done(&FoundValue { value, commit: commit.to_owned(), is_generated }),
         Err(refusal) => refused(NoValue::Unreadable, refusal),
     }
 }

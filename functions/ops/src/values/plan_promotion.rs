@@ -1,5 +1,6 @@
 //! The action `plan_promotion`: makes the changes that copy versions from one environment to another. It sends nothing.
 
+mod charts;
 mod doubts;
 mod reach;
 
@@ -8,18 +9,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::promotions::State;
 use api::promotions::{PlannedRequest, PromotedService, Promotion};
 use api::values::NoValue;
-use deploys::promotion::{self, Copied, Direction, File, Files, Plan, Planner, Selection, Service};
+use deploys::file::{File, Files};
+use deploys::promotion::{self, Copied, Direction, Plan, Planner, Selection, Service};
 use deploys::services::UnclearName;
 use deploys::table::{Known, Table};
 use model::decide::order::{Mark, Stage};
 use model::decide::render::Kind;
 use model::ids::TargetKey;
 use model::input_error::InputError;
-use model::paths::SERVICES_FILE;
+use model::paths::{SERVICES_FILE, is_generated};
 use model::request::subject;
 use model::rules::Identity;
 use pipeline::contents::{Text, at_paths, texts};
 use pipeline::forge::{At, ForgeResult, ProjectRef};
+use pipeline::layouts::{self, LayoutFile};
 use pipeline::relay::{EffectError, Relay};
 use serde_json::{Value, json};
 use shared::read::marks;
@@ -88,12 +91,12 @@ pub async fn run(relay: &Relay, mut fields: Fields, caller: Option<&Identity>) -
 
     let order = Order::of(fields)?;
     let mut reach = read_reach(&relay.store, caller, &order.target).await?;
-    let mut paths = find_paths(relay, &order, &mut reach).await?;
+    let mut wanted = find_files(relay, &order, &mut reach).await?;
     // The newest commits can change the layout, and with it the files of a service.
     for _ in 0..ATTEMPTS {
-        match Box::pin(plan_at_head(relay, &order, &mut reach, &paths)).await? {
+        match Box::pin(plan_at_head(relay, &order, &mut reach, &wanted)).await? {
             Attempt::Planned(promotion) => return Ok(OpsAnswer::done(&promotion)),
-            Attempt::NeedsFiles(more) => paths.extend(more),
+            Attempt::NeedsFiles(more) => wanted.paths.extend(more),
             Attempt::HasOtherLayout => {}
         }
     }
@@ -109,13 +112,27 @@ enum Attempt {
 }
 
 /// The files of the selected services, as far as the database knows them.
-async fn find_paths(relay: &Relay, order: &Order, reach: &mut Reach<'_>) -> Answered<BTreeSet<String>> {
+struct Wanted {
+    paths: BTreeSet<String>,
+    services: BTreeSet<String>,
+    /// It tells which other files would belong to them.
+    table: Table,
+}
+
+impl Wanted {
+    fn of(order: &Order, known: Known) -> Result<Self, UnclearName> {
+        let table = Table::new(known);
+        let services = promotion::select(&table, order.selection(), order.direction())?;
+        Ok(Self { paths: paths_of(&services), services: services.into_keys().collect(), table })
+    }
+}
+
+async fn find_files(relay: &Relay, order: &Order, reach: &mut Reach<'_>) -> Answered<Wanted> {
     let store = &relay.store;
-    let select = |recorded: Recorded| promotion::select(&Table::new(recorded.known), order.selection(), order.direction());
     if !order.services.is_empty()
-        && let Ok(services) = select(reach.recorded(store).await?)
+        && let Ok(wanted) = Wanted::of(order, reach.recorded(store).await?.known)
     {
-        return Ok(paths_of(&services));
+        return Ok(wanted);
     }
 
     // Any unread file may have a new service.
@@ -126,22 +143,25 @@ async fn find_paths(relay: &Relay, order: &Order, reach: &mut Reach<'_>) -> Answ
     if reach.is_empty() {
         return Err(Halt::Refused(refused(NoValue::NotFound, problem.as_deref().unwrap_or(NO_SERVICE))));
     }
-    Ok(paths_of(&select(recorded).map_err(|name| unclear(&name, problem.as_deref()))?))
+    Wanted::of(order, recorded.known).map_err(|name| unclear(&name, problem.as_deref()))
 }
 
 fn paths_of(services: &BTreeMap<String, Service>) -> BTreeSet<String> {
     services.values().flat_map(Service::paths).collect()
 }
 
-async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths: &BTreeSet<String>) -> Answered<Attempt> {
+async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, wanted: &Wanted) -> Answered<Attempt> {
     let store = &relay.store;
+    let paths = &wanted.paths;
     let project = ProjectRef::of(&reach.home.settings);
     let readable: BTreeSet<String> = paths.iter().filter(|path| reach.partition_of(path).is_some()).cloned().collect();
     // Before the head, because a rollback can merge between both reads.
     let mut marks = marks::of_paths(store, &readable.iter().map(String::as_str).collect()).await?;
-    // An unread commit may have rolled a version back.
-    let head = pipeline::branch::follow_history(relay, &project, &readable).await.map_err(unread)?;
-    reach.read_files_again(store, &paths.iter().map(String::as_str).collect()).await?;
+    // An unread commit may have rolled a version back, or may have given a service another file.
+    let is_new_file =
+        |path: &str| wanted.table.is_file_of(path, |service| wanted.services.contains(service)) && reach.partition_of(path).is_some();
+    let head = pipeline::branch::follow_history_with(relay, &project, &readable, &is_new_file).await.map_err(unread)?;
+    reach.read_again(store).await?;
     let Recorded { known, present, layout_blob_id, layout_problem } = reach.recorded(store).await?;
 
     let read = read_files(project.at(&*relay.forge, &head), &readable).await.map_err(|error| unread(error.into()))?;
@@ -153,15 +173,18 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths
     marks.sort_by_key(|mark| mark.created_at);
     let open: Vec<&Mark> = marks.iter().filter(|mark| matches!(mark.stage(), Stage::Proposed | Stage::Waiting | Stage::InBatch)).collect();
     let planned = plans(order, reach, known, paths, &read.texts, &open).map_err(|name| unclear(&name, layout_problem.as_deref()))?;
-    let plans = match planned {
+    let mut plans = match planned {
         Planned::Plans(plans) => plans,
         Planned::NeedsFiles(more) => return Ok(Attempt::NeedsFiles(more)),
     };
 
+    let at = project.at(&*relay.forge, &head);
+    charts::refuse_without_effect(at, reach, &read.texts, &mut plans).await.map_err(|error| unread(error.into()))?;
+
     let holds: Vec<&Mark> = marks.iter().filter(|mark| mark.is_hold_in_force(&marks)).collect();
     let mut unmerged_holds: Vec<&Mark> = open.iter().copied().filter(|mark| mark.holds).collect();
     unmerged_holds.extend(holds.iter().copied().filter(|mark| mark.is_failed_hold()));
-    let doubts = Doubts {
+    let mut doubts = Doubts {
         store,
         reach: &*reach,
         present: &present,
@@ -169,6 +192,7 @@ async fn plan_at_head(relay: &Relay, order: &Order, reach: &mut Reach<'_>, paths
         holds: &holds,
         direction: order.direction(),
         allowed: order.allowed,
+        histories: BTreeMap::new(),
     };
     let mut services = Vec::new();
     for (service, mut plan) in plans {
@@ -213,8 +237,8 @@ struct Read {
 }
 
 async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Read> {
-    let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain([SERVICES_FILE]))).await?;
-    let layout_blob_id = found.remove(SERVICES_FILE).map(|file| file.blob_id);
+    let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain(layouts::PATHS))).await?;
+    let layout_blob_id = LayoutFile::take(&mut found).map(|file| file.blob_id);
 
     let mut read = BTreeMap::new();
     let mut ids = Vec::new();
@@ -254,10 +278,16 @@ fn plans(
     let mut files = Files::new();
     for path in paths {
         let file = match (reach.partition_of(path), read.get(path)) {
-            (None, _) => Err(format!("you may not read {path}, or it lies outside the folders of Muster")),
+            (None, _) if reach.owner_of(path).is_some() => Err("you may not read one of its files".to_owned()),
+            (None, _) => Err(format!("{path} lies outside the folders of Muster")),
             (Some(_), None) => continue,
             (Some(_), Some(Err(why))) => Err(format!("{path}: {why}")),
-            (Some(partition), Some(Ok(text))) => Ok(File { text, layout: &places[&partition.key], patterns: &partition.settings.secrets }),
+            (Some(partition), Some(Ok(text))) => {
+                let format = known.layout.as_ref().and_then(|layout| layout.format_of(path));
+                let mut file = File::new(path, text, &places[&partition.key], &partition.settings.secrets, format);
+                file.is_generated = is_generated(path, &partition.settings.generated_paths);
+                Ok(file)
+            }
         };
         files.insert(path, file);
     }
@@ -270,8 +300,7 @@ fn plans(
     if !needed.is_subset(paths) {
         return Ok(Planned::NeedsFiles(needed));
     }
-    let mut planner = Planner::new(&table, &files, order.direction(), open, order.anchors);
-    Ok(Planned::Plans(services.into_iter().map(|(name, service)| (name, planner.plan(&service))).collect()))
+    Ok(Planned::Plans(Planner::new(&table, &files, order.direction(), open, order.anchors).plans(services)))
 }
 
 fn answer(service: String, plan: Plan, target: &TargetKey) -> PromotedService {

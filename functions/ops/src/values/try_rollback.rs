@@ -4,10 +4,13 @@ use std::collections::BTreeSet;
 
 use api::deploys::TriedRollback;
 use api::values::NoValue;
+use deploys::charts::is_of_dependencies;
+use deploys::file::File;
+use deploys::file_names::lock_of;
 use deploys::markers::flux_warning;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
-use model::paths::check_path;
+use model::paths::{check_path, is_allowed, is_generated};
 use model::request::{Change, Request, exact_json, place_of};
 use model::rules::Identity;
 use model::rules::rights::Rights;
@@ -80,6 +83,8 @@ async fn trial(
     if let Some(change) = &change {
         paths.extend(change.all_edits().chain(change.undo()).map(|file| file.path.clone()));
     }
+    let locks = change.as_ref().map(|change| locks_of(change, partition)).unwrap_or_default();
+    paths.extend(locks.iter().cloned());
     // The plan of a rollback takes an inherited value from the history of its file.
     if let Some(layout) = Layouts::read(&relay.store).await?.stored(partition.key.as_str()) {
         let readers = layout.readers(&relay.store, &paths.iter().map(String::as_str).collect()).await?;
@@ -109,6 +114,10 @@ async fn trial(
             return Ok(TriedRollback { rejection: Some(why), ..TriedRollback::default() });
         }
     }
+    // The history has the keys of a lock only after a promotion or a rollback has needed them.
+    for lock in &locks {
+        Box::pin(earlier::record(relay, partition, &head, lock, Wanted::EachKey(None))).await?;
+    }
     let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
@@ -133,8 +142,18 @@ async fn trial(
 
         for file in members.iter().flat_map(|(_, change)| change.edits()) {
             let text = files.get(&file.path).and_then(|found| found.text.as_ref()?.as_deref().ok());
-            warnings.extend(text.and_then(|text| flux_warning(&file.path, text, &file.edit)));
+            warnings.extend(
+                text.and_then(|text| flux_warning(&File::new(&file.path, text, &layout.places(), &settings.secrets, None), &file.edit)),
+            );
         }
     }
-    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, warnings, plan_again: false })
+    let plan_again = !refused.is_empty() && !locks.is_empty();
+    Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, warnings, plan_again })
+}
+
+/// The locks of the charts whose dependencies the rollback changes, unless a bot writes them.
+fn locks_of(change: &Change, partition: &Partition) -> BTreeSet<String> {
+    let settings = &partition.settings;
+    let locks = change.edits().iter().filter(|file| is_of_dependencies(file)).filter_map(|file| lock_of(&file.path));
+    locks.filter(|lock| is_allowed(lock, &settings.allowed_prefixes) && !is_generated(lock, &settings.generated_paths)).collect()
 }

@@ -57,7 +57,7 @@ fn found(entry: &HistoryEntry, place: &str) -> Result<FoundValue, Failure> {
         let why = "it has removed the key, or Muster does not keep the value";
         return Err(Failure::new(Kind::NotFound, format!("the newest applied change of {place} has no value: {why}")));
     };
-    Ok(FoundValue { value, commit: entry.apply.as_ref().and_then(|apply| apply.commit.clone()).unwrap_or_default() })
+    Ok(FoundValue { value, commit: entry.apply.as_ref().and_then(|apply| apply.commit.clone()).unwrap_or_default(), is_generated: false })
 }
 
 fn on_branch(present: &PresentValue) -> String {

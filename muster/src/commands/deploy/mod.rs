@@ -13,6 +13,7 @@ mod held;
 pub mod history;
 pub mod holds;
 mod location;
+mod locks;
 mod operands;
 mod outcome;
 mod past;

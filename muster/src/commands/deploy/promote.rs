@@ -77,7 +77,8 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
 
     let Promote { all, subject, which, dry_run, sending, .. } = promote;
     let options = Options { subject, which, sequence: None, hold: false, overwrite: false, dry_run, sending };
-    let mut outcomes: Vec<Outcome<'_>> = plan.services.iter().map(|service| Outcome::new(service, obstacle(service, all))).collect();
+    let mut outcomes: Vec<Outcome<'_>> =
+        plan.services.iter().map(|service| Outcome::new(service, obstacle(service, all || is_only_a_part(service, &plan)))).collect();
     send_planned::all(client, &options, &to, &mut outcomes, screen).await?;
     if options.sending.wait && !dry_run {
         send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
@@ -129,11 +130,17 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
     }
 }
 
+/// `promote cart` also selects `cart/debug`, which only one environment may have.
+fn is_only_a_part(service: &PromotedService, plan: &Promotion) -> bool {
+    let mut wholes = service.service.match_indices('/').map(|(slash, _)| &service.service[..slash]);
+    wholes.any(|name| plan.services.iter().any(|whole| whole.service == name && whole.state != State::Missing))
+}
+
 /// Why the plan has no request for a service that the user wants to promote.
-fn obstacle(service: &PromotedService, is_for_all: bool) -> Option<Failure> {
+fn obstacle(service: &PromotedService, may_be_missing: bool) -> Option<Failure> {
     let reason = options::with_hints(service.reason.as_deref()?);
     Some(match service.state.known() {
-        Some(State::Missing) if is_for_all => return None,
+        Some(State::Missing) if may_be_missing => return None,
         Some(State::Missing) => Failure::new(Kind::NotFound, reason),
         Some(State::Unapplied) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --unapplied")),
         Some(State::RolledBack) => Failure::new(Kind::No, format!("{reason}; to promote it anyway, add --rolled-back")),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::deploys::{Environment, PresentValue, ValuePage, ValueRow};
+use api::deploys::{Environment, PresentValue, ROWS_MAX, ValuePage, ValueRow};
 use deploys::services::{self, UnclearName};
 use model::decide::values::NO_VALUE;
 use model::state::ApplyStatus;
@@ -70,9 +70,17 @@ pub(super) async fn read_lines(client: &Client, served: &Served) -> Result<Lines
     let mut all = Lines::default();
     let mut lines = BTreeMap::<_, Line>::new();
     let mut cursor = None;
+    let mut limit = ROWS_MAX as usize;
     loop {
-        let query = [("limit", PAGE.to_string())].into_iter().chain(cursor.map(|cursor| ("cursor", cursor))).collect();
-        let page: ValuePage = client.read(Call { query, ..Call::get("/values") }).await?.typed;
+        let query = [("limit", limit.to_string())].into_iter().chain(cursor.clone().map(|cursor| ("cursor", cursor))).collect();
+        let page: ValuePage = match client.read(Call { query, ..Call::get("/values") }).await {
+            // A server of 0.6.0 refuses a large page.
+            Err(failure) if failure.kind() == Kind::Usage && limit > PAGE => {
+                limit = PAGE;
+                continue;
+            }
+            page => page?.typed,
+        };
         for row in &page.rows {
             let service = &row.service;
             if service.is_empty() {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::assignment::{Assignment, has_json, list_edit, place, text_value, without_value};
 use super::location::Location;
 use super::operands::Reading;
-use super::{Options, dry_run, forms, past, types, wrong};
+use super::{Options, dry_run, forms, locks, past, types, wrong};
 use crate::client::Connection;
 use crate::client::failure::Failure;
 use crate::commands::base::repository::Files;
@@ -80,7 +80,8 @@ pub async fn set(connection: &Connection, set: Set, screen: &Screen) -> Result<(
         {
             return Err(refusal);
         }
-        findings.warnings.iter().for_each(|warning| screen.progress(warning));
+        let about_locks = locks::warnings(&client, &to.target, &change).await;
+        findings.warnings.iter().chain(&about_locks).for_each(|warning| screen.progress(warning));
 
         set.options.send(&client, &to, body, &asked, &expected, screen).await?;
         if set.create {

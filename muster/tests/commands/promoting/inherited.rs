@@ -172,7 +172,7 @@ async fn a_waiting_override_follows_the_moved_files_of_its_service() {
     let moves = INHERITING.map(|(service, text)| (path(service), path(&service.replace("cart", "basket")), text));
     let files: Vec<_> = moves.iter().flat_map(|(old, new, text)| [(old.as_str(), None), (new.as_str(), Some(*text))]).collect();
     shop.journey.forge.push_as("dora", "main", &files, "Rename the service").await.expect("a push");
-    shop.expect("olga", "deploys", 0, "basket").await;
+    shop.expect("olga", "deploys basket", 0, "basket").await;
 
     shop.resume_and_watch(&request, 0, "").await;
     assert_eq!(shop.text("prod/basket"), "replicas: 5\nimage:\n  tag: v2");

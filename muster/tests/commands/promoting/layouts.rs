@@ -8,7 +8,7 @@ use serde_json::json;
 use super::Shop;
 use crate::running::{muster, run};
 
-const LAYOUT: &str = "environments: [staging, prod]
+pub(super) const LAYOUT: &str = "environments: [staging, prod]
 services:
   - files: ['envs/base/{service}/values.yaml', 'envs/{environment}/{service}/values.yaml']
 ";
@@ -97,8 +97,8 @@ async fn a_layout_that_was_never_valid_is_named_without_any_known_key() {
 async fn the_layout_gives_nobody_a_right_and_no_request_edits_it() {
     let shop = Shop::declaring(&INHERITING).await;
     assert!(!shop.expect("cy", "deploys", 0, "cart\tstaging\tv2").await.out.contains("v1"));
-    let refused = shop.promote("cy", "cart --yes", 1, "you may not read envs/base/cart/values.yaml").await;
-    assert!(!refused.err.contains("v1") && !refused.out.contains("v1"), "{refused:?}");
+    let refused = shop.promote("cy", "cart --yes", 1, "you may not read one of its files").await;
+    assert!(!refused.err.contains("envs/base") && !refused.err.contains("v1") && !refused.out.contains("v1"), "{refused:?}");
 
     let edit = shop.run("olga", &format!("set {SERVICES_FILE} environments=x")).await;
     assert!(edit.code != Some(0) && edit.err.contains("names a file that controls"), "{edit:?}");
@@ -190,7 +190,10 @@ async fn init_proposes_the_file_and_checks_it() {
     let proposed = init(&["init", "--yes"]).await;
     assert!(proposed.code == Some(0) && proposed.err.contains("cart  image.tag: staging v2, prod v1 (inherited)"), "{proposed:?}");
     let file = folder.path().join(SERVICES_FILE);
-    assert_eq!(ServiceLayout::parse(&std::fs::read_to_string(&file).expect("the file")), ServiceLayout::parse(LAYOUT));
+    assert_eq!(
+        ServiceLayout::parse(&std::fs::read_to_string(&file).expect("the file")),
+        ServiceLayout::parse(&LAYOUT.replace("{service}", "*"))
+    );
 
     std::fs::write(&file, LAYOUT.replace("files", "file")).expect("the file");
     let checked = init(&["init"]).await;
@@ -205,7 +208,7 @@ async fn a_part_outside_the_folders_of_muster_is_named() {
         "olga",
         "cart --dry-run",
         0,
-        "Stays behind: the layout may give it another part, but you may not read infra/cart/prod.yaml",
+        "Stays behind: the layout may give it another part, but infra/cart/prod.yaml lies outside the folders of Muster",
     )
     .await;
 }

@@ -32,7 +32,7 @@ struct Repository {
 /// The output of each environment.
 type Rendered = BTreeMap<String, String>;
 
-fn run_tool(folder: &Path, line: &str) -> String {
+pub(super) fn run_tool(folder: &Path, line: &str) -> String {
     let [kustomize, helm] = local::tools::renderers().expect("the programs");
     let (program, rest) = line.split_once(' ').expect("a command");
     let mut command = Command::new(if program == "helm" { helm } else { kustomize });
@@ -41,14 +41,14 @@ fn run_tool(folder: &Path, line: &str) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
 }
 
-fn write(folder: &Path, files: &[(&str, &str)]) {
+pub(super) fn write(folder: &Path, files: &[(&str, &str)]) {
     for (path, text) in files {
         std::fs::create_dir_all(folder.join(path).parent().expect("a folder")).expect("a folder");
         std::fs::write(folder.join(path), text).expect("a file");
     }
 }
 
-fn check_out(shop: &Shop) -> tempfile::TempDir {
+pub(super) fn check_out(shop: &Shop) -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     let archive = folder.path().join("main.tar");
     shop.journey.forge.git(&["archive", "-o", archive.to_str().expect("a path"), "main"]).expect("an archive");
@@ -190,32 +190,4 @@ judged! {
     two_parts_with_the_same_key
     equal_names_below_two_teams
     another_file_name_in_each_environment
-}
-
-#[tokio::test]
-async fn the_lock_of_a_chart_goes_with_its_dependencies() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let mut files = Vec::new();
-    let library = |version: &str| format!("apiVersion: v2\nname: lib\nversion: {version}\n");
-    for (name, version) in [("prod", "1.0.0"), ("staging", "2.0.0")] {
-        let dependency = format!("  - name: lib\n    version: {version}\n    repository: file://../../lib\n");
-        let chart = format!("apiVersion: v2\nname: shop\nversion: 0.1.0\ndependencies:\n{dependency}");
-        let [chart_path, lock_path] = ["yaml", "lock"].map(|extension| format!("apps/shop/{name}/Chart.{extension}"));
-        write(folder.path(), &[("apps/lib/Chart.yaml", &library(version)), (&chart_path, &chart)]);
-        run_tool(folder.path(), &format!("helm dependency update apps/shop/{name}"));
-        files.push((lock_path.clone(), std::fs::read_to_string(folder.path().join(lock_path)).expect("a lock")));
-        files.push((chart_path, chart));
-    }
-    files.push(("apps/lib/Chart.yaml".to_owned(), library("2.0.0")));
-    let shop = Shop::new(&[]).await;
-    shop.commit(&Vec::from_iter(files.iter().map(|(path, text)| (path.as_str(), text.as_str())))).await;
-
-    shop.promote("olga", "shop --yes --wait", 0, "Chart.lock digest").await;
-    run_tool(check_out(&shop).path(), "helm dependency build apps/shop/prod");
-    shop.expect("olga", "rollback shop --env prod --yes --wait", 0, "2.0.0 → 1.0.0").await;
-    assert_eq!(shop.journey.file_on_main(&files[0].0).expect("the lock"), files[0].1.trim_end());
-
-    shop.expect("olga", "release shop --env prod", 0, "Released").await;
-    shop.journey.forge.push_as("dora", "main", &[("apps/shop/staging/Chart.lock", None)], "No lock").await.expect("a push");
-    shop.promote("olga", "shop --yes --rolled-back", 1, "apps/shop/prod/Chart.lock would not fit").await;
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use futures_util::future::try_join_all;
+use model::paths::folders_above;
 use serde::Deserialize;
 
 use super::repository::Repository;
@@ -89,7 +90,9 @@ impl Repository<'_> {
         let may_be_small = is_root && self.settings.size < SMALL_KB && self.gitea.large.get(name).is_none();
         if subfolders > if may_be_small { 0 } else { FEW_SUBFOLDERS } {
             let (first, pages) = self.page(tree, Depth::All, 1).await?;
-            if pages <= subfolders {
+            // Without the whole list, each folder on the way to many paths costs a call.
+            let folders = || tree.inner(paths).flat_map(folders_above).collect::<BTreeSet<_>>().len();
+            if pages <= subfolders || subfolders > FEW_SUBFOLDERS && pages <= folders() {
                 return Ok((self.with_later_pages(tree, Depth::All, first, pages).await?, Depth::All));
             }
             if is_root {

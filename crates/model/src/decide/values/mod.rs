@@ -181,23 +181,33 @@ fn asked_from<'f>(writes: &Writes, path: &str, places: &[Edit], file_of: impl Fn
 /// The values of these keys in a file. `text` is `None` if the file does not exist.
 pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
     let Some(text) = text else { return vec![Kept::Missing; keys.len()] };
-    let secrets = SecretPlaces::of(path, [text], keys.first().and_then(|edit| edit.format), patterns);
-    let is_of_list = |edit: &&Edit| matches!(edit.action, Action::Add { .. } | Action::Remove { .. });
-    let mut lists = edits::values_at(path, text, &keys.iter().copied().filter(is_of_list).collect::<Vec<_>>()).into_iter();
-    let kept = |(edit, value): (&&Edit, Result<Option<Value>, _>)| {
-        let list = if is_of_list(edit) { lists.next() } else { None };
-        if layout.touches_access(path, Some(edit)) {
+    let mut reader = Reader::default();
+    keys.iter().map(|key| reader.value(layout, path, text, key, patterns)).collect()
+}
+
+/// Reads many keys of one file, which it parses once. Each call must give the same file.
+#[derive(Default)]
+pub struct Reader {
+    pub parsed: edits::Parsed,
+    secrets: Option<SecretPlaces>,
+}
+
+impl Reader {
+    /// As [`found`], for one key.
+    pub fn value(&mut self, layout: &Places, path: &str, text: &str, key: &Edit, patterns: &Patterns) -> Kept {
+        let secrets = self.secrets.get_or_insert_with(|| SecretPlaces::of(path, [text], key.format, patterns));
+        if layout.touches_access(path, Some(key)) {
             return Kept::Unknown;
         }
-        match (value, list) {
-            (Ok(value), None) => Kept::of(edit, value, patterns.in_file(path, secrets.origin(edit))),
-            (Ok(item), Some(Ok(list))) => {
-                Kept::of_item(edit, item, &list.unwrap_or_default(), patterns.in_file(path, secrets.origin(edit)))
-            }
-            _ => Kept::Unknown,
+        let file = patterns.in_file(path, secrets.origin(key));
+
+        let Ok(value) = self.parsed.entry_at(path, text, key) else { return Kept::Unknown };
+        if matches!(key.action, Action::Set(_) | Action::Unset) {
+            return Kept::of(key, value, file);
         }
-    };
-    keys.iter().zip(edits::entries_at(path, text, keys)).map(kept).collect()
+        let list = self.parsed.value_at(path, text, key);
+        list.map_or(Kept::Unknown, |list| Kept::of_item(key, value, &list.unwrap_or_default(), file))
+    }
 }
 
 /// The value that an edit of a rollback expects, and the one that it writes.

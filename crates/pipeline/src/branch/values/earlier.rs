@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::deployed;
+use deploys::file_names::is_chart_lock;
 use edits::Edit;
 use model::decide::order::ChangedPlace;
 use model::decide::values::changed::Landed;
@@ -110,12 +111,17 @@ fn values_in(partition: &Partition, path: &str, text: &str, keys: &[&Edit]) -> V
     found(&partition.settings.layout().places(), path, Some(text), keys, &partition.settings.secrets)
 }
 
+/// The lock of a chart can return with its whole list of dependencies, of which the history has only a digest.
+fn is_kept(path: &str, value: &Kept) -> bool {
+    matches!(value, Kept::Value(_)) || matches!(value, Kept::Digest(_)) && is_chart_lock(path)
+}
+
 /// The keys whose values Muster may keep. Of several names for one value, the first counts.
 fn with_values(partition: &Partition, path: &str, text: &str, places: Vec<Edit>) -> Vec<Key> {
     let values = values_in(partition, path, text, &Vec::from_iter(&places));
     let mut keys = Vec::<Key>::new();
     for (place, value) in places.into_iter().zip(values) {
-        if matches!(value, Kept::Value(_)) && !keys.iter().any(|other| edits::collide(&other.place, &place)) {
+        if is_kept(path, &value) && !keys.iter().any(|other| edits::collide(&other.place, &place)) {
             keys.push(Key { place, value, changes: 0 });
         }
     }
@@ -153,8 +159,8 @@ async fn changes(tip: At<'_>, partition: &Partition, path: &str, is_reused: bool
 
         let values = values_in(partition, path, text, &keys.iter().map(|key| &key.place).collect::<Vec<_>>());
         let mut changed = Vec::new();
-        for (key, old) in keys.iter_mut().zip(values).filter(|(key, old)| key.value.is_known() && key.value != *old) {
-            if matches!(old, Kept::Value(_)) && newer.is_some() {
+        for (key, old) in keys.iter_mut().zip(values).filter(|(key, old)| key.value != Kept::Unknown && key.value != *old) {
+            if is_kept(path, &old) && newer.is_some() {
                 key.changes += 1;
                 changed.push((key.place.clone(), old.clone(), std::mem::replace(&mut key.value, old)));
             } else {
@@ -168,7 +174,7 @@ async fn changes(tip: At<'_>, partition: &Partition, path: &str, is_reused: bool
             let path = path.to_owned();
             changes.push(FoundCommit { path, first_path: None, sha: id, old_sha, author: Some(author), at: committed_at, keys: changed });
         }
-        if keys.iter().all(|key| key.changes >= VALUES_MAX || !key.value.is_known()) {
+        if keys.iter().all(|key| key.changes >= VALUES_MAX || key.value == Kept::Unknown) {
             break;
         }
     }

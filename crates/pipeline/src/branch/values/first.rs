@@ -93,7 +93,7 @@ pub(in crate::branch) async fn deploy_files(
     let prefixes = &partition.settings.allowed_prefixes;
     let mut known = known_files(&relay.store, head.project).await?;
     known.extend(layouts::outlines(&relay.store, &head.project.path, &head.project.target_branch).await?.into_keys());
-    let declared = layout::stored(&relay.store, head.project).await?.and_then(|stored| stored.layout);
+    let services = layout::stored(&relay.store, head.project).await?.and_then(|stored| stored.layout);
     let mut files: BTreeMap<String, Option<String>> = known.iter().map(|path| (path.clone(), None)).collect();
     let own: Vec<&str> = included(prefixes).collect();
     for prefix in own {
@@ -102,8 +102,7 @@ pub(in crate::branch) async fn deploy_files(
             for entry in entries {
                 if entry.kind == Kind::File {
                     files.insert(entry.path, Some(entry.blob_id));
-                } else if entry.kind == Kind::Link && declared.as_ref().is_some_and(|declared| declared.versions_in(&entry.path).is_some())
-                {
+                } else if entry.kind == Kind::Link && services.as_ref().is_some_and(|services| services.declared(&entry.path).is_some()) {
                     files.insert(entry.path, None);
                 }
             }
@@ -113,7 +112,9 @@ pub(in crate::branch) async fn deploy_files(
     }
     let layout = partition.settings.layout();
     let places = layout.places();
-    files.retain(|path, _| is_allowed(path, prefixes) && (known.contains(path) || deployed::may_have_keys(&places, path)));
+    files.retain(|path, _| {
+        is_allowed(path, prefixes) && (known.contains(path) || deployed::may_have_keys(&places, services.as_ref(), path))
+    });
     Ok(files.into_iter().collect())
 }
 
@@ -157,19 +158,21 @@ impl Recorder<'_> {
         let head = self.moved.head;
         let layout = partition.settings.layout();
         let places = layout.places();
-        let is_wanted = |path: &&&str| is_allowed(path, &partition.settings.allowed_prefixes) && deployed::may_have_keys(&places, path);
+        let services = layout::stored(store, self.moved.project).await?.and_then(|stored| stored.layout);
+        let is_wanted = |path: &&&str| {
+            is_allowed(path, &partition.settings.allowed_prefixes) && deployed::may_have_keys(&places, services.as_ref(), path)
+        };
         let wanted: Vec<String> = paths.iter().filter(is_wanted).map(ToString::to_string).collect();
         if wanted.is_empty() {
             return Ok(None);
         }
         self.contents.read_texts(head, &wanted).await?;
         let Stored { read_rows, rows, present } = Stored::read(store, partition, paths).await?;
-        let declared = layout::stored(store, self.moved.project).await?.and_then(|stored| stored.layout);
         let mut commits = Vec::new();
         for path in wanted {
             let Some(text) = self.contents.text(head, &path) else { continue };
-            let versions = declared.as_ref().and_then(|declared| declared.versions_in(&path));
-            let mut keys = deployed::keys_with(&path, text, versions.as_deref());
+            let declared = services.as_ref().and_then(|services| services.declared(&path));
+            let mut keys = deployed::keys_with(&path, text, declared.as_ref());
             // A batch that is underway would not record its change of a key that it does not know.
             for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
                 keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use deploys::layout::ServiceLayout;
-use deploys::outline::{File, Outline};
-use model::decide::render::Kind;
+use deploys::file::File;
+use deploys::layout::{ServiceLayout, Unusable};
+use deploys::outline::Outline;
 use model::paths::{SERVICES_FILE, is_allowed};
 use serde_json::json;
 use shared::StoreError;
@@ -15,7 +15,7 @@ use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 use super::{Recorder, outrun};
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
-use crate::layouts::{self, Layouts, StoredLayout};
+use crate::layouts::{self, LayoutFile, Layouts, StoredLayout};
 use crate::relay::EffectError;
 
 pub(in crate::branch) async fn stored(store: &Store, project: &ProjectRef) -> Result<Option<StoredLayout>, StoreError> {
@@ -26,25 +26,27 @@ pub(in crate::branch) async fn stored(store: &Store, project: &ProjectRef) -> Re
 pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<(), EffectError> {
     let earlier = stored(store, head.project).await?;
     let read_blob_id = earlier.as_ref().map(|earlier| earlier.blob_id.clone());
-    let file = at_paths(head, &[SERVICES_FILE]).await?.remove(SERVICES_FILE);
+    let file = LayoutFile::take(&mut at_paths(head, &layouts::PATHS).await?);
     let blob_id = file.as_ref().map(|file| file.blob_id.clone());
-    if blob_id == read_blob_id {
-        return Ok(());
-    }
+    let stored_result = earlier.as_ref().map(|earlier| (earlier.layout.clone(), earlier.problem.clone()));
 
+    // The same text can have another result: the file has got its right name, or an older release has read it.
     let parsed = match file {
         None => Ok(None),
-        // A request might change the file that a link points to.
-        Some(file) if file.kind != Kind::File => Err(format!("{SERVICES_FILE} is a folder or a link, but it must be a regular file")),
-        Some(file) => match texts(head, &[(SERVICES_FILE.to_owned(), file.blob_id)]).await?.pop() {
+        Some(LayoutFile { unusable: Some(why), .. }) => Err(why.in_words()),
+        Some(LayoutFile { blob_id, unusable: None }) => match texts(head, &[(SERVICES_FILE.to_owned(), blob_id)]).await?.pop() {
             Some(Ok(text)) => ServiceLayout::parse(&text).map(Some),
-            Some(Err(_)) | None => Err(format!("{SERVICES_FILE} is no UTF-8 text, or is too large")),
+            Some(Err(_)) | None => Err(Unusable::NoText.in_words()),
         },
     };
     let (layout, problem) = match parsed {
         Ok(layout) => (layout, None),
         Err(problem) => (earlier.and_then(|earlier| earlier.layout), Some(problem)),
     };
+    if blob_id == read_blob_id && stored_result.is_none_or(|stored| stored == (layout.clone(), problem.clone())) {
+        return Ok(());
+    }
+
     let found = FoundLayout::File { blob_id, layout: layout.map(|layout| json!(layout)), problem };
     record(store, head.project, head.commit, read_blob_id, found).await
 }
@@ -71,16 +73,17 @@ impl Recorder<'_> {
 
         let own: Vec<&str> = paths.iter().copied().filter(|path| is_allowed(path, &partition.settings.allowed_prefixes)).collect();
         let declared: Vec<String> =
-            own.iter().filter(|path| layout.is_some_and(|layout| layout.versions_in(path).is_some())).map(ToString::to_string).collect();
+            own.iter().filter(|path| layout.is_some_and(|layout| layout.declared(path).is_some())).map(ToString::to_string).collect();
         self.contents.read_texts(head, &declared).await?;
 
         let accesses = partition.settings.layout();
         let places = accesses.places();
         let mut outlines: BTreeMap<String, Option<Outline>> = own.iter().map(|path| ((*path).to_owned(), None)).collect();
         for path in declared.into_iter().filter(|path| self.contents.has(head, path)) {
-            let versions = layout.and_then(|layout| layout.versions_in(&path));
-            let file = self.contents.text(head, &path).map(|text| File { text, layout: &places, patterns: &partition.settings.secrets });
-            let outline = file.map_or(Outline::UNKNOWN, |file| Outline::of(&path, &file, versions.as_deref()));
+            let declared = layout.and_then(|layout| layout.declared(&path));
+            let format = declared.as_ref().and_then(|declared| declared.format);
+            let file = self.contents.text(head, &path).map(|text| File::new(&path, text, &places, &partition.settings.secrets, format));
+            let outline = file.map_or_else(Outline::unknown, |file| Outline::of(&file, declared.as_ref()));
             outlines.insert(path, Some(outline));
         }
 

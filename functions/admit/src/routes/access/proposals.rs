@@ -16,7 +16,6 @@ use shared::read::admit::{id_parts, proposal_list};
 use shared::read::operate::waits::proposal_waits_for;
 use shared::read::partitions::partition;
 use shared::read::secrets::AllPatterns;
-use shared::read::values;
 use shared::read::view::Page;
 use shared::transactions::admit::proposals::{EndOutcome, EndProposal};
 

@@ -7,7 +7,6 @@ use deploys::summary::summary;
 use model::ids::{BatchId, PartitionKey};
 use model::state::{Action, BatchStatus};
 use shared::read::settle::batches::{self as read, MemberView};
-use shared::read::values;
 use shared::read::view::Page;
 use shared::{Store, StoreError};
 

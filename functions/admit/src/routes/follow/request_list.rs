@@ -7,7 +7,6 @@ use model::ids::{IdPart, OperationId, SubjectId, TargetKey};
 use model::state::{Action, OperationStatus};
 use shared::read::admit::request_search::{Scan, Scanned};
 use shared::read::admit::requests::{self as read, RequestFilter, RequestView};
-use shared::read::values;
 use shared::read::view::Page;
 use shared::{Store, StoreError};
 

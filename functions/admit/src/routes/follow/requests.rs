@@ -22,7 +22,6 @@ use shared::read::admit::requests::{self as read, RequestView};
 use shared::read::claim::changes::{changes, skipped};
 use shared::read::operate::waits::waits_for;
 use shared::read::secrets::AllPatterns;
-use shared::read::values;
 use shared::read::values::{Asked, apply};
 use shared::transactions::admit::withdraw::{WaitingEnd, Withdraw, WithdrawOutcome};
 use shared::{Store, StoreError};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use adapters::Request;
-use api::deploys::{Environment, FileKey, PresentValue, ValuePage, ValueRow};
+use api::deploys::{Environment, FileKey, PresentValue, ROWS_MAX, ValuePage, ValueRow};
 use deploys::table::{Cell, Line};
 use model::decide::values::stages::without_region;
 use model::rules::rights::{About, Act};
@@ -22,6 +22,9 @@ use crate::web::answer::{self, Answered};
 use crate::web::problems;
 use crate::web::query::Query;
 
+/// The body of an answer of Lambda is a text in JSON, and has at most 6 MB.
+const PAGE_BYTES_MAX: usize = 3_000_000;
+
 /// Texts in lower case that a row must contain.
 struct Search {
     /// In a service, a file or a key.
@@ -33,7 +36,7 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
     let mut query = Query::of(request, &["search", "value", "cursor", "limit"]);
     let [name, value] = ["search", "value"].map(|parameter| query.optional(parameter, |text| Ok(text.trim().to_lowercase())));
     let skipped = cursor(&mut query);
-    let limit = query.limit() as usize;
+    let limit = query.limit_up_to(ROWS_MAX) as usize;
     query.end()?;
     let sight = Sight::of(state, caller).await?;
     answer::ok(&page(&state.store, &sight, &Search { name, value }, skipped, limit).await.map_err(problems::store)?)
@@ -42,7 +45,8 @@ pub(crate) async fn list(state: &AdmitState, caller: &Caller, request: &Request)
 /// The part of a page that some keys give.
 #[derive(Default)]
 struct Section {
-    rows: Vec<ValueRow>,
+    /// Each with its position among all rows.
+    rows: Vec<(usize, ValueRow)>,
     /// The number of all their rows.
     count: usize,
     /// The position of each declared environment.
@@ -60,7 +64,7 @@ async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize,
         // Any declared file can override another one, so they need one section.
         let (known, last) = if layouts.is_empty() { read::keys_after(store, &after).await? } else { (read::keys(store).await?, None) };
         let found = section(store, sight, &layouts, &known, search, skipped.saturating_sub(all.count)..end - all.count).await?;
-        all.rows.extend(found.rows);
+        all.rows.extend(found.rows.into_iter().map(|(position, row)| (all.count + position, row)));
         all = Section { rows: all.rows, count: all.count + found.count, ranks: found.ranks, layout_problems: found.layout_problems };
         match last {
             Some(last) if all.count <= end => after = last,
@@ -68,13 +72,23 @@ async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize,
         }
     }
 
+    let mut bytes = 0;
+    let fitting = all.rows.iter().take_while(|(_, row)| {
+        bytes += serde_json::to_string(row).map_or(0, |text| text.len());
+        bytes <= PAGE_BYTES_MAX
+    });
+    let count = fitting.count().max(1);
+    let too_many = all.rows.split_off(count.min(all.rows.len()));
+    let end = too_many.first().map_or(end, |(position, _)| *position);
+    let rows: Vec<ValueRow> = all.rows.into_iter().map(|(_, row)| row).collect();
+
     let environment = |name: &String| {
         let guessed = Environment::named(name);
         Environment { rank: all.ranks.get(without_region(name)).copied().or(guessed.rank), ..guessed }
     };
-    let environments: BTreeSet<Environment> = all.rows.iter().flat_map(|row| &row.folders).map(environment).collect();
+    let environments: BTreeSet<Environment> = rows.iter().flat_map(|row| &row.folders).map(environment).collect();
     Ok(ValuePage {
-        rows: all.rows,
+        rows,
         environments: Vec::from_iter(environments),
         layout_problems: all.layout_problems,
         next_cursor: next_cursor(end, all.count),
@@ -148,14 +162,14 @@ async fn section(
     let open = Open::read(store, &newest).await?;
 
     let mut rows = Vec::new();
-    for draft in &drafts {
+    for (position, draft) in (wanted.start..).zip(&drafts) {
         let shown = |number: usize| {
             let key = &draft.of.table.known.keys[number];
             Some(open.shown(sight, &branches, present.get(draft.of.branch, &key.path, &key.name)?))
         };
-        rows.push(row(draft, shown));
+        rows.push((position, row(draft, shown)));
     }
-    rows.retain(|row| row.values.iter().any(Option::is_some));
+    rows.retain(|(_, row)| row.values.iter().any(Option::is_some));
 
     let orders = tables.iter().filter_map(|of| of.table.known.layout.as_ref()).map(|layout| &layout.environments);
     let ranks = orders.flat_map(|order| order.iter().cloned().zip(0..)).collect();
@@ -172,7 +186,10 @@ fn layout_problems(sight: &Sight<'_>, layouts: &Layouts, branches: &Branches, ta
             problems.extend(stored.warning().map(|warning| (branch, warning)));
         }
     }
-    problems.into_values().collect()
+
+    // A pattern that fits none of the caller's files may fit a forbidden one.
+    let of_tables = tables.iter().flat_map(|of| if of.is_whole { of.table.all_warnings() } else { of.table.warnings() });
+    problems.into_values().chain(of_tables).collect()
 }
 
 /// `shown` gives the value of a key of the table.

@@ -61,6 +61,8 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             let steps = to.as_ref().map_or_else(|| rollback::of_newest(&history), |to| rollback::to_value(&history, to));
             let steps = steps.and_then(|steps| rollback::completed(steps, &of_file));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &file.in_words()))?;
+            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let steps = rollback::with_locks(steps, &history, &locks);
             let mut plan = planned(&sight, &inheritance, &steps, &history, &file.target);
             if file.has_all_keys() && to.is_none() {
                 add_what_stays(store, &sight, &steps, &of_file, &mut plan).await.map_err(problems::store)?;
@@ -77,6 +79,8 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
                 return repeated(&sent, &named.target);
             }
             let steps = history.steps(to.as_deref()).map_err(|obstacle| refusal(&obstacle, &named.in_words()))?;
+            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let steps = rollback::with_locks(steps, &history.own, &locks);
             let staying = history.staying(&steps).into_iter().take(read::LISTED_MAX).map(as_changed).collect();
             answer::ok(&Rollback { staying, ..planned(&sight, &inheritance, &steps, &history.own, &named.target) })
         }
@@ -102,6 +106,8 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             name_inherited(&sight, &inheritance, [&mut own, &mut history], None);
             let steps = rollback::of_request(&own, &history).and_then(|steps| rollback::completed(steps, &[]));
             let steps = steps.map_err(|obstacle| refusal(&obstacle, &format!("request {operation}")))?;
+            let locks = read_locks(store, &sight, &steps).await.map_err(problems::store)?;
+            let steps = rollback::with_locks(steps, &history, &locks);
             answer::ok(&planned(&sight, &inheritance, &steps, &history, &own[0].target_key))
         }
         _ => {
@@ -109,6 +115,20 @@ pub(crate) async fn plan(state: &AdmitState, caller: &Caller, request: &Request)
             Err(problems::invalid(vec![InputError::general(why)]))
         }
     }
+}
+
+/// The history of each `Chart.lock` that must return with these steps. Without it, the round rejects the rollback.
+async fn read_locks(store: &Store, sight: &Sight<'_>, steps: &[Step<'_>]) -> Result<Vec<Vec<Landed>>, StoreError> {
+    let mut locks = Vec::new();
+    for lock in rollback::locks_of(steps) {
+        let known = read::keys_of_files(store, &[lock.as_str()].into()).await?;
+        let keys = known.iter().map(|key| (key.path.as_str(), key.key_name.as_str())).collect();
+        let history = rollbacks::history(store, &steps[0].present.partition_key, &keys).await?;
+        if history.iter().any(|change| sight.reads_values(&change.partition_key, &change.target_key, &lock)) {
+            locks.push(history);
+        }
+    }
+    Ok(locks)
 }
 
 /// A promotion has one request for each service, and a request can have several files. The rollback of a file undoes only a part.
@@ -128,10 +148,10 @@ async fn add_what_stays(
         .filter(|change| change.batch_id == undone.batch_id && change.operation_id.is_some() && is_newest(change))
         .cloned()
         .collect();
-    staying.retain(|change| steps.iter().all(|step| step.present.key != change.key));
     let in_other_files = read::of_merged(store, request).await?.into_iter().filter(|change| change.path != undone.path);
     staying.extend(in_other_files.filter(|change| sight.reads_values(&change.partition_key, &change.target_key, &change.path)));
-    staying.retain(|change| !change.changes_nothing());
+    let returns = |change: &Landed| steps.iter().any(|step| step.present.path == change.path && step.present.key == change.key);
+    staying.retain(|change| !change.changes_nothing() && !returns(change));
     if staying.is_empty() {
         return Ok(());
     }

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use deploys::file_names::lock_of;
 use deploys::services::{self, UnclearName};
 use deploys::table::{Cell, Key, Known, Line, Table};
 use model::decide::values::Kept;
@@ -18,6 +17,8 @@ use crate::caller::sight::Sight;
 pub(super) struct BranchTable<'k> {
     pub branch: &'k str,
     pub table: Table,
+    /// The caller may read each file of the branch that Muster knows.
+    pub is_whole: bool,
 }
 
 /// One table for each branch on which the caller may read one of these keys.
@@ -46,15 +47,22 @@ pub(super) async fn read<'k>(
                 value: Kept::Unknown,
                 is_requested: false,
             };
-            tables.push(BranchTable { branch, table: Table::new(Known { keys: keys.keys().map(key).collect(), ..Known::default() }) });
+            tables.push(BranchTable {
+                branch,
+                table: Table::new(Known { keys: keys.keys().map(key).collect(), ..Known::default() }),
+                is_whole: false,
+            });
             continue;
         };
 
         let present = Present::of_keys(store, branches, &keys.keys().copied().collect()).await?.on_branch(branch);
         let mut outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
         let ways: BTreeSet<_> = keys.values().map(|key| (&key.partition_key, &key.target_key)).collect();
+        let files = outlines.len();
         outlines.retain(|path, _| ways.iter().any(|(partition, target)| sight.reads_values(partition, target, path)));
-        let mut table = Table::new(Known { layout: stored.layout.clone(), keys: present.iter().map(Key::of).collect(), outlines });
+        let reads_all_outlines = outlines.len() == files;
+        let mut table =
+            Table::new(Known { layout: stored.layout.clone(), keys: present.iter().map(Key::of).collect(), outlines, ..Known::default() });
 
         // Without one of its files, nobody can tell which value wins in an environment.
         let is_hidden = |key: &&KnownKey| branches.of(&key.partition_key) == branch && !keys.contains_key(&(&*key.path, &*key.key_name));
@@ -71,7 +79,7 @@ pub(super) async fn read<'k>(
             });
         }
         table.lines.retain(|line| !line.cells.is_empty());
-        tables.push(BranchTable { branch, table });
+        tables.push(BranchTable { branch, table, is_whole: reads_all_outlines && hidden.is_empty() });
     }
     Ok(tables)
 }
@@ -134,12 +142,6 @@ impl OwnKeys {
         }
         if own.names.is_empty() && own.inherited.is_empty() {
             return Err(UnclearName::unknown("environment", environment, &others));
-        }
-
-        // The lock of a chart returns with its dependencies.
-        let locks: Vec<String> = own.names.keys().filter_map(|path| lock_of(path)).collect();
-        for key in table.known.keys.iter().filter(|key| locks.contains(&key.path)) {
-            own.names.entry(key.path.clone()).or_default().insert(key.name.clone());
         }
         Ok(own)
     }

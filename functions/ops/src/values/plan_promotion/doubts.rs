@@ -1,7 +1,9 @@
 //! The reasons not to promote a service that its files do not show.
 
+use std::collections::BTreeMap;
+
 use api::promotions::State;
-use deploys::promotion::{self, Copied, Direction, Plan};
+use deploys::promotion::{self, Copied, Direction, History, Plan};
 use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::changed::Landed;
 use model::request::FileEdit;
@@ -30,11 +32,13 @@ pub(super) struct Doubts<'d> {
     pub holds: &'d [&'d Mark],
     pub direction: Direction<'d>,
     pub allowed: Allowed,
+    /// By path. Many services can share a file.
+    pub histories: BTreeMap<String, History>,
 }
 
 impl Doubts<'_> {
     /// A doubt stops the service. If the caller has allowed it, it becomes a note.
-    pub async fn raise(&self, plan: &mut Plan) -> Result<(), StoreError> {
+    pub async fn raise(&mut self, plan: &mut Plan) -> Result<(), StoreError> {
         self.refuse_during_rollback(plan);
 
         let mut rolled_back = None;
@@ -46,7 +50,8 @@ impl Doubts<'_> {
             let from = &copied.pair.from.path;
             let has_check = self.reach.partition_of(from).is_some_and(|own| !checks_of(&own.settings.apply_checks, from).is_empty());
             if has_check && unapplied.is_none() {
-                unapplied = promotion::unapplied(copied, &self.history(from).await?, self.direction);
+                self.read_history(from).await?;
+                unapplied = promotion::unapplied(copied, &self.histories[from], self.direction);
             }
         }
 
@@ -69,20 +74,24 @@ impl Doubts<'_> {
         Ok(())
     }
 
-    async fn history(&self, path: &str) -> Result<Vec<Landed>, StoreError> {
-        self.reach.history(self.store, path, self.present).await
+    async fn read_history(&mut self, path: &str) -> Result<(), StoreError> {
+        if !self.histories.contains_key(path) {
+            let changes = self.reach.history(self.store, path, self.present).await?;
+            self.histories.insert(path.to_owned(), History::new(changes));
+        }
+        Ok(())
     }
 
     /// The changes of one key that have reached an environment through any of its files.
-    async fn received(&self, places: &[FileEdit]) -> Result<Vec<Landed>, StoreError> {
-        let mut layers = Vec::new();
+    async fn received(&mut self, places: &[FileEdit]) -> Result<Vec<Landed>, StoreError> {
         for place in places {
-            layers.push((place, self.history(&place.path).await?));
+            self.read_history(&place.path).await?;
         }
+        let layers: Vec<_> = places.iter().map(|place| (place, &self.histories[&place.path])).collect();
         Ok(promotion::received(&layers))
     }
 
-    async fn rollback_or_hotfix(&self, copied: &Copied) -> Result<Option<String>, StoreError> {
+    async fn rollback_or_hotfix(&mut self, copied: &Copied) -> Result<Option<String>, StoreError> {
         let [in_source, in_destination] = copied.places();
         let destination = self.received(in_destination).await?;
         if let Some(doubt) = promotion::rolled_back(copied, &destination, self.direction) {

@@ -24,7 +24,7 @@ const CHANGES_MAX: u32 = 200;
 /// What the database has about the readable files of the branch.
 pub(super) struct Recorded {
     pub known: Known,
-    /// The newest change of each key.
+    /// The newest change of each key, in the order of their paths.
     pub present: Vec<Landed>,
     pub layout_blob_id: Option<String>,
     pub layout_problem: Option<String>,
@@ -41,6 +41,8 @@ pub(super) struct Reach<'c> {
     rights: Option<Rights<'c>>,
     /// By path.
     keys: BTreeMap<String, Vec<KnownKey>>,
+    /// The other files that have keys.
+    hidden: BTreeSet<String>,
 }
 
 impl<'c> Reach<'c> {
@@ -59,41 +61,33 @@ impl<'c> Reach<'c> {
             None => None,
         };
         let siblings = siblings::of_target(store, &target).await?;
-        let mut reach = Self { home, partitions, target, siblings, rights, keys: BTreeMap::new() };
+        let mut reach = Self { home, partitions, target, siblings, rights, keys: BTreeMap::new(), hidden: BTreeSet::new() };
         reach.read_keys(store).await?;
         Ok(Some(reach))
     }
 
     pub async fn read_keys(&mut self, store: &Store) -> Result<(), StoreError> {
-        self.keys.clear();
-        self.add_keys(store, values::keys(store).await?).await
-    }
-
-    /// New commits can add keys to these files. A move can also change the secret patterns of their partitions.
-    pub async fn read_files_again(&mut self, store: &Store, paths: &BTreeSet<&str>) -> Result<(), StoreError> {
-        for known in &mut self.partitions {
-            if let Some(now) = partition(store, &known.key).await? {
-                known.settings.secrets = now.settings.secrets;
-            }
-        }
-
-        self.keys.retain(|path, _| !paths.contains(path.as_str()));
-        self.add_keys(store, values::keys_of_files(store, paths).await?).await
-    }
-
-    async fn add_keys(&mut self, store: &Store, keys: Vec<KnownKey>) -> Result<(), StoreError> {
         let branches = Branches::read(store).await?;
-        for key in keys {
+        self.keys.clear();
+        for key in values::keys(store).await? {
             if branches.of(&key.partition_key) == branches.of(&self.home.key) {
                 self.keys.entry(key.path.clone()).or_default().push(key);
             }
         }
 
-        let hidden: Vec<String> = self.keys.keys().filter(|path| self.partition_of(path).is_none()).cloned().collect();
-        for path in hidden {
-            self.keys.remove(&path);
-        }
+        self.hidden = self.keys.keys().filter(|path| self.partition_of(path).is_none()).cloned().collect();
+        self.keys.retain(|path, _| !self.hidden.contains(path));
         Ok(())
+    }
+
+    /// New commits can add keys and files. A move can also change the secret patterns of their partitions.
+    pub async fn read_again(&mut self, store: &Store) -> Result<(), StoreError> {
+        for known in &mut self.partitions {
+            if let Some(now) = partition(store, &known.key).await? {
+                known.settings.secrets = now.settings.secrets;
+            }
+        }
+        self.read_keys(store).await
     }
 
     pub fn is_empty(&self) -> bool {
@@ -109,9 +103,14 @@ impl<'c> Reach<'c> {
         !self.is_empty() || self.partitions.iter().any(may_read_in)
     }
 
+    /// The partition that has the file, also if the caller may not read it.
+    pub fn owner_of(&self, path: &str) -> Option<&Partition> {
+        self.partitions.iter().find(|partition| is_allowed(path, &partition.settings.allowed_prefixes))
+    }
+
     /// `None`: no partition has the file, or the caller may not read it. As in `GET /values`, the target of a change of the file counts too.
     pub fn partition_of(&self, path: &str) -> Option<&Partition> {
-        let owner = self.partitions.iter().find(|partition| is_allowed(path, &partition.settings.allowed_prefixes))?;
+        let owner = self.owner_of(path)?;
         let Some(rights) = &self.rights else { return Some(owner) };
 
         let reaches_file = route(&self.target, &self.home.key, &self.siblings, &[path]).is_ok();
@@ -132,7 +131,8 @@ impl<'c> Reach<'c> {
         };
         known.layout.clone_from(&stored.layout);
         known.outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
-        known.outlines.retain(|path, _| self.partition_of(path).is_some());
+        let forbidden = known.outlines.extract_if(.., |path, _| self.partition_of(path).is_none()).map(|(path, _)| path);
+        known.hidden = forbidden.chain(self.hidden.iter().cloned()).filter(|path| self.owner_of(path).is_some()).collect();
         Ok(Recorded { known, present, layout_blob_id: Some(stored.blob_id.clone()), layout_problem: stored.warning() })
     }
 
@@ -140,7 +140,10 @@ impl<'c> Reach<'c> {
     pub async fn history(&self, store: &Store, path: &str, present: &[Landed]) -> Result<Vec<Landed>, StoreError> {
         let Some(keys) = self.keys.get(path) else { return Ok(Vec::new()) };
         let mut history = values::history(store, keys, CHANGES_MAX).await?;
-        let older: Vec<Landed> = present.iter().filter(|change| change.path == path && !history.contains(change)).cloned().collect();
+        let listed: BTreeSet<_> = history.iter().map(|change| (change.position(), change.number)).collect();
+        let in_file =
+            present[present.partition_point(|change| change.path.as_str() < path)..].iter().take_while(|change| change.path == path);
+        let older: Vec<Landed> = in_file.filter(|change| !listed.contains(&(change.position(), change.number))).cloned().collect();
         history.extend(older);
         history.sort_by(|a, b| b.position().cmp(&a.position()));
         Ok(history)

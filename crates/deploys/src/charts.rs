@@ -1,0 +1,131 @@
+//! The dependencies of a Helm chart. Helm refuses a `Chart.lock` that does not fit them, and it prefers the folder `charts/` to them.
+
+use std::collections::BTreeSet;
+
+use edits::{Edit, Format, Step};
+use model::request::FileEdit;
+use serde_json::Value;
+
+use crate::file_names::lock_of;
+use crate::layout::folder_of;
+use crate::leaves::{item, keys_of, place_at, text_of};
+
+pub(crate) const DEPENDENCIES: &str = "dependencies";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Dependency {
+    pub name: String,
+    pub version: String,
+}
+
+/// Whether the edit is about the dependencies of a `Chart.yaml`.
+pub fn is_of_dependencies(file: &FileEdit) -> bool {
+    is_dependency(&file.path, &file.edit)
+}
+
+pub(crate) fn is_dependency(path: &str, place: &Edit) -> bool {
+    lock_of(path).is_some() && keys_of(&place.at).first() == Some(&DEPENDENCIES)
+}
+
+/// A key at the top of a chart or of its lock. `Null` if the file lacks it, or cannot be read.
+fn top_value(text: &str, key: &str) -> Value {
+    let documents = edits::documents_resolved("", text, Some(Format::Yaml)).unwrap_or_default();
+    documents.first().map_or(Value::Null, |root| root[key].clone())
+}
+
+/// The list with all members of its items. Helm's digest covers them all.
+pub fn dependency_list(text: &str) -> Value {
+    top_value(text, DEPENDENCIES)
+}
+
+/// Of a chart, or of its lock.
+pub fn dependencies(text: &str) -> Vec<Dependency> {
+    let dependency = |item: &Value| Dependency { name: text_of(&item["name"]), version: text_of(&item["version"]) };
+    dependency_list(text).as_array().into_iter().flatten().map(dependency).collect()
+}
+
+/// The dependencies to which the later text of a chart gives another version.
+pub fn new_versions(before: &str, after: &str) -> Vec<Dependency> {
+    let before = dependencies(before);
+    let is_new = |(position, dependency): &(usize, Dependency)| before.get(*position) != Some(dependency);
+    dependencies(after).into_iter().enumerate().filter(is_new).map(|(_, dependency)| dependency).collect()
+}
+
+/// Whether two locks differ only in their time.
+pub fn is_same_lock(one: &str, other: &str) -> bool {
+    [DEPENDENCIES, "digest"].into_iter().all(|key| top_value(one, key) == top_value(other, key))
+}
+
+/// The place of one key at the top of a lock.
+pub fn place_in_lock(key: &str) -> Edit {
+    Edit { format: Some(Format::Yaml), ..place_at(vec![Step::Key(key.to_owned())]) }
+}
+
+/// The keys that change with the versions. They are single keys, because a whole file has no rollback.
+pub(crate) fn keys_of_lock(text: &str) -> Vec<Edit> {
+    let mut keys = vec![place_in_lock("digest"), place_in_lock("generated")];
+
+    // A lock has the name of a chart once for each of its aliases. Then no selector tells the items apart.
+    let dependencies = dependencies(text);
+    if dependencies.iter().map(|one| &one.name).collect::<BTreeSet<_>>().len() < dependencies.len() {
+        keys.push(place_in_lock(DEPENDENCIES));
+        return keys;
+    }
+
+    for Dependency { name, .. } in dependencies {
+        let mut place = place_in_lock(DEPENDENCIES);
+        place.at.extend([item("name", &name), Step::Key("version".to_owned())]);
+        keys.push(place);
+    }
+    keys
+}
+
+/// The folder from which Helm takes the dependencies of this `Chart.yaml`, without a final slash.
+pub fn folder_of_copies(chart: &str) -> String {
+    format!("{}charts", folder_of(chart))
+}
+
+/// The version of a chart whose folder has this `Chart.yaml`.
+pub fn version_of_chart(text: &str) -> String {
+    text_of(&top_value(text, "version"))
+}
+
+impl Dependency {
+    /// The version in the name of an archive. `None`: it is that of another chart, as `app-2fa-1.0.0.tgz` is for `app`.
+    pub fn version_of_archive<'n>(&self, file_name: &'n str) -> Option<&'n str> {
+        let version = file_name.strip_prefix(&self.name)?.strip_prefix('-')?.strip_suffix(".tgz")?;
+        let (major, _) = version.trim_start_matches('v').split_once('.')?;
+        major.parse::<u64>().is_ok().then_some(version)
+    }
+
+    /// Why the new version would have no effect. `copies` has the versions of this dependency in `charts/`.
+    pub fn without_effect(&self, chart: &str, copies: &[String]) -> Option<String> {
+        let Self { name, version } = self;
+        if copies.is_empty() || copies.iter().any(|copy| copy.trim_start_matches('v') == version.trim_start_matches('v')) {
+            return None;
+        }
+        Some(format!(
+            "{}/ has {name} {}, and Helm would render that instead of {version}; change both by a commit, \
+             or let a bot write that folder (`muster partition set --generated`)",
+            folder_of_copies(chart),
+            copies.join(" and ")
+        ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_another_version_of_the_same_chart_is_in_the_way() {
+        let app = Dependency { name: "app".to_owned(), version: "1.3.0".to_owned() };
+        let is_refused = |names: &[&str]| {
+            let copies: Vec<String> = names.iter().filter_map(|name| app.version_of_archive(name)).map(str::to_owned).collect();
+            app.without_effect("Chart.yaml", &copies).is_some()
+        };
+        assert!(is_refused(&["app-1.2.0.tgz"]) && is_refused(&["app-1.3.0-rc.1.tgz"]));
+        assert!(!is_refused(&["app-v1.3.0.tgz"]) && !is_refused(&["app-1.2.0.tgz", "app-1.3.0.tgz"]));
+        assert!(!is_refused(&["app-2fa-1.0.0.tgz", "app-db-1.0.0.tgz", "apple-1.0.0.tgz", ".gitkeep"]));
+    }
+}

@@ -1,0 +1,69 @@
+//! A file of the branch, which is parsed once for all its keys.
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
+
+use edits::{Edit, Format, Refusal};
+use model::decide::values::{Kept, Reader};
+use model::secrets::Patterns;
+use places::Places;
+use serde_json::Value;
+
+/// A file at one commit, with the settings of its partition.
+pub struct File<'f> {
+    pub path: &'f str,
+    pub text: &'f str,
+    pub places: &'f Places,
+    pub patterns: &'f Patterns,
+    /// The format that the layout declares. `None`: the name of the file shows it.
+    pub format: Option<Format>,
+    /// A bot writes it.
+    pub is_generated: bool,
+    reader: RefCell<Reader>,
+    documents: OnceCell<Result<Vec<Value>, Refusal>>,
+}
+
+/// By path. An error says why the file is not available. A file that does not exist has no entry.
+pub type Files<'f> = BTreeMap<&'f str, Result<File<'f>, String>>;
+
+impl<'f> File<'f> {
+    pub fn new(path: &'f str, text: &'f str, places: &'f Places, patterns: &'f Patterns, format: Option<Format>) -> Self {
+        Self { path, text, places, patterns, format, is_generated: false, reader: RefCell::default(), documents: OnceCell::new() }
+    }
+
+    /// The same file with another text.
+    pub(crate) fn with_text<'t>(&self, text: &'t str) -> File<'t>
+    where
+        'f: 't,
+    {
+        File::new(self.path, text, self.places, self.patterns, self.format)
+    }
+
+    /// A secret gives only its digest.
+    pub(crate) fn value(&self, place: &Edit) -> Kept {
+        self.reader.borrow_mut().value(self.places, self.path, self.text, &self.with_format(place), self.patterns)
+    }
+
+    /// The value as the file has it. It may be a secret.
+    pub(crate) fn raw_value(&self, place: &Edit) -> Result<Option<Value>, Refusal> {
+        self.reader.borrow_mut().parsed.value_at(self.path, self.text, &self.with_format(place))
+    }
+
+    /// With each YAML alias replaced by what it repeats.
+    pub(crate) fn documents(&self) -> Result<&[Value], &Refusal> {
+        self.documents.get_or_init(|| edits::documents_resolved(self.path, self.text, self.format)).as_deref()
+    }
+
+    pub(crate) fn has_aliases(&self) -> bool {
+        self.reader.borrow_mut().parsed.has_aliases(self.path, self.text, self.format)
+    }
+
+    /// Whether the place gets its value through a YAML alias or a merge key.
+    pub(crate) fn is_repeated(&self, place: &Edit) -> bool {
+        self.has_aliases() && edits::is_repeated(self.path, self.text, &self.with_format(place))
+    }
+
+    pub(crate) fn with_format(&self, place: &Edit) -> Edit {
+        Edit { format: place.format.or(self.format), ..place.clone() }
+    }
+}

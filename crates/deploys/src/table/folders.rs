@@ -1,0 +1,65 @@
+//! A declared service is its folder: each file there belongs to it, also one that the layout does not name.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::decide::values::Kept;
+
+use super::{Line, Table};
+use crate::layout::{Part, Reader};
+
+/// For each folder, the position of a part of its service.
+#[derive(Debug)]
+pub(super) struct Folders(BTreeMap<String, usize>);
+
+impl Folders {
+    pub fn of(parts: &[Part]) -> Self {
+        let folders = parts.iter().enumerate().flat_map(|(number, part)| part.folders.iter().map(move |folder| (folder.clone(), number)));
+        Self(folders.rev().collect())
+    }
+}
+
+impl Table {
+    /// The part with the innermost folder around this file.
+    fn part_around(&self, path: &str) -> Option<&Part> {
+        path.rmatch_indices('/').find_map(|(slash, _)| self.folders.0.get(&path[..=slash])).map(|number| &self.parts[*number])
+    }
+
+    /// The declared service in whose folder a guessed line has a file.
+    pub(crate) fn service_around(&self, line: &Line) -> Option<&str> {
+        line.cells.iter().find_map(|cell| self.part_around(&self.key(cell).path)?.service())
+    }
+
+    /// Whether the layout or a folder gives the file to one of these services. The file may be new.
+    pub fn is_file_of(&self, path: &str, is_service: impl Fn(&str) -> bool) -> bool {
+        let mut readers = self.known.layout.iter().flat_map(|layout| layout.readers(path));
+        readers.any(|reader| is_service(&reader.service)) || self.part_around(path).and_then(Part::service).is_some_and(&is_service)
+    }
+
+    /// The undeclared files in the folders of the services that have a version, and that belong to one environment.
+    pub(crate) fn undeclared_files(&self) -> BTreeSet<(Reader, &str)> {
+        let cells = self.lines.iter().filter(|line| line.part.is_none() && line.is_version).flat_map(|line| &line.cells);
+        let keys = cells.map(|cell| self.key(cell)).filter(|key| matches!(key.value, Kept::Value(_)));
+        let paths: BTreeSet<&str> = keys.map(|key| key.path.as_str()).collect();
+        paths.into_iter().filter_map(|path| Some((self.reader_by_folder(path)?, path))).collect()
+    }
+
+    /// The services with a file that the caller may not read, each with the environment of that file.
+    pub(crate) fn hidden_readers(&self) -> BTreeSet<Reader> {
+        let Some(layout) = &self.known.layout else { return BTreeSet::new() };
+        let mut readers = BTreeSet::new();
+        for path in &self.known.hidden {
+            if layout.declared(path).is_some() {
+                readers.extend(layout.readers(path));
+            } else {
+                readers.extend(self.reader_by_folder(path));
+            }
+        }
+        readers
+    }
+
+    fn reader_by_folder(&self, path: &str) -> Option<Reader> {
+        let part = self.part_around(path)?;
+        let environment = self.known.layout.as_ref()?.environment_of(part, path)?;
+        Some(Reader { service: part.service()?.to_owned(), environment, entry: None })
+    }
+}

@@ -1,0 +1,53 @@
+//! Reads the copies of dependencies that a chart has in its folder `charts/`.
+
+use std::collections::BTreeMap;
+
+use deploys::charts::{self, Dependency};
+use model::decide::render::Kind;
+use model::paths::{file_name, is_generated};
+
+use crate::contents::{at_paths, file_ids, texts};
+use crate::forge::{At, Depth, FolderEntry, ForgeResult};
+
+/// A `Chart.yaml` whose dependencies get new versions.
+pub struct ChartChange<'c> {
+    pub path: &'c str,
+    pub new_versions: Vec<Dependency>,
+    /// The setting of its partition.
+    pub generated_paths: &'c [String],
+}
+
+/// Why Helm would go on with another version, by the path of the chart. A chart without such a folder costs no call of its own.
+///
+/// # Errors
+/// The forge did not answer.
+pub async fn without_effect(at: At<'_>, changes: &[ChartChange<'_>]) -> ForgeResult<BTreeMap<String, String>> {
+    let folders: Vec<String> = changes.iter().map(|change| charts::folder_of_copies(change.path)).collect();
+    let existing = at_paths(at, &folders).await?;
+
+    let mut reasons = BTreeMap::new();
+    for (change, folder) in changes.iter().zip(&folders) {
+        if existing.get(folder).is_none_or(|found| found.kind != Kind::Folder) {
+            continue;
+        }
+        let mut entries = at.forge.list_folder(at.project, at.commit, folder, Depth::One).await?;
+        entries.retain(|entry| !is_generated(&entry.path, change.generated_paths));
+
+        for dependency in &change.new_versions {
+            let copies = versions_among(at, &entries, dependency).await?;
+            reasons.extend(dependency.without_effect(change.path, &copies).map(|reason| (change.path.to_owned(), reason)));
+        }
+    }
+    Ok(reasons)
+}
+
+/// A copy is an archive, or an unpacked folder.
+async fn versions_among(at: At<'_>, entries: &[FolderEntry], dependency: &Dependency) -> ForgeResult<Vec<String>> {
+    let archived = entries.iter().filter_map(|entry| dependency.version_of_archive(file_name(&entry.path)));
+    let mut versions: Vec<String> = archived.map(str::to_owned).collect();
+
+    let folders = entries.iter().filter(|entry| entry.kind == Kind::Folder && file_name(&entry.path) == dependency.name);
+    let unpacked = file_ids(at, &folders.map(|entry| format!("{}/Chart.yaml", entry.path)).collect::<Vec<_>>()).await?;
+    versions.extend(texts(at, &Vec::from_iter(unpacked)).await?.iter().flatten().map(|text| charts::version_of_chart(text)));
+    Ok(versions)
+}

@@ -1,0 +1,53 @@
+//! The processor time of the server for ten times the images, and for ten times the services. It leaves out MySQL and the forge.
+
+use muster_tests::goals;
+
+use super::Shop;
+
+const RATIO_MAX: u64 = 12;
+
+impl Shop {
+    /// The clock ticks of the server for so many runs of a command.
+    async fn ticks_for(&self, runs: u64, line: &str, said: &str) -> u64 {
+        self.expect("olga", line, 0, said).await;
+        let before = self.server.processor_ticks();
+        for _ in 0..runs {
+            self.expect("olga", line, 0, said).await;
+        }
+        self.server.processor_ticks() - before
+    }
+}
+
+/// The small case runs ten times as often, so both take many ticks.
+async fn compare(what: &str, small: usize, ticks: impl AsyncFn(usize, u64) -> u64) {
+    let [few, many] = [ticks(small, 30).await, ticks(small * 10, 3).await];
+    let tenths = many * 100 / few.max(1);
+    let measured = format!("{}.{} ({} and {} ms)", tenths / 10, tenths % 10, few * 10 / 30, many * 10 / 3);
+    goals::report(what, &measured, &RATIO_MAX.to_string(), tenths <= RATIO_MAX * 10);
+    assert!(tenths <= RATIO_MAX * 10, "{what}: {measured}");
+}
+
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_the_images_of_one_file_reaches_its_goal() {
+    let ticks = async |images: usize, runs: u64| {
+        let items: String = (0..images).map(|number| format!("  - name: acme/app-{number}\n    newTag: VERSION\n")).collect();
+        let file = ("apps/ENV/kustomization.yaml", &*format!("images:\n{items}"));
+        let shop = Shop::with_entries("- files: 'apps/{environment}/kustomization.yaml'", &[file]).await;
+        shop.ticks_for(runs, "promote --all --from staging --to prod --dry-run", &format!("would promote {images} services")).await
+    };
+    compare("processor time of `promote --all` for 300 images in one file, against 30", 30, ticks).await;
+}
+
+#[tokio::test]
+#[ignore = "it measures times: make bench-growth"]
+async fn the_time_for_the_table_of_all_services_reaches_its_goal() {
+    let ticks = async |services: usize, runs: u64| {
+        let paths = (0..services).flat_map(|number| ["values", "values-ENV"].map(|name| format!("apps/app-{number}/{name}.yaml")));
+        let paths = Vec::from_iter(paths);
+        let files = Vec::from_iter(paths.iter().map(|path| (path.as_str(), "image:\n  tag: VERSION\n")));
+        let shop = Shop::with_entries("- files: ['apps/{service}/values.yaml', 'apps/{service}/values-{environment}.yaml']", &files).await;
+        shop.ticks_for(runs, "deploys", &format!("app-{}\tprod", services - 1)).await
+    };
+    compare("processor time of `deploys` for 800 services, against 80", 80, ticks).await;
+}
