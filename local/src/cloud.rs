@@ -84,7 +84,7 @@ impl Cloud {
             format!("AUTH={}", roles == Roles::Enforced),
             "LOG_LEVEL=WARNING".to_owned(),
         ]);
-        command.arg(python).arg(places::checkout().join("local/python/launcher.py"));
+        command.arg(python).arg(places::checkout().join("local/python/cloud/launcher.py"));
         let mut server = Supervised::start(&command, folder.path(), &scratch)?;
         let until = Instant::now() + START_LIMIT;
         let health = format!("{endpoint}/_ministack/health");
@@ -103,14 +103,14 @@ impl Cloud {
         Ok(Some(Self { endpoint, http: http.clone(), python: python.clone(), server: Some((server, folder)) }))
     }
 
-    /// Runs a command of `local/python/stack.py`, which documents them.
+    /// Runs a command of `local/python/cloud/stack.py`, which documents them.
     ///
     /// # Errors
     /// If the script fails, with its message.
     pub async fn ask(&self, command: &str, input: &Value) -> Result<Value> {
         let mut script = Command::new(&self.python)
             .envs(aws_environment(&self.endpoint))
-            .arg(places::checkout().join("local/python/stack.py"))
+            .arg(places::checkout().join("local/python/cloud/stack.py"))
             .arg(command)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -9,14 +9,14 @@ from collections.abc import Iterator
 
 from samtranslator.yaml_helper import yaml_parse
 
-from issuer import Issuer
+from cloud.issuer import Issuer
+from cloud.local_cloud import free_port
 from journey import guide
 from journey.database import Database
 from journey.gateway import Gateway
 from journey.release import CHECKOUT, Release
 from journey.repository import FILES, Repository
 from journey.shell import Shell
-from local_cloud import free_port
 
 OPERATORS = "muster-operators"
 GROUPS = {"olga": [OPERATORS], "otto": [OPERATORS], "rita": ["auditors"]}

@@ -14,12 +14,12 @@ from typing import Any
 import boto3
 from samtranslator.yaml_helper import yaml_parse
 
-import local_cloud
+from cloud import local_cloud
+from cloud.stack import failures, settled_stack
 from journey.database import ADMIN, HOST
 from journey.deployment import Deployment
 from journey.repository import Repository
 from journey.shell import WRONG, stop
-from stack import failures, settled_stack
 
 STAGING = "staging"
 # The stack beside it has the name that the guide proposes, so a command that guesses a name finds this one.

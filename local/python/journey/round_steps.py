@@ -5,12 +5,12 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-import rounds_guide
+from guides import rounds_guide
+from guides.rounds_guide import Example
 from journey.on_stack import STAGING, OnStack
 from journey.program_steps import in_portal
 from journey.release import CHECKOUT
 from journey.shell import eventually, same
-from rounds_guide import Example
 
 ALL: list[Callable[[OnStack], None]] = []
 step = ALL.append

@@ -5,7 +5,6 @@ import pathlib
 from collections.abc import Callable
 from typing import Any
 
-import package
 from journey import guide, program_steps
 from journey.deployment import DOMAIN, OPERATORS
 from journey.on_stack import PRODUCTION, STAGING, OnStack
@@ -13,6 +12,7 @@ from journey.repository import Repository
 from journey.shell import NOT_ALLOWED, NOT_FOUND, WRONG, eventually, same
 from journey.steps import records
 from journey.team.site import FIRST_FILES
+from release import package
 
 BEFORE: list[Callable[[OnStack], None]] = []
 AFTER: list[Callable[[OnStack], None]] = []

@@ -12,7 +12,7 @@ from typing import Any
 
 from playwright.sync_api import Browser, Locator, Page, expect
 
-import chromium
+from browser import chromium
 from journey.repository import DIRECT, Gitea
 from journey.shell import LIMIT_S, Shell
 

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from playwright.sync_api import expect
 
-from chromium import look
+from browser.chromium import look
 from journey.shell import eventually
 from journey.team.on_serve import DATABASE, TeamOnServe
 from journey.team.review import the_owner_reviews_a_target

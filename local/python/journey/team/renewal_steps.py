@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 
 from playwright.sync_api import Route, expect
 
-from chromium import look
+from browser.chromium import look
 from journey.shell import eventually, same
 from journey.team.company import Person
 from journey.team.site import Team

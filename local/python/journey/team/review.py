@@ -7,7 +7,7 @@ import re
 
 from playwright.sync_api import expect
 
-from chromium import look
+from browser.chromium import look
 from journey.shell import eventually
 from journey.team.company import Person
 from journey.team.on_serve import DATABASE, TeamOnServe

@@ -7,7 +7,7 @@ import pathlib
 
 from playwright.sync_api import Browser
 
-import chromium
+from browser import chromium
 from journey.chat import Chat
 from journey.repository import FILES, SHOP, Repository
 from journey.shell import Shell

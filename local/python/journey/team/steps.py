@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from playwright.sync_api import expect
 
-from chromium import look
+from browser.chromium import look
 from journey.repository import SHOP, Repository
 from journey.shell import NOT_ALLOWED, REFUSED, WRONG, eventually, same
 from journey.steps import shop_with

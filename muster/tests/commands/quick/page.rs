@@ -42,7 +42,11 @@ async fn a_person_reads_searches_and_pauses() {
     let empty_server = Server::start(&empty, &[]).await;
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
-    clicks.arg(checkout.join("local/python/page_test.py")).args([&server.url, &demo.server.url, &empty_server.url]);
+    clicks.env("PYTHONPATH", checkout.join("local/python")).args(["-m", "browser.page_test"]).args([
+        &server.url,
+        &demo.server.url,
+        &empty_server.url,
+    ]);
     clicks.stdin(Stdio::null()).kill_on_drop(true);
     let ended = clicks.status().await.expect("`make page-test` installs Python's playwright");
     assert!(ended.success(), "the page does not do what a person expects: the reason is above");
@@ -78,7 +82,8 @@ async fn a_person_extends_and_an_owner_reads_and_removes() {
     let checkout = local::places::checkout();
     let mut clicks = Command::new(checkout.join(".muster/venv/bin/python"));
     clicks
-        .arg(checkout.join("local/python/owner_test.py"))
+        .env("PYTHONPATH", checkout.join("local/python"))
+        .args(["-m", "browser.owner_test"])
         .args([&server.url, &tokens.to_string()])
         .stdin(Stdio::null())
         .kill_on_drop(true);

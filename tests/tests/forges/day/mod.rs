@@ -1,6 +1,6 @@
 //! `make bench-day`: a rough day of deploy jobs, a reviewed day, a clean day and a burst, through Muster and through one pull request for each change.
 //!
-//! `page.rs` states the method, and the Makefile the options.
+//! `page.rs` states the method, and `local/make/benchmarks.mk` the options.
 
 mod batched;
 mod ci;

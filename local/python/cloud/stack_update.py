@@ -24,12 +24,11 @@ import boto3
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 
-import local_cloud
-import stack
-from issuer import Issuer
+from cloud import local_cloud, stack
+from cloud.issuer import Issuer
+from cloud.stack import CODE_BUCKET, Json
 from journey.database import ADMIN, HOST, Database
 from journey.shell import LIMIT_S, eventually, same
-from stack import CODE_BUCKET, Json
 
 PROJECT = "acme/access"
 TOKEN = "token-of-the-forge"
@@ -246,7 +245,7 @@ def main(release: pathlib.Path, functions: pathlib.Path, programs: pathlib.Path)
         os.environ.update(variables, AWS_CONFIG_FILE=os.devnull)
         boto3.client("s3").create_bucket(Bucket=CODE_BUCKET, CreateBucketConfiguration={"LocationConstraint": local_cloud.REGION})
         released = uploaded(release / "template.yaml", f"{release}/{{}}")
-        today = uploaded(local_cloud.HERE.parents[1] / "template.yaml", f"{functions}/{{}}/bootstrap")
+        today = uploaded(local_cloud.HERE.parents[2] / "template.yaml", f"{functions}/{{}}/bootstrap")
 
         def site(mode: str, **more: str) -> Stack:
             url = running.enter_context(forge(programs / "local", folder / f"{mode}.git"))

@@ -18,9 +18,9 @@ import tempfile
 import time
 from collections.abc import Iterator, Sequence
 
-import template_rules
+from cloud import template_rules
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 MUSTER = CHECKOUT / ".muster"
 TEMPLATE = CHECKOUT / "template.yaml"
 NETWORK = CHECKOUT / "templates/network.yaml"
@@ -67,7 +67,7 @@ def checks(sam: pathlib.Path, checkov: pathlib.Path) -> Iterator[tuple[str, bool
 def transform(made: pathlib.Path) -> bool:
     started = time.monotonic()
     os.environ.setdefault("AWS_DEFAULT_REGION", REGION)
-    from stack import transformed  # This import needs the region, because SAM reads it.
+    from cloud.stack import transformed  # This import needs the region, because SAM reads it.
 
     try:
         template = transformed(TEMPLATE)
@@ -89,7 +89,7 @@ def deployment_rules(made: pathlib.Path) -> bool:
     network = made.with_name("network.json")
     network.write_text(json.dumps(yaml_parse(NETWORK.read_text())))
     python = installed("venv-preflight", PREFLIGHT) / "python"
-    return run("deployment rules of cdk-preflight", [python, CHECKOUT / "local/python/deployment_rules.py", made, network])
+    return run("deployment rules of cdk-preflight", [python, CHECKOUT / "local/python/cloud/deployment_rules.py", made, network])
 
 
 def build(sam: pathlib.Path, is_release: bool) -> bool:

@@ -4,7 +4,7 @@ import dataclasses
 import pathlib
 import re
 
-GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/ROUNDS.md"
+GUIDE = pathlib.Path(__file__).resolve().parents[3] / "docs/guides/ROUNDS.md"
 
 
 @dataclasses.dataclass(frozen=True)

@@ -13,8 +13,8 @@ from typing import Any
 
 from playwright.sync_api import Browser, Page, expect
 
-import chromium
-from chromium import look
+from browser import chromium
+from browser.chromium import look
 from journey.shell import eventually
 
 DAY_S = 86_400

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 
 
 def build() -> pathlib.Path:

@@ -18,9 +18,9 @@ import sys
 import tarfile
 import zipfile
 
-import static_binary
+from release import static_binary
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 # The path below /usr/local/share where each shell finds its completions.
 COMPLETIONS = {
     "bash": "bash-completion/completions/muster",
@@ -125,7 +125,7 @@ def write_zip(program: bytes, path: pathlib.Path) -> None:
     if needed > LAMBDA_GLIBC:
         sys.exit(
             f"Lambda cannot start {path.stem}: built on this system, it needs glibc 2.{needed[1]}, and Lambda has 2.{LAMBDA_GLIBC[1]}.\n"
-            "Make the package on Debian 12. For the command alone, run `python3 local/python/static_binary.py`."
+            "Make the package on Debian 12. For the command alone, run `python3 local/python/release/static_binary.py`."
         )
     entry = zipfile.ZipInfo("bootstrap", ZIP_TIME)
     entry.external_attr = 0o100755 << 16

@@ -11,7 +11,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[2]
+ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
 BINARIES: pathlib.Path = pathlib.Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / "debug"
 TOKEN: str = "token-of-the-fuzzer"
 FORGE_TOKEN: str = "token-of-the-forge"
@@ -49,7 +49,7 @@ def main() -> int:
             place = ["partition", "set", "default", "--project", "acme/access", "--branch", "main"]
             place += ["--path-template", "access/{target_key}/{subject_id}.json", "--allow", "access/", "--reason", "requests must land"]
             subprocess.run([str(BINARIES / "muster"), "--url", url, *place], env=os.environ | {"MUSTER_TOKEN": TOKEN}, check=True)
-            settings = ROOT / "local" / "python" / "schemathesis.toml"
+            settings = pathlib.Path(__file__).with_name("schemathesis.toml")
             command = [
                 str(pathlib.Path(sys.executable).parent / "schemathesis"),
                 "--config-file",

@@ -18,7 +18,7 @@ from openapi_spec_validator import OpenAPIV31SpecValidator
 from openapi_spec_validator.readers import read_from_filename
 from referencing.exceptions import Unresolvable
 
-ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[2]
+ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
 DESCRIPTION: pathlib.Path = ROOT / "docs/openapi.yaml"
 TOOLS: pathlib.Path = ROOT / ".muster/openapi"
 CLIENTS: pathlib.Path = TOOLS / "clients"

@@ -24,9 +24,9 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-import rounds_guide
+from guides import rounds_guide
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 ANSWERS: dict[str, list[str]] = json.loads(pathlib.Path(__file__).with_name("sample_answers.json").read_text())
 # A start or a first call can include a whole build.
 PATIENCE_S = 1800

@@ -6,7 +6,7 @@ import subprocess
 from collections.abc import Callable
 from typing import NamedTuple
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 TRANSACTIONS = pathlib.Path("shared/src/transactions")
 # The transactions in each of these folders share their code.
 SHARED_FOLDERS = [TRANSACTIONS / "admit", TRANSACTIONS / "access/forget", TRANSACTIONS / "access/names"]

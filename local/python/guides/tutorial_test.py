@@ -17,7 +17,7 @@ import socket
 import sys
 import tempfile
 
-import chromium
+from browser import chromium
 from journey.on_serve import start_server
 from journey.release import CHECKOUT
 from journey.repository import Repository

@@ -17,7 +17,7 @@ import sys
 import time
 from typing import TypedDict
 
-from proof_changes import CHECKOUT, CHOICES
+from release.proof_changes import CHECKOUT, CHOICES
 
 RECORD = CHECKOUT / "tests/proof.json"
 # A change of the results of the proof or of a benchmark, or of a picture, is no change of the code.

@@ -12,10 +12,8 @@ import sys
 
 from playwright.sync_api import Page, Route, expect
 
-import chromium
-import page_deploys
-import page_queue
-from chromium import answer, api, look, open_view, read_again, read_until
+from browser import chromium, page_deploys, page_queue
+from browser.chromium import answer, api, look, open_view, read_again, read_until
 
 SEARCH = "Id, value, file or person"
 HOSTILE = "<img src=x onerror=document.title='hacked'>"

@@ -21,7 +21,7 @@ import boto3
 import botocore.exceptions
 from botocore.config import Config
 
-from local_cloud import REGION, environment, start
+from cloud.local_cloud import REGION, environment, start
 
 Statement = dict[str, Any]
 
@@ -74,7 +74,7 @@ def deploy(endpoint: str, functions: str) -> None:
         "SweepSchedule": "rate(1 day)",
         "AuditSchedule": "rate(1 day)",
     }
-    wanted = {"stack": STACK, "template": str(HERE.parents[1] / "template.yaml"), "functions": functions, "parameters": parameters}
+    wanted = {"stack": STACK, "template": str(HERE.parents[2] / "template.yaml"), "functions": functions, "parameters": parameters}
     done = subprocess.run(
         [sys.executable, HERE / "stack.py", "deploy"], input=json.dumps(wanted), env=environment(endpoint), text=True, capture_output=True
     )

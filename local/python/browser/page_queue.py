@@ -5,7 +5,7 @@ from typing import Any
 
 from playwright.sync_api import Page, expect
 
-from chromium import answer, api, look, open_view, read_again
+from browser.chromium import answer, api, look, open_view, read_again
 
 
 def sees_a_batch_and_sends_a_burst(page: Page) -> None:

@@ -13,7 +13,7 @@ import shutil
 import subprocess
 import sys
 
-CHECKOUT = pathlib.Path(__file__).resolve().parents[2]
+CHECKOUT = pathlib.Path(__file__).resolve().parents[3]
 CRATE = CHECKOUT / "tests/fuzz"
 KEPT = CHECKOUT / ".muster/fuzz"
 # With these flags, stable Rust tells libFuzzer which branches an input has reached.

@@ -19,11 +19,11 @@ from typing import Any
 import gitlab
 import requests
 
-from answers import Checked
+from interfaces.answers import Checked
 
 TOKEN = "clients-token"
 PROJECT = "acme/access"
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 checked = Checked()
 
 

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 NOBODY = "65534:65534"
 DEMO = """
 muster serve --demo >log 2>&1 & server=$!

@@ -24,7 +24,7 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 FILE = "apps/shop.yaml"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # A shell would run a part of this text, if an input became a part of the script.

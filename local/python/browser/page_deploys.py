@@ -5,7 +5,7 @@ from typing import Any
 
 from playwright.sync_api import Page, expect
 
-from chromium import answer, api, look, open_view, read_again, read_until
+from browser.chromium import answer, api, look, open_view, read_again, read_until
 
 ENVIRONMENTS = ["development", "qa", "staging", "production"]
 

@@ -18,10 +18,8 @@ from typing import Any
 import boto3
 from samtranslator.yaml_helper import yaml_parse
 
-import check_template
-import local_cloud
-import stack
-from issuer import Issuer
+from cloud import check_template, local_cloud, stack
+from cloud.issuer import Issuer
 from journey.chat import Chat
 from journey.database import ADMIN, HOST, Database
 from journey.release import CHECKOUT

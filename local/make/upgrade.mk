@@ -1,0 +1,27 @@
+# The last release beside today's code.
+
+.PHONY: test-release stack-update
+
+RELEASE := af3733bd
+RELEASE_BINARY ?= .muster/muster-$(RELEASE)
+test-release: $(RELEASE_BINARY) ## Run the last release beside today's binary on today's schema; builds it from Git, unless RELEASE_BINARY names it
+	@$(MUSTER) tools nextest
+	@RELEASE_BINARY='$(abspath $(RELEASE_BINARY))' $(MUSTER) with-mysql -- cargo nextest run --workspace --test commands --profile long --no-tests=fail --run-ignored only -E 'test(/^last_release::/)'
+
+.muster/muster-$(RELEASE):
+	@git cat-file -e '$(RELEASE)^{commit}' || { echo 'fetch the whole history with `git fetch --unshallow`, or set RELEASE_BINARY'; exit 1; }
+	@mkdir -p $@.build && git archive $(RELEASE) | tar -x -C $@.build
+	@cd $@.build && cargo build --locked --bin muster --target-dir target
+	@mv $@.build/target/debug/muster $@ && rm -rf $@.build
+
+STACK_RELEASE_FOLDER ?= .muster/stack-$(RELEASE)
+stack-update: $(STACK_RELEASE_FOLDER) ## Update, roll back and delete stacks on a local cloud; builds a released stack from Git
+	@$(MUSTER) tools stack sql
+	@$(MUSTER) with-mysql -- $(VENV_PYTHON) cloud.stack_update $< "$$($(MUSTER) functions)" "$${CARGO_TARGET_DIR:-target}/debug"
+
+.muster/stack-$(RELEASE):
+	@git cat-file -e '$(RELEASE)^{commit}' || { echo 'fetch the whole history with `git fetch --unshallow`'; exit 1; }
+	@mkdir -p $@.build/release && git archive $(RELEASE) | tar -x -C $@.build
+	@cd $@.build && cargo build --locked --workspace --bins --target-dir target && cp template.yaml release
+	@cd $@.build && for name in $$(ls functions); do mv target/debug/$$name release; done
+	@mv $@.build/release $@ && rm -rf $@.build

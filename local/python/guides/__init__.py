@@ -1,0 +1,1 @@
+"""The tests that follow a page of the manual as a reader would."""

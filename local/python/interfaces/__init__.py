@@ -1,0 +1,1 @@
+"""Tools of other projects try the HTTP API, the parsers and the stand-in for GitLab."""
