@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::file_names::lock_of;
 use crate::layout::folder_of;
 use crate::leaves::{item, keys_of, place_at, text_of};
+use crate::versions::is_range;
 
 pub(crate) const DEPENDENCIES: &str = "dependencies";
 
@@ -49,6 +50,18 @@ pub fn new_versions(before: &str, after: &str) -> Vec<Dependency> {
     let before = dependencies(before);
     let is_new = |(position, dependency): &(usize, Dependency)| before.get(*position) != Some(dependency);
     dependencies(after).into_iter().enumerate().filter(is_new).map(|(_, dependency)| dependency).collect()
+}
+
+/// Whether the text names one version of a chart. Helm reads `1.2` as a range.
+pub fn is_exact(version: &str) -> bool {
+    !is_range(version) && version.matches('.').count() >= 2
+}
+
+/// Whether the lock has each exact version of the chart. A lock that fits does.
+pub fn has_versions(lock: &str, chart: &str) -> bool {
+    let [locked, wanted] = [lock, chart].map(dependencies);
+    let fits = |(locked, wanted): (&Dependency, &Dependency)| !is_exact(&wanted.version) || wanted.has_version(&locked.version);
+    locked.len() == wanted.len() && locked.iter().zip(&wanted).all(fits)
 }
 
 /// Whether two locks differ only in their time.
@@ -98,17 +111,19 @@ impl Dependency {
         major.parse::<u64>().is_ok().then_some(version)
     }
 
-    /// Why the new version would have no effect. `copies` has the versions of this dependency in `charts/`.
+    fn has_version(&self, version: &str) -> bool {
+        self.version.trim_start_matches('v') == version.trim_start_matches('v')
+    }
+
+    /// Why the new version would have no effect. `copies` has the versions of this dependency in `charts/`, which the caller may not read.
     pub fn without_effect(&self, chart: &str, copies: &[String]) -> Option<String> {
         let Self { name, version } = self;
-        if copies.is_empty() || copies.iter().any(|copy| copy.trim_start_matches('v') == version.trim_start_matches('v')) {
+        if copies.is_empty() || copies.iter().any(|copy| self.has_version(copy)) {
             return None;
         }
         Some(format!(
-            "{}/ has {name} {}, and Helm would render that instead of {version}; change both by a commit, \
-             or let a bot write that folder (`muster partition set --generated`)",
-            folder_of_copies(chart),
-            copies.join(" and ")
+            "the folder charts/ beside {chart} has another version of {name}, and Helm would render that instead of {version}; \
+             change both by a commit, or let a bot write that folder (`muster partition set --generated`)"
         ))
     }
 }

@@ -62,10 +62,24 @@ pub fn keys(path: &str, text: &str) -> Vec<Edit> {
 /// As [`keys`], with what the layout declares about the file.
 ///
 /// Such a file can override the version of another. So it also gives each key that may hold one, such as a lone `tag` or a branch.
-pub fn keys_with(path: &str, text: &str, declared: Option<&Declared>) -> Vec<Edit> {
+pub(crate) fn keys_with(path: &str, text: &str, declared: Option<&Declared>) -> Vec<Edit> {
     let documents = edits::documents_resolved(path, text, declared.and_then(|declared| declared.format)).unwrap_or_default();
     let mut keys = Vec::new();
     each_version(&documents, text, declared, |_, place, _| keys.push(place));
+    keys
+}
+
+/// As [`keys`], with what the layout says about the file, or about the folder around it.
+pub fn keys_by_layout(path: &str, text: &str, layout: Option<&ServiceLayout>) -> Vec<Edit> {
+    let Some(layout) = layout else { return keys(path, text) };
+    if let Some(declared) = layout.declared(path) {
+        return keys_with(path, text, Some(&declared));
+    }
+
+    let documents = edits::documents_resolved(path, text, None).unwrap_or_default();
+    let of_folder = Declared { versions: layout.versions_in_folder(path), format: None };
+    let mut keys = Vec::new();
+    each_version(&documents, text, Some(&of_folder), |_, place, certainty| keys.extend((certainty == Certainty::Sure).then_some(place)));
     keys
 }
 
@@ -123,9 +137,14 @@ fn has_name_of_version(leaf: &Leaf<'_>) -> bool {
 
 /// Kubernetes names the kind of an object with such a version, also in the target of a patch.
 pub(crate) fn is_version_of_api(leaf: &Leaf<'_>) -> bool {
+    let is_like_v1 = leaf.value.as_str().is_some_and(|text| {
+        let numbers = text.replacen("alpha", "", 1).replacen("beta", "", 1);
+        numbers.strip_prefix('v').is_some_and(|numbers| numbers.len() <= 2 && numbers.parse::<u8>().is_ok())
+    });
     match leaf.keys()[..] {
-        [.., "apiVersion"] | [.., "target", "version"] => true,
-        [.., "version"] => leaf.holder["kind"].is_string() && leaf.holder["group"].is_string(),
+        [.., "apiVersion"] => true,
+        [.., "target", "version"] => is_like_v1,
+        [.., "version"] => is_like_v1 && leaf.holder["kind"].is_string(),
         _ => false,
     }
 }

@@ -38,7 +38,12 @@ struct Stored {
 }
 
 impl From<Stored> for ServiceLayout {
-    fn from(Stored { environments, entries }: Stored) -> Self {
+    fn from(Stored { environments, mut entries }: Stored) -> Self {
+        for entry in &mut entries {
+            let patterns = || entry.files.values().flatten();
+            let stars = patterns().map(|pattern| pattern.matches('*').count()).max().unwrap_or(0);
+            entry.placeholders = Placeholders { stars, has_service: patterns().any(|pattern| pattern.contains(pattern::SERVICE)) };
+        }
         Self { environments, index: Index::of(&entries), entries }
     }
 }
@@ -70,6 +75,15 @@ struct Entry {
     versions: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     format: Option<Format>,
+    #[serde(skip)]
+    placeholders: Placeholders,
+}
+
+/// The placeholders that together name a service of one entry.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct Placeholders {
+    stars: usize,
+    has_service: bool,
 }
 
 /// A pattern that fits a path.
@@ -115,9 +129,7 @@ fn named_by_key(key: &str, path: &str) -> String {
 impl Entry {
     /// `None`: the path has not given all names of a service, because several services share the file.
     fn identity(&self, names: &Names) -> Option<Names> {
-        let patterns = || self.files.values().flatten();
-        let stars = patterns().map(|pattern| pattern.matches('*').count()).max().unwrap_or(0);
-        let has_service = patterns().any(|pattern| pattern.contains(pattern::SERVICE));
+        let Placeholders { stars, has_service } = self.placeholders;
         (names.stars.len() == stars && names.service.is_some() == has_service).then(|| Names { region: None, ..names.clone() })
     }
 

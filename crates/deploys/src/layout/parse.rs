@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use edits::Format;
+use model::decide::values::stages::stage;
 use model::paths::SERVICES_FILE;
 use serde_json::Value;
 
 use super::pattern::{self, ENVIRONMENT, REGION, SERVICE};
-use super::{Entry, ServiceLayout, Stored, has_word};
+use super::{Entry, Placeholders, ServiceLayout, Stored, has_word};
 use crate::leaves::text_of;
 
 /// People also give the file this name. Muster does not read it.
@@ -15,6 +16,7 @@ pub const MISNAMED_FILE: &str = "muster-services.yml";
 
 const FILE_BYTES_MAX: usize = 64 * 1024;
 const ENVIRONMENTS_MAX: usize = 50;
+const FILES_OF_LIST_MAX: usize = 100;
 /// Each path counts once for each environment, and for each YAML alias that repeats it.
 const PATTERNS_MAX: usize = 20_000;
 /// Each file of a folder is compared with each pattern whose placeholders begin there.
@@ -170,7 +172,7 @@ fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
         let patterns: Vec<String> = patterns.iter().map(|text| text.replace(ENVIRONMENT, &environment)).collect();
         (environment, patterns)
     };
-    let entry = Entry { name, files: written.into_iter().map(filled).collect(), versions, format };
+    let entry = Entry { name, files: written.into_iter().map(filled).collect(), versions, format, placeholders: Placeholders::default() };
     check_order(&entry)?;
     Ok(entry)
 }
@@ -179,9 +181,11 @@ fn entry(item: &Value, environments: &[String]) -> Result<Entry, Mistake> {
 fn check_order(entry: &Entry) -> Result<(), Mistake> {
     for (environment, patterns) in &entry.files {
         let [earlier @ .., last] = &patterns[..] else { continue };
-        let is_own = |text: &&String| has_word(text, environment) && !entry.is_shared(text, environment);
-        if let Some(own) = earlier.iter().find(is_own)
-            && entry.is_shared(last, environment)
+        let has_stage = |text: &str| text.split(['/', '-', '_', '.']).any(|word| stage(word).is_some());
+        let is_own = |text: &&String| (has_word(text, environment) || has_stage(text)) && !entry.is_shared(text, environment);
+        if entry.is_shared(last, environment)
+            && !has_word(last, environment)
+            && let Some(own) = earlier.iter().find(is_own)
         {
             let cause = format!("{last} would override the file of each environment, such as {own}; put the environment's own file last");
             let own_line = format!("{environment}:");
@@ -198,6 +202,12 @@ fn patterns(list: &Value, key: &str, format: Option<Format>) -> Result<Vec<Strin
         let text = text.trim_start_matches("./").trim_start_matches('/');
         pattern::check(text, format).or_else(|cause| mistake(text, cause))?;
         patterns.push(text.to_owned());
+    }
+    if patterns.len() > FILES_OF_LIST_MAX {
+        return mistake(
+            &format!("{key}:"),
+            format!("{key} has more than {FILES_OF_LIST_MAX} paths; give each part of a service its own entry"),
+        );
     }
     Ok(patterns)
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::pattern::{self, Names, REGION};
 use super::{Chain, Entry, ServiceLayout, chain, folder_of, has_word, named_by_key, with_stars};
+use crate::table::name_of_file;
 
 /// Two parts of a service do not override each other.
 #[derive(Debug, Clone)]
@@ -23,6 +24,12 @@ pub struct Part {
 impl Part {
     pub fn service(&self) -> Option<&str> {
         self.service.as_deref()
+    }
+
+    /// For a service whose name is not in its paths: the folder before its environment, if that folder has a telling name.
+    pub(crate) fn probable_folder(&self) -> Option<&str> {
+        let (before, _) = self.path.split_once('*').filter(|_| self.service.is_some() && self.folders.is_empty())?;
+        Some(folder_of(before)).filter(|folder| name_of_file(folder).is_some())
     }
 
     pub fn service_of(&self, key: &str) -> String {
@@ -48,7 +55,9 @@ impl ServiceLayout {
             for environment in &self.environments {
                 let known = regions.get(&(number, environment.as_str())).into_iter().flatten();
                 for (patterns, names) in entry.patterns_by_region(environment, &names, known, paths) {
-                    folders.extend(patterns.iter().filter_map(|text| pattern::folder_of_service(text, &names, entry.name.as_deref())));
+                    let own = patterns.iter().filter(|text| pattern::names_service(text, &names));
+                    let own_folders = own.filter_map(|text| pattern::folder_of_service(text, entry.name.as_deref()));
+                    folders.extend(own_folders.map(|folder| pattern::fill(folder, &names) + "/"));
                     chains.push(chain_of(environment, &patterns, &names, paths));
                 }
             }
@@ -59,6 +68,18 @@ impl ServiceLayout {
         }
         chain::find_owners(&mut parts);
         parts
+    }
+
+    /// The keys that count as versions in an undeclared file, because it lies in the folder of a service with such keys.
+    pub fn versions_in_folder(&self, path: &str) -> Vec<String> {
+        let is_around = |folder: &str| path.match_indices('/').any(|(slash, _)| pattern::read(folder, &path[..slash]).is_some());
+        let mut versions = Vec::new();
+        for entry in self.entries.iter().filter(|entry| !entry.versions.is_empty()) {
+            if entry.files.values().flatten().filter_map(|text| pattern::folder_of_service(text, entry.name.as_deref())).any(is_around) {
+                versions.extend(entry.versions.iter().cloned());
+            }
+        }
+        versions
     }
 
     /// The environment to which an undeclared file in the folders of this part belongs. `None`: its path shows none.
@@ -97,9 +118,10 @@ impl Entry {
             return by_region;
         }
 
-        // A service without regions uses the file of its environment. A file that other environments read too is no such file.
+        // A service without regions uses the file of its environment. A file that other environments or services read too is no such file.
         let without_region: Vec<String> = patterns.iter().filter(|text| !text.contains(REGION)).cloned().collect();
-        let has_own_file = without_region.last().is_some_and(|last| self.files.len() > 1 && !self.is_shared(last, environment));
+        let is_own = |last: &String| self.files.len() > 1 && !self.is_shared(last, environment) && pattern::names_service(last, names);
+        let has_own_file = without_region.last().is_some_and(is_own);
         if has_own_file { vec![(without_region, names.clone())] } else { by_region }
     }
 

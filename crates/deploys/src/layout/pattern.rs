@@ -57,14 +57,15 @@ pub(super) fn fixed_beginning(pattern: &str) -> &str {
     split(pattern).map_or(pattern, |(before, ..)| folder_of(before))
 }
 
-/// The folder that has the name of the service. For `prod/{service}.yaml`, that is `prod/shop/`. `name` is that of the entry.
-///
-/// `None`: the pattern does not name the service, so several services can share its file.
-pub(super) fn folder_of_service(pattern: &str, names: &Names, name: Option<&str>) -> Option<String> {
-    if pattern.matches(STAR).count() != names.stars.len() || pattern.contains(SERVICE) != names.service.is_some() {
-        return None;
-    }
+/// Whether the pattern has each placeholder of a service. Otherwise several services can share its file.
+pub(super) fn names_service(pattern: &str, names: &Names) -> bool {
+    pattern.matches(STAR).count() == names.stars.len() && pattern.contains(SERVICE) == names.service.is_some()
+}
 
+/// The pattern of the folder that has the name of the service, without a final slash. `name` is that of the entry.
+///
+/// For `prod/{service}.yaml`, that is `prod/{service}`.
+pub(super) fn folder_of_service<'p>(pattern: &'p str, name: Option<&str>) -> Option<&'p str> {
     let end_of_name = |name: &str| {
         let is_whole =
             |start: &usize| (*start == 0 || pattern[..*start].ends_with('/')) && pattern[start + name.len()..].starts_with(['/', '.']);
@@ -74,8 +75,7 @@ pub(super) fn folder_of_service(pattern: &str, names: &Names, name: Option<&str>
         Some(name) => end_of_name(name)?,
         None => [SERVICE, STAR].into_iter().filter_map(|placeholder| Some(pattern.rfind(placeholder)? + placeholder.len())).max()?,
     };
-    let end = pattern[end..].find('/').map_or(end, |slash| end + slash);
-    Some(fill(&pattern[..end], names) + "/")
+    Some(&pattern[..pattern[end..].find('/').map_or(end, |slash| end + slash)])
 }
 
 /// `None`: the path does not fit.

@@ -13,19 +13,19 @@ impl ServiceLayout {
     /// One sentence for each slip. `outlines` must have all files that the layout names.
     pub fn slips(&self, outlines: &BTreeMap<String, Outline>) -> Vec<String> {
         let mut files = vec![BTreeSet::<&String>::new(); self.entries.len()];
-        let mut with_own_file = BTreeSet::new();
         for path in outlines.keys() {
             for fit in self.fits(path) {
                 files[fit.entry].insert(path);
-                if fit.is_own {
-                    with_own_file.insert(fit.environment);
-                }
             }
         }
 
+        let mut with_own_file = BTreeSet::new();
         let mut slips = Vec::new();
         for (entry, files) in self.entries.iter().zip(&files) {
-            for pattern in unused_patterns(entry, files) {
+            let uses = uses(entry, files);
+            with_own_file.extend(uses.iter().filter(|one| one.fits && one.is_own).map(|one| one.environment));
+            let fitting: BTreeSet<&String> = uses.iter().filter(|one| one.fits).map(|one| &one.written).collect();
+            for pattern in uses.iter().map(|one| &one.written).filter(|pattern| !fitting.contains(pattern)).collect::<BTreeSet<_>>() {
                 slips.push(format!("{SERVICES_FILE}: {pattern} fits no file that Muster reads. Check its folders and its extension."));
             }
 
@@ -44,15 +44,32 @@ impl ServiceLayout {
     }
 }
 
-/// The patterns that fit none of these files in any environment, as the team has probably written them.
-fn unused_patterns(entry: &Entry, files: &BTreeSet<&String>) -> Vec<String> {
-    let mut is_used = BTreeMap::<String, bool>::new();
+/// One pattern in one environment.
+struct Use<'e> {
+    environment: &'e str,
+    /// As the team has probably written it, with a placeholder for the environment.
+    written: String,
+    is_own: bool,
+    fits: bool,
+}
+
+fn uses<'e>(entry: &'e Entry, files: &BTreeSet<&String>) -> Vec<Use<'e>> {
+    let mut readers = BTreeMap::<&String, BTreeSet<&String>>::new();
     for (environment, patterns) in &entry.files {
         for text in patterns {
-            let written = with_stars(&text.replace('*', "\0"), &[environment]).replace('*', ENVIRONMENT).replace('\0', "*");
-            let name = if entry.is_shared(text, environment) { text.clone() } else { written };
-            *is_used.entry(name).or_default() |= files.iter().any(|path| pattern::read(text, path).is_some());
+            readers.entry(text).or_default().insert(environment);
         }
     }
-    is_used.into_iter().filter(|(_, is_used)| !is_used).map(|(pattern, _)| pattern).collect()
+
+    let mut uses = Vec::new();
+    for (text, environments) in readers {
+        let fits = files.iter().any(|path| pattern::read(text, path).is_some());
+        let is_shared = environments.len() > 1;
+        for environment in environments {
+            let with_placeholder = |piece: &str| with_stars(piece, &[environment]).replace('*', ENVIRONMENT);
+            let written = if is_shared { text.clone() } else { text.split('*').map(with_placeholder).collect::<Vec<_>>().join("*") };
+            uses.push(Use { environment, written, is_own: !is_shared || entry.files[environment].last() == Some(text), fits });
+        }
+    }
+    uses
 }

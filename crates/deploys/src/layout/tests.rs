@@ -203,7 +203,14 @@ fn a_service_without_regions_uses_the_file_of_its_environment() {
         [("a/pre/a.yaml", "imageTag: v2"), ("a/prd/a.yaml", "imageTag: v1"), ("b/pre/a.yaml", "imageTag: v3"), ("b/pre/eu/a.yaml", "{}")];
     assert_eq!(shown(layout, &texts), ["a pre=v2 prd=v1", "b pre/eu=v3"]);
 
-    // A file that all environments share is no own file.
+    let with_regions = [&texts[..], &[("b/prd/eu/a.yaml", "{}")]].concat();
+    assert_eq!(table(Some(layout), &[texts[0], with_regions[4]]).all_warnings(), [""; 0]);
+
+    // A file that all services share is no own file.
+    let layout = "environments: [pre, prd]\nservices:\n- files: ['all/{environment}.yaml', '{service}/{environment}/{region}/a.yaml']";
+    assert_eq!(shown(layout, &[("all/prd.yaml", "imageTag: v1"), ("b/pre/eu/a.yaml", "imageTag: v2")]), ["b pre/eu=v2", "all prd=v1"]);
+
+    // Nor is a file that all environments share.
     let layout = "environments: [pre, prd]\nservices:\n- files: ['{service}/v.yaml', '{service}/v-{environment}-{region}.yaml']";
     assert_eq!(shown(layout, &[("a/v.yaml", "imageTag: v1"), ("a/v-pre-eu.yaml", "{}")]), ["a pre/eu=v1"]);
 }
@@ -270,4 +277,13 @@ fn a_repository_without_a_short_layout_gets_the_reason() {
 
     let depths = (1..20).flat_map(|depth| ["staging", "prod"].map(|name| format!("{}{name}/values.yaml", "x/".repeat(depth))));
     assert!(reason(&Vec::from_iter(depths)).contains("so many forms"));
+}
+
+#[test]
+fn the_order_of_files_is_refused_only_if_a_shared_file_hides_an_own_one() {
+    let parsed = |files: &str| ServiceLayout::parse(&format!("environments: [production, dr]\nservices:\n- files: {files}"));
+    assert!(parsed("{production: [production/app.yaml, production/version.yaml], dr: [production/version.yaml, dr/app.yaml]}").is_ok());
+    assert!(parsed("{production: [base.yaml, values.yaml], dr: [values.yaml, dr.yaml]}").is_ok());
+    assert!(parsed("{production: [values-prod.yaml, values.yaml], dr: [values.yaml, dr.yaml]}").is_err());
+    assert!(parsed(&format!("[&a a.yaml{}]", ", *a".repeat(399))).unwrap_err().contains("more than 100 paths"));
 }

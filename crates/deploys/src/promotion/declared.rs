@@ -99,9 +99,8 @@ impl Pairing<'_> {
         service.possible_parts.extend(others);
 
         let read = || sources.iter().chain(&destinations).flat_map(|chain| &chain.files);
-        if let Some(idle) = self.table.idle_entries.iter().find(|idle| read().any(|path| *path == idle.path))
-            && (part.service().is_some() || lines.iter().any(|line| line.row.key.contains(&format!("[name={}]", idle.name))))
-        {
+        let has_image = |name: &str| part.service().is_some() || lines.iter().any(|line| line.row.key.contains(&format!("[name={name}]")));
+        if let Some(idle) = self.table.idle_entries.iter().find(|idle| read().any(|path| *path == idle.path) && has_image(&idle.name)) {
             service.obstacle = Some(idle.in_words());
         }
 

@@ -13,6 +13,15 @@ pub(super) struct Trial {
 
 /// For each trial, the reason for which a round would reject it now. The file is read once for all.
 pub(super) fn refusals(file: &File<'_>, trials: &[&Trial]) -> Vec<Option<String>> {
+    let mut refusals = refusals_in_a_row(file, trials);
+    // Another service may have set the same key just before.
+    for (trial, refusal) in trials.iter().zip(&mut refusals).filter(|(_, refusal)| trials.len() > 1 && refusal.is_some()) {
+        *refusal = refusals_in_a_row(file, &[trial]).remove(0);
+    }
+    refusals
+}
+
+fn refusals_in_a_row(file: &File<'_>, trials: &[&Trial]) -> Vec<Option<String>> {
     let File { path, text, .. } = *file;
     let members: Vec<Vec<Edit>> = trials.iter().map(|trial| trial.edits.clone()).collect();
     let mistakes = edits::mistakes(path, text, &members.iter().map(Vec::as_slice).collect::<Vec<_>>());

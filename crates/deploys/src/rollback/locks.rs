@@ -48,7 +48,7 @@ fn undone_commits<'c>(step: &Step<'_>, history: &'c [Landed], lock: &'c [Landed]
     let Landed { path, key, .. } = step.present;
     let is_undone = |change: &&Landed| change.path == *path && change.key == *key && Point::After(change).time() > step.seen.time();
 
-    // A bot can update the lock in a later commit.
+    // A bot can update the lock in a later commit. The version of a dependency has the same key in both files.
     let in_lock = || lock.iter().filter(|change| change.key == *key);
     let has_left_it = in_lock().next().is_some_and(|present| !present.new.is_same(step.to));
     let later_commit = in_lock().find(|change| has_left_it && change.old.is_same(step.to));

@@ -87,9 +87,7 @@ pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, Vec<IdleEntry>
 
 impl<'k> Resolver<'k> {
     fn lines_of(&mut self, number: usize, part: &'k Part) -> Vec<Line> {
-        let known = self.known;
-        let is_unknown = |path: &String| known.outlines.get(path).is_some_and(|outline| outline.is_unknown);
-        let chains = part.chains.iter().filter(|chain| chain.is_present && !chain.files.iter().any(is_unknown));
+        let chains = part.chains.iter().filter(|chain| chain.is_present);
         let winners: Vec<(&Chain, Vec<Found<'k>>)> = chains.map(|chain| (chain, self.winners(part, chain))).collect();
 
         let selected: BTreeSet<&str> = winners.iter().flat_map(|(_, found)| found).filter_map(|found| found.selects).collect();
@@ -197,7 +195,10 @@ impl<'k> Resolver<'k> {
                 by_image.entry(winner.image).or_default().push(winner);
             }
         }
-        by_image.into_values().flatten().collect()
+
+        // A file that Muster cannot read may override each value before it.
+        let last_unknown = chain.files.iter().rposition(|path| self.known.outlines.get(path).is_some_and(|outline| outline.is_unknown));
+        by_image.into_values().flatten().filter(|found| last_unknown.is_none_or(|unknown| found.position > unknown)).collect()
     }
 
     /// `same_image` has the winners so far whose image has the name that the entry selects.

@@ -32,14 +32,19 @@ impl Table {
     /// Whether the layout or a folder gives the file to one of these services. The file may be new.
     pub fn is_file_of(&self, path: &str, is_service: impl Fn(&str) -> bool) -> bool {
         let mut readers = self.known.layout.iter().flat_map(|layout| layout.readers(path));
-        readers.any(|reader| is_service(&reader.service)) || self.part_around(path).and_then(Part::service).is_some_and(&is_service)
+        readers.any(|reader| is_service(&reader.service))
+            || self.part_around(path).or_else(|| self.only_part_near(path)).and_then(Part::service).is_some_and(&is_service)
     }
 
     /// The undeclared files in the folders of the services that have a version, and that belong to one environment.
     pub(crate) fn undeclared_files(&self) -> BTreeSet<(Reader, &str)> {
-        let cells = self.lines.iter().filter(|line| line.part.is_none() && line.is_version).flat_map(|line| &line.cells);
-        let keys = cells.map(|cell| self.key(cell)).filter(|key| matches!(key.value, Kept::Value(_)));
-        let paths: BTreeSet<&str> = keys.map(|key| key.path.as_str()).collect();
+        let Some(layout) = &self.known.layout else { return BTreeSet::new() };
+        let mut paths = BTreeSet::new();
+        for line in self.lines.iter().filter(|line| line.part.is_none()) {
+            let keys = line.cells.iter().map(|cell| self.key(cell)).filter(|key| matches!(key.value, Kept::Value(_)));
+            let versions = keys.filter(|key| line.is_version || layout.versions_in_folder(&key.path).contains(&key.name));
+            paths.extend(versions.map(|key| key.path.as_str()));
+        }
         paths.into_iter().filter_map(|path| Some((self.reader_by_folder(path)?, path))).collect()
     }
 
@@ -57,8 +62,16 @@ impl Table {
         readers
     }
 
+    /// The folder of this part is a guess. So its files are named, but they do not become files of the service.
+    fn only_part_near(&self, path: &str) -> Option<&Part> {
+        let (part, folder) =
+            self.parts.iter().find_map(|part| Some((part, part.probable_folder().filter(|folder| path.starts_with(folder))?)))?;
+        let has_other_service = self.parts.iter().any(|other| other.service() != part.service() && other.path.starts_with(folder));
+        (!has_other_service).then_some(part)
+    }
+
     fn reader_by_folder(&self, path: &str) -> Option<Reader> {
-        let part = self.part_around(path)?;
+        let part = self.part_around(path).or_else(|| self.only_part_near(path))?;
         let environment = self.known.layout.as_ref()?.environment_of(part, path)?;
         Some(Reader { service: part.service()?.to_owned(), environment, entry: None })
     }

@@ -31,7 +31,8 @@ impl Table {
         for path in chains.flat_map(|chain| &chain.files).collect::<BTreeSet<_>>() {
             let Some(outline) = self.known.outlines.get(path).filter(|outline| outline.is_unknown) else { continue };
             let cause = outline.cause.as_deref().unwrap_or("it is a symbolic link, or no text");
-            unreadable.push(format!("{path}: {cause}. Muster shows and promotes no version of an environment that reads this file."));
+            unreadable
+                .push(format!("{path}: {cause}. Muster shows no version that this file could set, and does not promote its service."));
         }
 
         let idle = self.idle_entries.iter().map(|entry| format!("{}.", entry.in_words())).collect();

@@ -23,7 +23,7 @@ use pipeline::relay::{DraftScope, EffectError, Relay};
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
 use shared::read::rules::rule_sets;
-use shared::read::values::read_files;
+use shared::read::values::{Present, read_files};
 
 use crate::answer::{Answered, Halt, OpsAnswer};
 use crate::fields::Fields;
@@ -114,10 +114,7 @@ async fn trial(
             return Ok(TriedRollback { rejection: Some(why), ..TriedRollback::default() });
         }
     }
-    // The history has the keys of a lock only after a promotion or a rollback has needed them.
-    for lock in &locks {
-        Box::pin(earlier::record(relay, partition, &head, lock, Wanted::EachKey(None))).await?;
-    }
+    let knows_more_of_locks = Box::pin(record_locks(relay, partition, &head, &locks)).await?;
     let later_keys = Box::pin(pipeline::rollback::later_keys(relay, partition, &head, &change)).await?;
     let mut members = vec![(OperationId::new(), change)];
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
@@ -147,7 +144,7 @@ async fn trial(
             );
         }
     }
-    let plan_again = !refused.is_empty() && !locks.is_empty();
+    let plan_again = !refused.is_empty() && knows_more_of_locks;
     Ok(TriedRollback { rejection: refused.pop().map(|one| one.reason), later_keys, warnings, plan_again })
 }
 
@@ -156,4 +153,14 @@ fn locks_of(change: &Change, partition: &Partition) -> BTreeSet<String> {
     let settings = &partition.settings;
     let locks = change.edits().iter().filter(|file| is_of_dependencies(file)).filter_map(|file| lock_of(&file.path));
     locks.filter(|lock| is_allowed(lock, &settings.allowed_prefixes) && !is_generated(lock, &settings.generated_paths)).collect()
+}
+
+/// The history has the keys of a lock only after a promotion or a rollback has needed them. Returns whether it has got more.
+async fn record_locks(relay: &Relay, partition: &Partition, head: &str, locks: &BTreeSet<String>) -> Result<bool, EffectError> {
+    let paths = locks.iter().map(String::as_str).collect();
+    let before = Present::in_files(&relay.store, &partition.key, &paths).await?;
+    for lock in locks {
+        earlier::record(relay, partition, head, lock, Wanted::EachKey(None)).await?;
+    }
+    Ok(Present::in_files(&relay.store, &partition.key, &paths).await? != before)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::values::FoundValue;
-use deploys::charts::{is_of_dependencies, place_in_lock};
+use deploys::charts::{is_exact, is_of_dependencies, place_in_lock};
 use deploys::file_names::lock_of;
 use edits::{Action, Edit, Format};
 use model::request::{Change, FileEdit};
@@ -29,10 +29,15 @@ pub async fn warnings(client: &Client, target: &str, change: &Change) -> BTreeSe
             continue;
         }
 
-        // The lock goes on fitting if the chart has this value already. It fits again if it has the value itself.
-        let is_new_value = |found: Option<FoundValue>| found.is_some_and(|found| edit.action == Action::Set(found.value));
-        let in_lock = Edit { format: Some(Format::Yaml), ..edit.clone() };
-        if !is_new_value(get(path, edit.clone()).await) && !is_new_value(get(&lock, in_lock).await) {
+        let present = get(path, edit.clone()).await.map(|found| found.value);
+        if present.clone().is_some_and(|value| edit.action == Action::Set(value)) {
+            continue;
+        }
+
+        // An outdated lock fits again if the chart returns to its version. The lock of a range has another digest.
+        let locked = get(&lock, Edit { format: Some(Format::Yaml), ..edit.clone() }).await;
+        let was_exact = present.is_some_and(|value| value.as_str().is_some_and(is_exact));
+        if !was_exact || locked.is_none_or(|locked| edit.action != Action::Set(locked.value)) {
             warnings.insert(format!(
                 "Warning: {lock} will not fit the new dependencies, so Helm will refuse the chart. \
                  Run `helm dependency update`, and commit the lock."

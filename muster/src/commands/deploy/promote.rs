@@ -75,10 +75,13 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
         agreed("this promotes", async || Ok(question)).await?;
     }
 
-    let Promote { all, subject, which, dry_run, sending, .. } = promote;
+    let Promote { services, all, subject, which, dry_run, sending, .. } = promote;
     let options = Options { subject, which, sequence: None, hold: false, overwrite: false, dry_run, sending };
-    let mut outcomes: Vec<Outcome<'_>> =
-        plan.services.iter().map(|service| Outcome::new(service, obstacle(service, all || is_only_a_part(service, &plan)))).collect();
+    let mut outcomes: Vec<Outcome<'_>> = plan
+        .services
+        .iter()
+        .map(|service| Outcome::new(service, obstacle(service, all || is_only_a_part(service, &plan, &services))))
+        .collect();
     send_planned::all(client, &options, &to, &mut outcomes, screen).await?;
     if options.sending.wait && !dry_run {
         send_planned::wait(client, &options.sending, &mut outcomes, screen).await?;
@@ -131,7 +134,10 @@ fn show(plan: &Promotion, is_for_all: bool, screen: &Screen) {
 }
 
 /// `promote cart` also selects `cart/debug`, which only one environment may have.
-fn is_only_a_part(service: &PromotedService, plan: &Promotion) -> bool {
+fn is_only_a_part(service: &PromotedService, plan: &Promotion, typed: &[String]) -> bool {
+    if typed.iter().any(|name| format!("/{}", service.service).ends_with(&format!("/{name}"))) {
+        return false;
+    }
     let mut wholes = service.service.match_indices('/').map(|(slash, _)| &service.service[..slash]);
     wholes.any(|name| plan.services.iter().any(|whole| whole.service == name && whole.state != State::Missing))
 }

@@ -136,7 +136,7 @@ async fn another_version_in_the_folder_charts_stops_a_promotion_and_a_rollback()
         let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "3.0.0")]).await;
         shop.commit_files(&[chart("prod", "2.0.0"), vec![copy("2.0.0")]].concat()).await;
 
-        let refusal = "apps/shop/prod/charts/ has lib 2.0.0, and Helm would render that instead of";
+        let refusal = "charts/ beside apps/shop/prod/Chart.yaml has another version of lib, and Helm would render that instead of";
         shop.promote("olga", "shop --yes", 1, &format!("{refusal} 3.0.0")).await;
         shop.expect("olga", &format!("rollback {CHART} --yes"), 1, &format!("{refusal} 1.0.0")).await;
 
@@ -156,4 +156,17 @@ async fn locks_that_differ_behind_equal_ranges_are_named() {
 
     shop.commit_files(&ranged("prod", "1.2.1")).await;
     shop.promote("olga", "shop --yes", 0, "prod has the versions of staging already").await;
+    shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version=1.2.1"), 0, "Chart.lock will not fit").await;
+}
+
+#[tokio::test]
+async fn a_rollback_does_not_return_to_an_outdated_lock_unless_the_lock_is_outdated_already() {
+    let shop = Shop::with_charts(&[chart("prod", "1.0.0")]).await;
+    for version in ["2.0.0", "3.0.0"] {
+        shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version={version} --wait"), 0, "").await;
+    }
+    shop.expect("olga", &format!("rollback {CHART} --dry-run"), 0, "3.0.0 → 2.0.0").await;
+
+    shop.commit_files(&chart("prod", "4.0.0")).await;
+    shop.expect("olga", &format!("rollback {CHART} --yes"), 1, "Chart.lock would not fit the dependencies").await;
 }

@@ -95,6 +95,10 @@ async fn a_forbidden_region_is_named_without_its_path() {
     shop.commit(&[("apps/cart/prod/all.yaml", "imageTag: 1.0.0\n"), ("apps/cart/prod/eu/values.yaml", "size: 1\n")]).await;
     promote_with(one_region, "--from staging --to prod/eu", 0, "apps/cart/prod/eu/values.yaml imageTag 1.0.0 → 2.0.0").await;
     promote_with("apps/cart/staging/", "--from staging --to prod", 4, "you may not read all its files in prod").await;
+
+    shop.journey.forge.push_as("dora", "main", &[(files[2], None)], "Close the region").await.expect("a push");
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    assert!(!promote_with(one_region, "--from staging --to prod", 0, "would promote").await.err.contains("Stays behind"));
 }
 
 #[tokio::test]
@@ -123,12 +127,38 @@ async fn what_is_no_version_gets_no_warning() {
     let shop = Shop::with_entries(entry, &files).await;
     let done = shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
     assert!(!done.err.contains("Stays behind") && !done.out.contains("may still differ"), "{done:?}");
+
+    shop.commit(&[("apps/shop/staging/application.yaml", "upgrade: {target: {version: 2.3.0}}\n")]).await;
+    shop.promote("olga", "shop --dry-run", 0, "upgrade.target.version is not set in prod, and 2.3.0 in staging").await;
 }
 
 #[tokio::test]
 async fn a_part_that_one_environment_lacks_does_not_fail_its_service() {
     let files = [("apps/ENV/cart.yaml", TAG), ("envs/staging/cart/debug.yaml", TAG)];
     let shop = Shop::with_entries("- files: 'apps/{environment}/{service}.yaml'", &files).await;
-    shop.promote("olga", "cart/debug --dry-run", 4, "prod lacks").await;
+    shop.promote("olga", "cart cart/debug --dry-run", 4, "prod lacks").await;
     shop.promote("olga", "cart --yes --wait", 0, "may still differ in: cart/debug").await;
+}
+
+#[tokio::test]
+async fn a_declared_key_in_an_undeclared_file_is_named() {
+    let release = "plugin: {release: VERSION}\n";
+    let files = [("apps/shop/ENV/values.yaml", release), ("apps/shop/prod/us/values.yaml", release)];
+    let shop = Shop::with_entries("- {files: 'apps/{service}/{environment}/values.yaml', versions: [plugin.release]}", &files).await;
+    shop.promote("olga", "shop --dry-run", 0, "Stays behind: apps/shop/prod/us/values.yaml has a version").await;
+}
+
+#[tokio::test]
+async fn a_service_with_another_name_than_its_folder_names_the_files_there_and_leaves_them() {
+    let files = [("apps/cart/ENV/site.yaml", TAG), ("apps/cart/ENV/us/values.yaml", TAG), ("apps/mail/ENV/values.yaml", TAG)];
+    let shop = Shop::with_entries("- {name: checkout, files: 'apps/cart/{environment}/site.yaml'}", &files).await;
+    let done = shop.promote("olga", "checkout --dry-run", 0, "Stays behind: apps/cart/prod/us/values.yaml has a version").await;
+    assert!(!done.err.contains("mail") && !done.err.contains("values.yaml imageTag"), "{done:?}");
+}
+
+#[tokio::test]
+async fn two_services_can_get_one_version_from_a_common_file() {
+    let files = [("apps/cart/values.yaml", "size: 1\n"), ("apps/mail/values.yaml", "size: 1\n"), ("envs/ENV.yaml", TAG)];
+    let shop = Shop::with_entries("- files: ['apps/{service}/values.yaml', 'envs/{environment}.yaml']", &files).await;
+    shop.promote("olga", "--all --dry-run", 0, "would promote 2 services").await;
 }

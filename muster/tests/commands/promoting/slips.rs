@@ -119,3 +119,23 @@ async fn init_says_why_it_proposes_no_layout_and_shows_the_example() {
     let done = shop.init(None).await;
     assert!(done.err.contains("proposes no muster-services.yaml, because") && done.err.contains("values-{environment}.yaml"), "{done:?}");
 }
+
+#[tokio::test]
+async fn an_own_version_is_rolled_back_while_the_shared_file_is_unreadable() {
+    let shop = Shop::declaring(&[("base/cart", "size: 1\nsize: 2\n"), INHERITING[1], ("prod/cart", "image: {tag: v0}\n")]).await;
+    shop.expect("olga", "set envs/prod/cart/values.yaml image.tag=v1 --wait", 0, "").await;
+    shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "v1 → v0").await;
+}
+
+#[tokio::test]
+async fn a_wrong_order_that_an_older_release_has_stored_does_not_stay_in_force() {
+    let shop = Shop::declaring(&INHERITING).await;
+    let wrong = "environments: [staging, prod]\nservices:\n- files: ['envs/{environment}/{service}/values.yaml', 'envs/base/{service}/values.yaml']\n";
+    shop.declare(wrong).await;
+    shop.expect("olga", "adopt -m again", 0, "").await;
+    shop.expect("olga", "deploys", 0, "uses its last valid content").await;
+
+    shop.journey.world.sql("UPDATE branch_position SET layout_problem = NULL", ()).await;
+    shop.expect("olga", "adopt -m upgrade", 0, "").await;
+    shop.expect("olga", "deploys", 0, "guesses the services from the paths").await;
+}

@@ -171,8 +171,7 @@ impl Recorder<'_> {
         let mut commits = Vec::new();
         for path in wanted {
             let Some(text) = self.contents.text(head, &path) else { continue };
-            let declared = services.as_ref().and_then(|services| services.declared(&path));
-            let mut keys = deployed::keys_with(&path, text, declared.as_ref());
+            let mut keys = deployed::keys_by_layout(&path, text, services.as_ref());
             // A batch that is underway would not record its change of a key that it does not know.
             for row in rows.iter().filter(|row| row.path == path && row.is_underway) {
                 keys.retain(|key| !ChangedPlace(Some(key)).key().starts_with(&row.key_name));

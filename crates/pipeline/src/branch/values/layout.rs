@@ -31,6 +31,7 @@ pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<()
     let stored_result = earlier.as_ref().map(|earlier| (earlier.layout.clone(), earlier.problem.clone()));
 
     // The same text can have another result: the file has got its right name, or an older release has read it.
+    let is_same_text = blob_id == read_blob_id && file.as_ref().is_some_and(|file| file.unusable.is_none());
     let parsed = match file {
         None => Ok(None),
         Some(LayoutFile { unusable: Some(why), .. }) => Err(why.in_words()),
@@ -41,6 +42,8 @@ pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<()
     };
     let (layout, problem) = match parsed {
         Ok(layout) => (layout, None),
+        // An older release has accepted this text, so the stored layout has the same mistake.
+        Err(problem) if is_same_text && earlier.as_ref().is_some_and(|earlier| earlier.problem.is_none()) => (None, Some(problem)),
         Err(problem) => (earlier.and_then(|earlier| earlier.layout), Some(problem)),
     };
     if blob_id == read_blob_id && stored_result.is_none_or(|stored| stored == (layout.clone(), problem.clone())) {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use deploys::charts::{dependency_list, is_of_dependencies, is_same_lock, new_versions};
+use deploys::charts::{dependency_list, has_versions, is_of_dependencies, is_same_lock, new_versions};
 use deploys::file_names::lock_of;
 use deploys::inheritance::Texts;
 use model::paths::is_generated;
@@ -43,7 +43,14 @@ impl Check<'_> {
             if let Some(reason) = without_effect(self.head, &[changed]).await?.remove(chart) {
                 return Ok(Some(reason));
             }
-            if after.contains_key(&lock) && !is_generated(&lock, &generated) && !self.had_both(change, [chart, &lock], &after).await? {
+
+            // A team whose lock is outdated already does not rely on it.
+            let is_in_use = !is_generated(&lock, &generated) && text(&before, &lock).is_some_and(|lock| has_versions(lock, old));
+            if !is_in_use {
+                continue;
+            }
+            let may_fit = text(&after, &lock).is_some_and(|lock| has_versions(lock, new));
+            if !may_fit || !self.had_both(change, [chart, &lock], &after).await? {
                 return Ok(Some(format!(
                     "{lock} would not fit the dependencies of {chart}, so Helm would refuse the chart; \
                      roll back again, or change both files by a commit"

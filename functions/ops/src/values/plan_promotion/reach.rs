@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::table::{Key, Known};
+use deploys::versions::is_version;
 use model::decide::route::{Sibling, route};
+use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;
 use model::paths::is_allowed;
@@ -41,8 +43,8 @@ pub(super) struct Reach<'c> {
     rights: Option<Rights<'c>>,
     /// By path.
     keys: BTreeMap<String, Vec<KnownKey>>,
-    /// The other files that have keys.
-    hidden: BTreeSet<String>,
+    /// The keys of the other files.
+    hidden: Vec<KnownKey>,
 }
 
 impl<'c> Reach<'c> {
@@ -61,7 +63,7 @@ impl<'c> Reach<'c> {
             None => None,
         };
         let siblings = siblings::of_target(store, &target).await?;
-        let mut reach = Self { home, partitions, target, siblings, rights, keys: BTreeMap::new(), hidden: BTreeSet::new() };
+        let mut reach = Self { home, partitions, target, siblings, rights, keys: BTreeMap::new(), hidden: Vec::new() };
         reach.read_keys(store).await?;
         Ok(Some(reach))
     }
@@ -75,8 +77,8 @@ impl<'c> Reach<'c> {
             }
         }
 
-        self.hidden = self.keys.keys().filter(|path| self.partition_of(path).is_none()).cloned().collect();
-        self.keys.retain(|path, _| !self.hidden.contains(path));
+        let forbidden: Vec<String> = self.keys.keys().filter(|path| self.partition_of(path).is_none()).cloned().collect();
+        self.hidden = forbidden.iter().filter_map(|path| self.keys.remove(path)).flatten().collect();
         Ok(())
     }
 
@@ -131,8 +133,12 @@ impl<'c> Reach<'c> {
         };
         known.layout.clone_from(&stored.layout);
         known.outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
-        let forbidden = known.outlines.extract_if(.., |path, _| self.partition_of(path).is_none()).map(|(path, _)| path);
-        known.hidden = forbidden.chain(self.hidden.iter().cloned()).filter(|path| self.owner_of(path).is_some()).collect();
+        // A deleted file still has its keys.
+        let mut versions = Present::read(store, &branches, &Vec::from_iter(&self.hidden)).await?.on_branch(branches.of(&self.home.key));
+        versions.retain(|newest| matches!(newest.new, Kept::Value(_)) && is_version(&newest.path, &newest.key));
+        let declared = known.outlines.extract_if(.., |path, _| self.partition_of(path).is_none()).map(|(path, _)| path);
+        known.hidden =
+            declared.chain(versions.into_iter().map(|newest| newest.path)).filter(|path| self.owner_of(path).is_some()).collect();
         Ok(Recorded { known, present, layout_blob_id: Some(stored.blob_id.clone()), layout_problem: stored.warning() })
     }
 
