@@ -77,7 +77,7 @@ impl Mutant {
 /// If the list cannot be read or is malformed, or an id occurs twice.
 pub fn all() -> Result<Vec<Mutant>> {
     let text = fs::read_to_string(places::checkout().join(LIST)).with_context(|| format!("cannot read {LIST}"))?;
-    let mutants: Vec<Mutant> = serde_yaml_ng::from_str(&text).with_context(|| format!("{LIST} is not a list of mutants"))?;
+    let mutants: Vec<Mutant> = serde_saphyr::from_str(&text).with_context(|| format!("{LIST} is not a list of mutants"))?;
     if let Some(problem) = mutants.iter().find_map(Mutant::problem) {
         bail!("{problem}");
     }

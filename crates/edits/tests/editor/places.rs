@@ -136,8 +136,8 @@ fn write(format: Format, style: u8, value: &Value) -> String {
     let noted = |text: String| text.lines().map(|line| format!("{line}  # note\n# line\n")).collect::<String>();
     let text = match (format, style) {
         (Format::Toml, _) => toml::to_string(value).expect("TOML"),
-        (Format::Yaml, 0) => serde_yaml_ng::to_string(value).expect("YAML"),
-        (Format::Yaml, 1) => noted(serde_yaml_ng::to_string(value).expect("YAML")),
+        (Format::Yaml, 0) => serde_saphyr::to_string(value).expect("YAML"),
+        (Format::Yaml, 1) => noted(serde_saphyr::to_string(value).expect("YAML")),
         (_, 2) => serde_json::to_string(value).expect("JSON"),
         _ => serde_json::to_string_pretty(value).expect("JSON"),
     };
@@ -146,7 +146,7 @@ fn write(format: Format, style: u8, value: &Value) -> String {
 
 fn read(format: Format, text: &str) -> Option<Value> {
     match format {
-        Format::Yaml => serde_yaml_ng::from_str(text).ok(),
+        Format::Yaml => crate::team::yaml(text),
         Format::Toml => toml::from_str(text).ok(),
         _ => serde_json::from_str(text).ok(),
     }

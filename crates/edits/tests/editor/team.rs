@@ -47,10 +47,16 @@ pub fn file(format: Format, style: u8, members: &[&str]) -> String {
     if style % 2 == 1 { text.replace('\n', "\r\n") } else { text }
 }
 
+/// `no`, `007` and `1_000` are texts, as for Muster.
+pub fn yaml(text: &str) -> Option<Value> {
+    let options = serde_saphyr::options! { strict_booleans: true, leading_zero_numbers_as_strings: true, allow_numeric_underscores: false };
+    serde_saphyr::from_str_with_options(text, options).ok()
+}
+
 /// The file without its members, as an independent reader returns it, and the members.
 pub fn read(format: Format, text: &str) -> Option<(Value, Vec<String>)> {
     let mut value: Value = match format {
-        Format::Yaml => serde_yaml_ng::from_str(text).ok()?,
+        Format::Yaml => yaml(text)?,
         Format::Json => serde_json::from_str(text).ok()?,
         Format::Toml => toml(text)?,
         Format::Hcl => hcl(text)?,

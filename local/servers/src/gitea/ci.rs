@@ -7,8 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use serde::Deserialize;
-use serde_yaml_ng::Value;
+use serde_json::Value;
 use tempfile::TempDir;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -139,9 +138,7 @@ impl Drop for RunningCi {
 pub fn check(path: &str, content: &[u8]) -> Result<()> {
     let documents: Vec<Value> = match Path::new(path).extension().and_then(|extension| extension.to_str()) {
         Some("json") => vec![serde_json::from_slice(content).context("invalid JSON")?],
-        Some("yaml" | "yml") => {
-            serde_yaml_ng::Deserializer::from_slice(content).map(Value::deserialize).collect::<Result<_, _>>().context("invalid YAML")?
-        }
+        Some("yaml" | "yml") => serde_saphyr::from_slice_multiple(content).context("invalid YAML")?,
         _ => Vec::new(),
     };
     anyhow::ensure!(!documents.iter().any(has_forbidden_role), "the role {FORBIDDEN_ROLE} is forbidden");
@@ -155,9 +152,8 @@ pub fn check(path: &str, content: &[u8]) -> Result<()> {
 fn has_forbidden_role(value: &Value) -> bool {
     match value {
         Value::String(text) => text == FORBIDDEN_ROLE,
-        Value::Sequence(items) => items.iter().any(has_forbidden_role),
-        Value::Mapping(entries) => entries.iter().any(|(key, value)| has_forbidden_role(key) || has_forbidden_role(value)),
-        Value::Tagged(tagged) => has_forbidden_role(&tagged.value),
+        Value::Array(items) => items.iter().any(has_forbidden_role),
+        Value::Object(entries) => entries.iter().any(|(key, value)| key == FORBIDDEN_ROLE || has_forbidden_role(value)),
         Value::Null | Value::Bool(_) | Value::Number(_) => false,
     }
 }

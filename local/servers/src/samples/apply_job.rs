@@ -82,5 +82,5 @@ async fn has_bad_tag(forge: &SampleForge, commit: &str) -> Result<bool> {
         return Ok(false);
     }
     let text = forge.git(&["cat-file", "blob", &format!("{commit}:{FILE}")]).await?;
-    Ok(serde_yaml_ng::from_str::<Value>(&text).is_ok_and(|values| values["image"]["tag"] == BAD_TAG))
+    Ok(serde_saphyr::from_str::<Value>(&text).is_ok_and(|values| values["image"]["tag"] == BAD_TAG))
 }

@@ -42,7 +42,7 @@ fn of_manual() -> Vec<Example> {
 
 fn of_description() -> Vec<Example> {
     let text = std::fs::read_to_string(local::places::checkout().join("docs/openapi.yaml")).expect("the description");
-    let description: Value = serde_yaml_ng::from_str(&text).expect("YAML");
+    let description: Value = serde_saphyr::from_str(&text).expect("YAML");
     let mut examples = Vec::new();
     for (route, methods) in description["paths"].as_object().expect("routes") {
         let named = methods["post"]["requestBody"]["content"]["application/json"]["examples"].as_object();

@@ -77,7 +77,7 @@ fn is_in(name: &str, environment: &str) -> bool {
 impl Repository {
     fn named(name: &str) -> Self {
         let mut all: BTreeMap<String, Self> =
-            serde_yaml_ng::from_str(&std::fs::read_to_string(REPOSITORIES).expect("a file")).expect("YAML");
+            serde_saphyr::from_str(&std::fs::read_to_string(REPOSITORIES).expect("a file")).expect("YAML");
         all.remove(name).expect("such a repository")
     }
 

@@ -79,7 +79,7 @@ async fn metrics_rules_alarms_and_documents_agree() {
     assert!(METRICS.iter().all(|metric| exported.contains(metric.prometheus.name)), "{text}");
     assert_eq!(names(&read("docs/reference/METRICS.md")), exported);
 
-    let rules: Value = serde_yaml_ng::from_str(&read("prometheus/alerts.yaml")).expect("YAML");
+    let rules: Value = serde_saphyr::from_str(&read("prometheus/alerts.yaml")).expect("YAML");
     let template = read("template.yaml");
     let mut sections = BTreeSet::from(ONLY_ON_AWS);
     for rule in rules["groups"][0]["rules"].as_array().expect("rules") {

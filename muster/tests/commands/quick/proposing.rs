@@ -26,7 +26,7 @@ async fn init(folder: &Path, options: &[&str]) -> Done {
 
 fn written(folder: &Path) -> Option<Value> {
     let text = std::fs::read_to_string(folder.join("muster-places.yaml")).ok()?;
-    Some(serde_yaml_ng::from_str::<Value>(&text).expect("YAML")["places"].take())
+    Some(serde_saphyr::from_str::<Value>(&text).expect("YAML")["places"].take())
 }
 
 #[tokio::test]

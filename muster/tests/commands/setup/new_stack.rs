@@ -19,8 +19,8 @@ struct Account {
     checkout: TempDir,
 }
 
-fn template(path: &str) -> serde_yaml_ng::Value {
-    serde_yaml_ng::from_str(&std::fs::read_to_string(local::places::checkout().join(path)).expect("a template")).expect("YAML")
+fn template(path: &str) -> serde_json::Value {
+    serde_saphyr::from_str(&std::fs::read_to_string(local::places::checkout().join(path)).expect("a template")).expect("YAML")
 }
 
 /// `kind`: `Parameter` or `Output`.
@@ -32,7 +32,7 @@ fn stack(name: &str, status: &str, kind: &str, pairs: &[(&str, String)]) -> Stri
 
 fn network(name: &str) -> String {
     let template = template("templates/network.yaml");
-    let keys = template["Outputs"].as_mapping().expect("outputs").keys().filter_map(|key| key.as_str());
+    let keys = template["Outputs"].as_object().expect("outputs").keys().map(String::as_str);
     stack(name, "CREATE_COMPLETE", "Output", &Vec::from_iter(keys.map(|key| (key, name.to_owned()))))
 }
 

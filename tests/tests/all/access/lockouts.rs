@@ -101,7 +101,7 @@ async fn every_route_and_action_refuses_the_person_under_any_name_until_unlock()
     let unverified = Identity { person: None, ..dana.clone() };
     let moved = Identity { is_operator: true, ..renamed(DANA, "new@example.com") };
     let described = std::fs::read_to_string(local::places::checkout().join("docs/openapi.yaml")).expect("the description");
-    let described: Value = serde_yaml_ng::from_str(&described).expect("YAML");
+    let described: Value = serde_saphyr::from_str(&described).expect("YAML");
     for who in [&dana, &unverified, &moved, &renamed("other", DANA), &token] {
         assert_refused(&ask(&api, who, "grant", ANN, "wiki").await, "locked out");
         let mut count = 0;

@@ -43,7 +43,7 @@ struct Row {
 }
 
 fn sections() -> Vec<(String, Vec<Row>)> {
-    let list: Value = serde_yaml_ng::from_str(LIST).expect("a list of sections");
+    let list: Value = serde_saphyr::from_str(LIST).expect("a list of sections");
     let text = |value: &Value| value.as_str().unwrap_or_else(|| panic!("no text: {value}")).to_owned();
     let texts = |value: &Value| value.as_array().unwrap_or_else(|| panic!("no list: {value}")).iter().map(text).collect();
     let row = |row: &Value| Row {

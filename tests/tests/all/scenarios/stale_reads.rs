@@ -101,7 +101,7 @@ async fn pass_the_end(journey: &Journey) {
 /// Lands all that waits, and checks the file of the team.
 async fn assert_only_readers(journey: &Journey, names: &str) {
     finish(journey).await;
-    let roles = |text: String| serde_yaml_ng::from_str::<Value>(&text).expect("YAML");
+    let roles = |text: String| serde_saphyr::from_str::<Value>(&text).expect("YAML");
     assert_eq!(roles(file(journey, CORE)), roles(only_readers(names)));
     journey.world.assert_invariants().await;
 }

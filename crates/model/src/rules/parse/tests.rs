@@ -53,7 +53,7 @@ fn problems(members: &str) -> Vec<String> {
 #[test]
 fn a_file_as_people_type_it_gives_the_same_rules_as_a_clean_one() {
     let clean = Rules::parse(CLEAN).expect("valid");
-    assert_eq!(clean, serde_yaml_ng::from_str(CLEAN).expect("the stored form"));
+    assert_eq!(clean, serde_saphyr::from_str(CLEAN).expect("the stored form"));
     assert_eq!(Rules::parse(&format!("\u{feff}{}", TYPED.replace('\n', "\r\n"))), Ok(clean.clone()));
     assert_eq!(Rules::parse(&serde_json::to_string(&clean).expect("JSON")), Ok(clean));
 }
@@ -119,7 +119,8 @@ fn all_problems_of_a_file_are_reported_at_once() {
 #[test]
 fn another_yaml_library_reads_the_same_whole_numbers() {
     let file = "[0x1F, -0x1F, 0o17, 0b11, +5, -5, -0, 0, 10, 007, +007, 1_000, 0x, '0x1F', !!str 0x1F, 12345678901234567890, True]";
-    let expected: serde_json::Value = serde_yaml_ng::from_str(file).expect("YAML");
+    let options = serde_saphyr::options! { leading_zero_numbers_as_strings: true, allow_numeric_underscores: false };
+    let expected: serde_json::Value = serde_saphyr::from_str_with_options(file, options).expect("YAML");
     assert_eq!(edits::settings(file, edits::Format::Yaml).ok(), Some(expected));
 }
 

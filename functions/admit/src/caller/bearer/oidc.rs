@@ -165,7 +165,7 @@ mod tests {
             (ours.sign(&claims(json!({ "iss": "http://example.com" }))), "not issued by"),
             (foreign.sign(&claims(json!({}))), "signature is wrong"),
             (Signer::new("k2").sign(&claims(json!({}))), "no key with the token's key id"),
-            (encode(&Header::default(), &claims(json!({})), &EncodingKey::from_secret(b"x")).unwrap(), "HS256"),
+            (encode(&Header::default(), &claims(json!({})), &EncodingKey::from_secret(b"x").unwrap()).unwrap(), "HS256"),
             (URL_SAFE_NO_PAD.encode(r#"{"alg":"ES256K"}"#) + ".e30.AA", "signed with ES256K"),
             ("nonsense".to_owned(), "neither an API token nor a JWT"),
         ] {

@@ -69,6 +69,6 @@ mod tests {
     fn the_api_description_is_valid_json() {
         let read: serde_json::Value = serde_json::from_str(&OPENAPI).expect("docs/openapi.yaml is YAML");
         assert_eq!(read["openapi"], "3.1.0");
-        assert!(read == serde_yaml_ng::from_str::<serde_json::Value>(include_str!("../../../../../docs/openapi.yaml")).expect("YAML"));
+        assert!(read == serde_saphyr::from_str::<serde_json::Value>(include_str!("../../../../../docs/openapi.yaml")).expect("YAML"));
     }
 }

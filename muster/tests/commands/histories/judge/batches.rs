@@ -110,7 +110,7 @@ fn judge_content(seen: &Seen, batch: &Batch, files: &Files) -> Verdict<Vec<(Plac
         return fault("a file is not valid", format!("{place} is there twice"));
     }
     for (path, text) in files.0.iter().filter(|(path, text)| before.0.get(*path) != Some(text)) {
-        if let Err(why) = serde_yaml_ng::from_str::<serde_yaml_ng::Value>(text) {
+        if let Err(why) = serde_saphyr::from_str::<serde_json::Value>(text) {
             return fault("a file is not valid", format!("{path}: {why}"));
         }
     }

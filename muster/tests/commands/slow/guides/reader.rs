@@ -108,7 +108,7 @@ impl Reader {
         for block in self.blocks.drain(..count).collect::<Vec<_>>() {
             let Block { heading, language, text } = &block;
             if language == "yaml" {
-                serde_yaml_ng::from_str::<serde_json::Value>(text).unwrap_or_else(|why| panic!("{heading}: {why}"));
+                serde_saphyr::from_str::<serde_json::Value>(text).unwrap_or_else(|why| panic!("{heading}: {why}"));
             } else if language == "diff" {
                 let landed = self.journey.forge.git(&["diff", "main~", "main"]).expect("a diff");
                 assert!(text.lines().all(|line| landed.lines().any(|one| one == line)), "{heading}: {text} is not in {landed}");

@@ -46,7 +46,7 @@ fn the_reference_has_a_row_for_every_action() {
 
 #[test]
 fn the_description_of_the_api_has_every_action() {
-    let document: Value = serde_yaml_ng::from_str(&read("docs/openapi.yaml")).expect("YAML");
+    let document: Value = serde_saphyr::from_str(&read("docs/openapi.yaml")).expect("YAML");
     let schema = &document["paths"]["/ops"]["post"]["requestBody"]["content"]["application/json"]["schema"];
     let listed = schema["properties"]["action"]["enum"].as_array().expect("a list of actions");
     // The server adds `round`, which is not an action of `ops`.

@@ -59,7 +59,7 @@ impl History {
     }
 
     fn lists(&self) -> BTreeMap<String, Vec<String>> {
-        serde_yaml_ng::from_str(&file(&self.journey, CORE)).expect("a team")
+        serde_saphyr::from_str(&file(&self.journey, CORE)).expect("a team")
     }
 
     fn in_git(&self) -> Holders {
@@ -120,7 +120,7 @@ impl History {
         if self.journey.binding_of_or_none(person, "core").await.is_none_or(|status| status == "CLOSED") {
             let mut lists = self.lists();
             lists.entry(role.to_owned()).or_default().push(person.to_owned());
-            push(&self.journey, &[(CORE, &serde_yaml_ng::to_string(&lists).expect("YAML"))]).await;
+            push(&self.journey, &[(CORE, &serde_saphyr::to_string(&lists).expect("YAML"))]).await;
             order(&self.journey, "adopt", json!({ "partition": "default", "take_back": [person] })).await;
         }
     }

@@ -29,7 +29,7 @@ fn role(journey: &Journey) -> Option<String> {
     if let Some(own) = journey.file_on_main("access/core/ann.json") {
         return serde_json::from_str::<Value>(&own).expect("JSON")["attributes"]["role"].as_str().map(str::to_owned);
     }
-    let team: Value = serde_yaml_ng::from_str(&file(journey, CORE)).unwrap_or_default();
+    let team: Value = serde_saphyr::from_str(&file(journey, CORE)).unwrap_or_default();
     let roles: Vec<&str> = ["admin", "reader"].into_iter().filter(|role| team[role] == json!(["ann"])).collect();
     Some(roles.join(" and ")).filter(|roles| !roles.is_empty())
 }

@@ -3,8 +3,26 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use serde_json::{Map, Value, json};
-use serde_yaml_ng::Value as Yaml;
+use serde_json::{Value, json};
+
+/// The functions of CloudFormation whose long form begins with `Fn::`.
+const FUNCTIONS: [&str; 15] = [
+    "And",
+    "Base64",
+    "Cidr",
+    "Equals",
+    "FindInMap",
+    "GetAZs",
+    "GetAtt",
+    "If",
+    "ImportValue",
+    "Join",
+    "Not",
+    "Or",
+    "Select",
+    "Split",
+    "Sub",
+];
 
 pub fn checkout() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package is in the checkout")
@@ -12,35 +30,27 @@ pub fn checkout() -> &'static Path {
 
 pub fn template() -> Value {
     let text = fs::read_to_string(checkout().join("template.yaml")).expect("template.yaml is there");
-    json_of(serde_yaml_ng::from_str(&text).expect("template.yaml is YAML"))
+    let options = serde_saphyr::options! { local_tags_as_maps: true, strict_booleans: true };
+    in_long_form(serde_saphyr::from_str_with_options(&text, options).expect("template.yaml is YAML"))
 }
 
-fn json_of(yaml: Yaml) -> Value {
-    match yaml {
-        Yaml::Tagged(tagged) => {
-            let name = tagged.tag.to_string();
-            let name = name.trim_start_matches('!');
-            let value = json_of(tagged.value);
-            match (name, &value) {
-                ("Ref" | "Condition", _) => json!({ name: value }),
-                ("GetAtt", Value::String(path)) => {
-                    let (resource, attribute) = path.split_once('.').expect("RESOURCE.ATTRIBUTE");
-                    json!({ "Fn::GetAtt": [resource, attribute] })
-                }
-                _ => json!({ format!("Fn::{name}"): value }),
-            }
+/// The reader gives `!Sub X` as `{"Sub": "X"}`.
+fn in_long_form(value: Value) -> Value {
+    match value {
+        Value::Array(items) => items.into_iter().map(in_long_form).collect(),
+        Value::Object(entries) => entries.into_iter().map(|(key, value)| entry_in_long_form(key, in_long_form(value))).collect(),
+        scalar => scalar,
+    }
+}
+
+fn entry_in_long_form(key: String, value: Value) -> (String, Value) {
+    match (key.as_str(), &value) {
+        ("GetAtt", Value::String(path)) => {
+            let (resource, attribute) = path.split_once('.').expect("RESOURCE.ATTRIBUTE");
+            ("Fn::GetAtt".to_owned(), json!([resource, attribute]))
         }
-        Yaml::Sequence(items) => items.into_iter().map(json_of).collect(),
-        Yaml::Mapping(entries) => {
-            let entries = entries.into_iter().map(|(key, value)| (key.as_str().expect("keys are text").to_owned(), json_of(value)));
-            let mut own: Map<_, _> = entries.collect();
-            let merged = own.remove("<<").unwrap_or_default();
-            for (key, value) in list(&merged).into_iter().flat_map(|one| one.as_object().expect("<< takes maps")) {
-                own.entry(key).or_insert_with(|| value.clone());
-            }
-            Value::Object(own)
-        }
-        scalar => serde_json::to_value(scalar).expect("a scalar is JSON"),
+        (name, _) if FUNCTIONS.contains(&name) => (format!("Fn::{name}"), value),
+        _ => (key, value),
     }
 }
 
