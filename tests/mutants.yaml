@@ -2332,6 +2332,20 @@
   replacement: "false"
   killers: [values::recording::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
 
+- id: R-hold-failed-late-own
+  what: "a late carry takes no other FAILED hold along"
+  file: shared/src/transactions/values/move_files.rs
+  text: "mark.operation_id == *operation"
+  replacement: "true"
+  killers: [values::recording::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
+
+- id: R-hold-failed-late-recovered
+  what: "a late carry leaves a hold that waits again"
+  file: shared/src/transactions/values/move_files.rs
+  text: "stage == Stage::Failed"
+  replacement: "true"
+  killers: [values::recording::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
+
 - id: R-hold-failed-old-path
   what: "a FAILED hold that has moved does not wait again"
   file: shared/src/transactions/settle/recover/order.rs

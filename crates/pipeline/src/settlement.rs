@@ -194,6 +194,7 @@ async fn act(relay: &Relay, batch: &Batch, observed: &Observed, decided: Decided
             if matches!(batch.fail_code.as_deref(), Some(VALUE_REPLACED | TARGET_RED | FAILS_EVERYBODY)) {
                 newer_values::replace(store, batch).await?;
             }
+            moved_files::carry_failed_holds(relay, batch).await?;
             (outcome, Some(Progress::Failed))
         }
         Next::Block { code } => {

@@ -3,6 +3,7 @@
 mod carry;
 mod equal;
 mod halves;
+mod left_holds;
 mod rename;
 mod replaced;
 mod reused;
@@ -25,6 +26,7 @@ use crate::forge::{FileDifference, ForgeError, ForgeResult, ProjectRef};
 use crate::relay::{EffectError, Relay};
 pub(super) use carry::carry;
 pub(crate) use carry::carry_batch;
+pub(crate) use left_holds::{LeftHold, Needed, carry_left_holds};
 pub(super) use replaced::with_moved_contents;
 pub use texts::has_returned;
 pub(crate) use texts::{has_changed_more_than_entries, is_other_file};

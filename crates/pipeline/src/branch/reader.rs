@@ -8,6 +8,7 @@ use shared::read::sweep::branches::Position;
 use shared::read::sweep::unread::{self, Unread, Work, WorkKind};
 use shared::transactions::sweep::note_work::{NoteWork, WorkNote};
 
+use super::moves::{Needed, carry_left_holds};
 use super::next::{self, FileRows, Goal, Run, is_unlisted, may_move};
 use super::read::{self, CommitList, Occasion};
 use super::{Moved, accesses, own, places_of, position};
@@ -72,6 +73,7 @@ impl<'r> Reader<'r> {
         let rows = Box::pin(self.work(&mut Run::new(Goal::Due))).await?;
         if self.has_spare_calls() {
             Box::pin(self.compare_due_targets(&rows)).await?;
+            Box::pin(carry_left_holds(self.relay, self.project, Needed::AllFiles)).await?;
         }
 
         let has_failed_row = rows.iter().any(|row| row.last_error.is_some());

@@ -2,6 +2,7 @@
 //!
 //! A change that was sent before the move follows its file. Any other one is told the new path.
 
+mod held;
 mod taken;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -66,6 +67,15 @@ struct OldPaths<'o> {
 /// Gives the new paths to the members that follow their files, and returns those that must not land.
 /// It removes the members that go to another partition.
 pub(super) async fn check(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
+    let mut refused = Box::pin(follow_files(relay, scope, head, members)).await?;
+
+    let mut held = Box::pin(held::refused(relay, scope.project, members)).await?;
+    held.retain(|one| refused.iter().all(|gone| gone.operation != one.operation));
+    refused.append(&mut held);
+    Ok(refused)
+}
+
+async fn follow_files(relay: &Relay, scope: &DraftScope<'_>, head: &str, members: &mut Members) -> Result<Vec<Expelled>, EffectError> {
     let at = scope.project.at(&*relay.forge, head);
     let left = left_paths(relay, at, members).await?;
     let present = file_ids(at, &Vec::from_iter(&left)).await?;

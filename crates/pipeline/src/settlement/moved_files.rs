@@ -12,6 +12,7 @@ use shared::{BoxFuture, StoreError};
 use super::look::report;
 use super::replaced_files;
 use crate::branch;
+use crate::branch::moves::{Needed, carry_left_holds};
 use crate::contents::{at_paths, base, missing, read_texts};
 use crate::forge::At;
 use crate::relay::{EffectError, Relay, project_of};
@@ -110,4 +111,14 @@ pub(super) async fn carry(relay: &Relay, batch: &Batch, moves: Moves) -> Result<
             Ok(false)
         }
     }
+}
+
+/// A file may have moved while its hold was in this failed batch. If the forge does not answer, the next round or sweep carries the hold.
+pub(super) async fn carry_failed_holds(relay: &Relay, batch: &Batch) -> Result<(), StoreError> {
+    match Box::pin(carry_left_holds(relay, &project_of(batch), Needed::AllFiles)).await {
+        Ok(_) => {}
+        Err(EffectError::Store(error)) => return Err(error),
+        Err(EffectError::Forge(error)) => report(&error, batch),
+    }
+    Ok(())
 }

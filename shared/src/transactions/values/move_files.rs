@@ -56,6 +56,8 @@ pub enum Carrying {
         /// The id of the last move that the merge has followed.
         last_before_merge: u64,
     },
+    /// Only this hold, if it is still FAILED. The moves were carried without it.
+    FailedHold { operation: OperationId },
 }
 
 outcomes! {
@@ -138,6 +140,9 @@ impl Guarded for MoveFiles {
             if let Inserted::Duplicate(_) = tx.insert_new(MOVE_MARKS, (json!(chunk).to_string(),)).await? {
                 return rerun(MoveFilesOutcome::Preempted);
             }
+        }
+        if matches!(self.carrying, Carrying::FailedHold { .. }) {
+            return commit(MoveFilesOutcome::Moved);
         }
 
         let mut current = read_current(tx, &paths).await?;
@@ -226,6 +231,7 @@ impl MoveFiles {
         // Without the mark of its landed successor, a replaced value would return.
         let ended: BTreeSet<&OperationId> = returns(&replaced, all).ended.into_iter().map(|(mark, _)| &mark.operation_id).collect();
         let follows = |mark: &Mark| match (&self.carrying, mark.stage()) {
+            (Carrying::FailedHold { operation }, stage) => stage == Stage::Failed && mark.operation_id == *operation,
             (Carrying::Batch { batch, .. }, Stage::InBatch | Stage::Landed) => mark.batch_id == Some(*batch),
             (Carrying::All { merged, .. }, Stage::InBatch) => mark.batch_id.is_some_and(|batch| merged.contains(&batch)),
             (_, stage) => stage == Stage::Landed || mark.is_failed_hold() || ended.contains(&mark.operation_id),

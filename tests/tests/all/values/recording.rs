@@ -5,6 +5,7 @@ mod doubtful_moves;
 mod equal_files;
 mod first;
 mod layouts;
+mod left_holds;
 mod moved_files;
 mod moving;
 mod old_paths;

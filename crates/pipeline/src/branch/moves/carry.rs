@@ -73,7 +73,7 @@ fn first_group(moves: Vec<FileMove>) -> Vec<FileMove> {
     moves.into_iter().take(PART_FILES).take_while(|moved| paths.insert(moved.from.clone()) && paths.insert(moved.to.clone())).collect()
 }
 
-async fn move_files(
+pub(super) async fn move_files(
     relay: &Relay,
     project: &ProjectRef,
     partitions: &[Partition],
