@@ -4763,7 +4763,7 @@
 - id: R-doctor-row-count
   what: "the doctor compares the count of changed rows in a packet"
   file: shared/src/read/operate/doctor.rs
-  text: "typed::<i64>(COUNT_CHANGED, answers.pop().unwrap_or_default())? != [1]"
+  text: "tx.together(trip).await?.take(changed)? != [1]"
   replacement: "false"
   killers: [operate::ops::doctoring::the_doctor_finds_a_proxy_that_loses_the_count_of_changed_rows]
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::packet;
-use crate::tx::{Statement, Tx};
+use crate::tx::{Statement, Trip, Tx};
 #[doc(hidden)]
 pub use model::ids::LeaseToken;
 
@@ -237,6 +237,10 @@ impl Tx<'_> {
     /// Records intended effects, last in the order of locks. A key that already exists means that the causing row's
     /// version was not raised, and rolls the transaction back.
     pub async fn emit(&mut self, effects: &[Effect]) -> Result<(), StoreError> {
-        self.together(insert(effects)).await.map(drop)
+        let mut trip = Trip::default();
+        for statement in insert(effects) {
+            trip.write(statement);
+        }
+        self.together(trip).await.map(drop)
     }
 }

@@ -6,6 +6,7 @@ mod outcome;
 mod packets;
 mod probe;
 mod rehearsal;
+mod trip;
 
 use mysql_async::prelude::{FromRow, Queryable};
 use mysql_async::{Conn, Error as MysqlError, Params, Row};
@@ -19,6 +20,7 @@ use crate::packet::{self, statement_name};
 pub use outcome::Outcome;
 pub(crate) use outcome::outcomes;
 pub use probe::{Point, Probe};
+pub use trip::{Answers, RowsOf, Trip};
 
 pub(crate) const BEGIN: &str = "START TRANSACTION";
 pub(crate) const COMMIT: &str = "COMMIT";
@@ -230,16 +232,15 @@ impl<'c> Tx<'c> {
 
     async fn read(&mut self, sql: &'static str, params: Params) -> Result<Vec<Row>, StoreError> {
         let sql = self.reach(sql).await?;
-        let answer = if self.open() {
-            let first = packet::text((sql, params))?;
-            packet::run(self.conn, &[BEGIN.to_owned(), first])
-                .await
-                .map(|mut answers| answers.pop().map(|answer| answer.rows).unwrap_or_default())
-                .map_err(|(_, error)| error)
-        } else {
-            self.conn.exec(sql, without_nulls(sql, params)).await
-        };
-        answer.map_err(|error| self.fail(sql, error))
+        if !self.open() {
+            let answer = self.conn.exec(sql, without_nulls(sql, params)).await;
+            return answer.map_err(|error| self.fail(sql, error));
+        }
+
+        let first = packet::text((sql, params))?;
+        let sent = packet::run(self.conn, &[BEGIN.to_owned(), first]).await;
+        let answer = sent.map_err(|(_, error)| self.fail(sql, error))?.pop();
+        answer.map(|answer| answer.rows).ok_or_else(|| StoreError::corrupt(format!("{} has no answer", statement_name(sql))))
     }
 
     pub async fn first<T: FromRow + Send + 'static>(

@@ -6,14 +6,13 @@ use std::collections::BTreeSet;
 
 use model::ids::SubjectId;
 use model::rules::Persons;
-use mysql_async::Row;
 use serde_json::{Value, json};
 
 use crate::error::StoreError;
 use crate::packet::Statement;
 use crate::sql::{require, sql};
 use crate::store::Store;
-use crate::tx::{Tx, typed};
+use crate::tx::{RowsOf, Trip, Tx};
 
 /// The folded main name of the person with this name. The argument is a column with a folded name.
 macro_rules! person_of {
@@ -77,9 +76,8 @@ impl AskedNames {
         self.0.is_empty()
     }
 
-    /// The statement whose rows [`add_rows`] takes.
-    pub(crate) fn statement(&self) -> Statement {
-        (READ_NAMES, (json!(self.0).to_string(),).into())
+    pub(crate) fn read(&self, trip: &mut Trip) -> RowsOf<NameRow> {
+        trip.read(READ_NAMES, (json!(self.0).to_string(),))
     }
 
     /// Fails if one of these names, or of the names in `persons`, has got or lost a link to another of them since the read.
@@ -90,19 +88,20 @@ impl AskedNames {
     }
 }
 
-pub(crate) fn add_rows(rows: Vec<Row>, persons: &mut Persons) -> Result<(), StoreError> {
-    for (main_name, name) in typed(READ_NAMES, rows)? {
+/// The main name of a person, and one of its names.
+pub(crate) type NameRow = (String, SubjectId);
+
+pub(crate) fn add_rows(rows: Vec<NameRow>, persons: &mut Persons) {
+    for (main_name, name) in rows {
         persons.add(main_name, name);
     }
-    Ok(())
 }
 
 /// The persons who have these names, with all their names.
 pub async fn persons(store: &Store, names: &AskedNames) -> Result<Persons, StoreError> {
     let mut persons = Persons::default();
     if !names.is_empty() {
-        let (sql, parameters) = names.statement();
-        add_rows(store.rows(sql, parameters).await?, &mut persons)?;
+        add_rows(store.rows(READ_NAMES, (json!(names.0).to_string(),)).await?, &mut persons);
     }
     Ok(persons)
 }
@@ -118,8 +117,14 @@ pub async fn with_lockouts(store: &Store, names: &AskedNames) -> Result<Persons,
 /// As [`persons`], in a transaction.
 pub(crate) async fn persons_in(tx: &mut Tx<'_>, names: &AskedNames) -> Result<Persons, StoreError> {
     let mut persons = Persons::default();
-    add_rows(tx.look(vec![names.statement()]).await?.pop().unwrap_or_default(), &mut persons)?;
+    add_persons(tx, names, &mut persons).await?;
     Ok(persons)
+}
+
+/// As [`persons_in`], for more names.
+pub(crate) async fn add_persons(tx: &mut Tx<'_>, names: &AskedNames, persons: &mut Persons) -> Result<(), StoreError> {
+    add_rows(tx.look_one(READ_NAMES, (json!(names.0).to_string(),)).await?, persons);
+    Ok(())
 }
 
 /// This name, then the other names of the person.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use model::ids::{Principal, SubjectId};
 use model::rows::FromRow;
-use mysql_async::Row;
 use serde::Serialize;
 use serde_json::json;
 
@@ -12,7 +11,7 @@ use crate::error::StoreError;
 use crate::packet::Statement;
 use crate::sql::{require, sql};
 use crate::store::Store;
-use crate::tx::{Tx, typed};
+use crate::tx::{RowsOf, Trip, Tx};
 
 /// Why a caller is refused.
 pub const LOCKED_OUT: &str = "you were offboarded, and are locked out until another operator runs `muster unlock`";
@@ -72,13 +71,9 @@ impl Party {
     }
 }
 
-/// The statement whose rows [`locked_of`] takes.
-pub(crate) fn read_locked(parties: &impl Serialize) -> Statement {
-    (READ_LOCKED, (json!(parties).to_string(),).into())
-}
-
-pub(crate) fn locked_of(rows: Option<Vec<Row>>) -> Result<BTreeSet<Party>, StoreError> {
-    Ok(typed(READ_LOCKED, rows.unwrap_or_default())?.into_iter().collect())
+/// Those of these parties that are locked out.
+pub(crate) fn read_locked(trip: &mut Trip, parties: &impl Serialize) -> RowsOf<Party> {
+    trip.read(READ_LOCKED, (json!(parties).to_string(),))
 }
 
 /// Those of these names that are locked out.
@@ -92,7 +87,7 @@ pub async fn locked_out(store: &Store, names: &[&str]) -> Result<BTreeSet<String
 }
 
 pub(crate) async fn is_any_locked(tx: &mut Tx<'_>, parties: &[Party]) -> Result<bool, StoreError> {
-    Ok(!locked_of(tx.look(vec![read_locked(&parties)]).await?.pop())?.is_empty())
+    Ok(!tx.look_one::<Party>(READ_LOCKED, (json!(parties).to_string(),)).await?.is_empty())
 }
 
 /// As [`is_any_locked`], and no lock-out begins until the transaction ends. The gate is the last lock in the house order.
@@ -167,9 +162,9 @@ pub async fn principal_of(store: &Store, person: &SubjectId) -> Result<Option<St
     Ok(None)
 }
 
-/// The statement that reads the folded names which this account has or had.
-pub(crate) fn read_names_of_account(principal: &Principal) -> Statement {
-    (READ_NAMES_OF_ACCOUNT, (principal,).into())
+/// The folded names which this account has or had.
+pub(crate) fn read_names_of_account(trip: &mut Trip, principal: &Principal) -> RowsOf<String> {
+    trip.read(READ_NAMES_OF_ACCOUNT, (principal,))
 }
 
 pub(crate) async fn names_of_account(tx: &mut Tx<'_>, principal: &Principal) -> Result<Vec<String>, StoreError> {

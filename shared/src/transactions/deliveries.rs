@@ -13,7 +13,7 @@ use serde_json::json;
 use crate::outbox::LEASE_S;
 use crate::packet::EXPECT_KEPT;
 use crate::sql::sql;
-use crate::tx::{Begin, Guarded, Tx, TxResult, commit, refuse, typed};
+use crate::tx::{Begin, Guarded, Trip, Tx, TxResult, commit, refuse};
 pub use model::ids::LeaseToken;
 
 pub(crate) use record::DELIVER_LEASED_ROW;
@@ -144,12 +144,19 @@ impl Guarded for LeaseDeliveries {
             return refuse(Vec::new());
         }
         due.sort_unstable();
-        let locks = due.chunks(LOCKED_AT_ONCE).map(|chunk| {
+
+        let mut trip = Trip::default();
+        let mut locks = Vec::new();
+        for chunk in due.chunks(LOCKED_AT_ONCE) {
             let keys: Vec<Value> = (0..LOCKED_AT_ONCE).map(|at| chunk[at.min(chunk.len() - 1)].as_str().into()).collect();
-            (LOCK_FREE_DUE_ROWS, keys.into())
-        });
-        let locked = tx.together(locks.collect()).await?;
-        let leased: Vec<Delivery> = typed(LOCK_FREE_DUE_ROWS, locked.into_iter().flatten().collect())?;
+            locks.push(trip.read::<Delivery>(LOCK_FREE_DUE_ROWS, keys));
+        }
+        let mut answers = tx.together(trip).await?;
+
+        let mut leased = Vec::new();
+        for locked in locks {
+            leased.extend(answers.take(locked)?);
+        }
         if leased.is_empty() {
             return refuse(leased);
         }

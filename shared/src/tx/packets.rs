@@ -1,9 +1,9 @@
 //! Statements of a transaction that travel together: its reads, and its last writes.
 
 use mysql_async::prelude::FromRow;
-use mysql_async::{Error as MysqlError, Params, Row};
+use mysql_async::{Error as MysqlError, Params};
 
-use super::{BEGIN, COMMIT, Commits, Ended, Phase, Point, Statement, Tx, typed};
+use super::{Answers, BEGIN, COMMIT, Commits, Ended, Phase, Point, Statement, Trip, Tx};
 use crate::error::{StoreError, code, duplicate_key_name};
 use crate::packet::{self, StatementResult, statement_name};
 
@@ -42,21 +42,21 @@ enum PacketEnd {
 impl Tx<'_> {
     /// Sends plain reads in one round trip, before BEGIN, and returns the rows of each. Each read sees the commits before it, so the reads
     /// may see different states.
-    pub async fn look(&mut self, reads: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        self.answers(Packet::default(), reads).await
+    pub async fn look(&mut self, trip: Trip) -> Result<Answers, StoreError> {
+        self.answers(Packet::default(), trip).await
     }
 
     /// As [`Tx::look`], for a single read.
     pub(crate) async fn look_one<T: FromRow>(&mut self, sql: &'static str, params: impl Into<Params> + Send) -> Result<Vec<T>, StoreError> {
-        let reads = vec![(sql, params.into())];
-        typed(sql, self.look(reads).await?.pop().unwrap_or_default())
+        let mut trip = Trip::default();
+        let rows = trip.read(sql, params);
+        self.look(trip).await?.take(rows)
     }
 
     /// Runs statements in one trip, with BEGIN if the transaction has not begun. Returns the rows of each.
-    pub(crate) async fn together(&mut self, first: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
+    pub(crate) async fn together(&mut self, trip: Trip) -> Result<Answers, StoreError> {
         let packet = self.open_packet();
-        let of_begin = packet.texts.len();
-        Ok(self.answers(packet, first).await?.split_off(of_begin))
+        self.answers(packet, trip).await
     }
 
     /// Opens the transaction. The packet starts with BEGIN if the transaction has not begun.
@@ -64,10 +64,14 @@ impl Tx<'_> {
         if self.open() { Packet { texts: vec![BEGIN.to_owned()], of: vec![BEGIN] } } else { Packet::default() }
     }
 
-    async fn answers(&mut self, packet: Packet, statements: Vec<Statement>) -> Result<Vec<Vec<Row>>, StoreError> {
-        let sent = self.send(packet, statements, PacketEnd::StaysOpen).await?;
+    async fn answers(&mut self, packet: Packet, trip: Trip) -> Result<Answers, StoreError> {
+        let of_begin = packet.texts.len();
+        let asked: Vec<&'static str> = trip.statements.iter().map(|(sql, _)| *sql).collect();
+
+        let sent = self.send(packet, trip.statements, PacketEnd::StaysOpen).await?;
         let answers = sent.map_err(|(sql, error)| self.fail(sql, error))?;
-        Ok(answers.into_iter().map(|answer| answer.rows).collect())
+        let rows = answers.into_iter().skip(of_begin).map(|answer| answer.rows);
+        Ok(Answers::new(asked.into_iter().zip(rows)))
     }
 
     /// Sends the transaction's last statements and its COMMIT as one packet, with BEGIN if it has not begun. This needs one round trip, so

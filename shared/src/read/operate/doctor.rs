@@ -10,7 +10,7 @@ use crate::error::StoreError;
 use crate::packet::COUNT_CHANGED;
 use crate::sql::sql;
 use crate::store::Store;
-use crate::tx::{Begin, Decision, Guarded, Outcome, Tx, refuse, typed};
+use crate::tx::{Begin, Decision, Guarded, Outcome, Trip, Tx, refuse};
 #[doc(hidden)]
 pub use api::ops::checks::Check;
 
@@ -70,8 +70,10 @@ impl Guarded for ProbeAffectedRows {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Check>, StoreError> {
         // As in a guarded write, one packet has BEGIN, the write, and the read of its count.
-        let mut answers = tx.together(vec![(INSERT_PROBE, (&self.key,).into()), (COUNT_CHANGED, ().into())]).await?;
-        if typed::<i64>(COUNT_CHANGED, answers.pop().unwrap_or_default())? != [1] {
+        let mut trip = Trip::default();
+        trip.write((INSERT_PROBE, (&self.key,).into()));
+        let changed = trip.read::<i64>(COUNT_CHANGED, ());
+        if tx.together(trip).await?.take(changed)? != [1] {
             return refuse(Check::failed(
                 "session.affected_rows",
                 "ROW_COUNT() is wrong in a query of several statements, so the guards of Muster's writes fail, and requests do not land",

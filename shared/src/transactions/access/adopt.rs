@@ -22,7 +22,7 @@ use crate::read::spellings::{READ_STORED, names};
 use crate::sql::{require, sql};
 use crate::transactions::admit::EXPECT_READ_PARTITION;
 use crate::transactions::admit::spelled::{Stored, first_of, spell_first};
-use crate::tx::{Begin, Ended, Guarded, Tx, TxResult, commit, outcomes, refuse, typed};
+use crate::tx::{Begin, Ended, Guarded, Trip, Tx, TxResult, commit, outcomes, refuse};
 
 /// Accesses of one transaction, at most.
 pub const ACCESSES_MAX: usize = 500;
@@ -173,11 +173,14 @@ impl Guarded for Adopt {
             return refuse(AdoptOutcome::Adopted);
         }
         let keys: BTreeSet<&TargetKey> = self.accesses.iter().map(|one| &one.target).collect();
-        let reads = vec![(READ_STORED, (names(self.names()),).into()), (READ_TARGETS, (serde_json::to_string(&keys)?,).into())];
-        let mut answers = tx.look(reads).await?.into_iter();
-        let stored = first_of(&typed(READ_STORED, answers.next().unwrap_or_default())?);
+        let mut trip = Trip::default();
+        let spellings = trip.read(READ_STORED, (names(self.names()),));
+        let known_targets = trip.read::<(TargetKey, PartitionKey, bool)>(READ_TARGETS, (serde_json::to_string(&keys)?,));
+        let mut answers = tx.look(trip).await?;
+
+        let stored = first_of(&answers.take(spellings)?);
         let mut targets = Targets::new();
-        for (key, partition, is_counted) in typed::<(TargetKey, PartitionKey, bool)>(READ_TARGETS, answers.next().unwrap_or_default())? {
+        for (key, partition, is_counted) in answers.take(known_targets)? {
             let mut left_by = None;
             if partition != self.partition {
                 let Some(version) = tx.look_one::<u64>(READ_REMOVED_PARTITION, (&partition,)).await?.pop() else {

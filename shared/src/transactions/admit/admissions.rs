@@ -48,15 +48,20 @@ pub async fn admit_or_rehearse(store: &Store, members: &[Member], terms: Terms, 
 
         let left: Vec<usize> = match store.run_or_rehearse(&admit, dry_run).await {
             Ok(outcomes) => {
-                let decided = positions.into_iter().zip(outcomes).filter(|(_, outcome)| *outcome != AdmitOutcome::Preempted);
-                decided.for_each(|(at, outcome)| answers[at] = Ok(outcome));
+                for (at, outcome) in positions.into_iter().zip(outcomes) {
+                    if outcome != AdmitOutcome::Preempted {
+                        answers[at] = Ok(outcome);
+                    }
+                }
                 let is_alone = part.len() == 1;
                 part.into_iter().filter(|at| !is_alone && matches!(answers[*at], Ok(AdmitOutcome::Preempted))).collect()
             }
             Err(StoreError::Refused { .. }) if part.len() > 1 => part,
             Err(error) => {
                 let error = Arc::new(error);
-                positions.into_iter().for_each(|at| answers[at] = Err(error.clone()));
+                for at in positions {
+                    answers[at] = Err(error.clone());
+                }
                 continue;
             }
         };

@@ -17,10 +17,10 @@ use super::Member;
 use super::stored_state::StoredState;
 use crate::error::StoreError;
 use crate::packet::Statement;
-use crate::read::persons::{AskedNames, add_rows, persons_in};
+use crate::read::persons::{AskedNames, add_persons, persons_in};
 use crate::read::spellings::TARGET;
 use crate::sql::sql;
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 const FIND_UNENDED_ACCESS: &str = sql!(
     "/* admit.find_unended_access_of_name */ SELECT binding.subject_id FROM spelling FORCE INDEX (PRIMARY) \
@@ -61,7 +61,7 @@ pub(super) async fn read_approvers(tx: &mut Tx<'_>, members: &[Member], state: &
     if approvers.is_empty() {
         return Ok(());
     }
-    add_rows(tx.look(vec![approvers.statement()]).await?.pop().unwrap_or_default(), &mut state.persons)
+    add_persons(tx, &approvers, &mut state.persons).await
 }
 
 /// The members with the names that their targets use.
@@ -120,18 +120,26 @@ async fn used_names(tx: &mut Tx<'_>, request: &Request, state: &StoredState) -> 
     };
     let logins = meant(request.subject.as_str());
     let mut names = candidates(tx, &request.subject, &logins, state).await?;
-    let mut reads = Vec::from([READ_EXAMPLES_FROM, READ_EXAMPLES_BEFORE].map(|sql| (sql, (&target, key).into())));
-    reads.extend(names.iter().map(|name| (FIND_UNENDED_ACCESS, (&target, name.folded()).into())));
-    let mut answers = tx.look(reads).await?;
-    let accesses = answers.split_off(2);
-    if let Some((name, _)) = names.iter().zip(accesses).find(|(_, rows)| !rows.is_empty())
-        && (logins.len() < 2 || *name == request.subject)
-    {
-        return Ok(vec![name.clone()]);
+
+    let mut trip = Trip::default();
+    let examples_from = trip.read::<(SubjectId, TargetKey)>(READ_EXAMPLES_FROM, (&target, key));
+    let examples_before = trip.read(READ_EXAMPLES_BEFORE, (&target, key));
+    let accesses: Vec<_> = names.iter().map(|name| trip.read(FIND_UNENDED_ACCESS, (&target, name.folded()))).collect();
+    let mut answers = tx.look(trip).await?;
+
+    for (name, access) in names.iter().zip(accesses) {
+        if answers.exists(access)? {
+            if logins.len() < 2 || *name == request.subject {
+                return Ok(vec![name.clone()]);
+            }
+            break;
+        }
     }
+
     let places = partition.layout.places();
     names.retain(|name| places.allows_name(&Access { subject: name.to_string(), target: target.to_string() }));
-    let near: Vec<(SubjectId, TargetKey)> = typed(READ_EXAMPLES_FROM, answers.concat())?;
+    let mut near = answers.take(examples_from)?;
+    near.extend(answers.take(examples_before)?);
     let examples = examples(&places, &target, &near);
     // `@web` can be a team: a place says so by `not_persons`, or a target has that name.
     let is_team = |login: &SubjectId| {

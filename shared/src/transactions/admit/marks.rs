@@ -22,8 +22,8 @@ use serde_json::json;
 use super::decide::Admitted;
 use super::numbers::Numbers;
 use super::{AdmitOutcome, Member};
-use crate::packet::Statement;
 use crate::read::marks::READ_MARKS_OF_PATHS;
+use crate::tx::{RowsOf, Trip};
 
 const MINUTE_US: i64 = 60_000_000;
 
@@ -58,10 +58,10 @@ pub(super) struct Position {
 }
 
 /// No statement if no member is a change.
-pub(super) fn read(members: &[Member]) -> Option<Statement> {
+pub(super) fn read(trip: &mut Trip, members: &[Member]) -> Option<RowsOf<Mark>> {
     let changes = members.iter().filter(|one| one.request.action == Action::Change).filter_map(|one| one.request.change.as_ref());
     let paths: BTreeSet<&str> = changes.flat_map(|change| change.writes().paths()).collect();
-    (!paths.is_empty()).then(|| (READ_MARKS_OF_PATHS, (json!(paths).to_string(),).into()))
+    if paths.is_empty() { None } else { Some(trip.read(READ_MARKS_OF_PATHS, (json!(paths).to_string(),))) }
 }
 
 impl Marks {

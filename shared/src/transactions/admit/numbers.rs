@@ -8,14 +8,11 @@ use model::ids::{OperationId, SubjectId, TargetKey, pair_key};
 use model::request::Request;
 use model::rows::FromRow;
 use model::state::OperationStatus;
-use mysql_async::Row;
 use serde_json::json;
 
 use super::{AdmitOutcome, Member};
-use crate::error::StoreError;
-use crate::packet::Statement;
 use crate::sql::sql;
-use crate::tx::typed;
+use crate::tx::{RowsOf, Trip};
 
 /// For each subject and target: the newest change with a number that waits, is in a batch or is merged. It does not count after a reset,
 /// nor if its partition has left it on another branch. Nor does it count if the subject names a path that its file has left, because
@@ -46,7 +43,7 @@ const READ_LAST_NUMBERS: &str = sql!(
 pub(super) struct Numbers(BTreeMap<String, Numbered>);
 
 #[derive(Debug, FromRow)]
-struct Numbered {
+pub(super) struct Numbered {
     subject_id: SubjectId,
     target_key: TargetKey,
     operation_id: OperationId,
@@ -57,17 +54,18 @@ struct Numbered {
 }
 
 /// No statement if there is no pair.
-pub(super) fn read(pairs: &[(&SubjectId, &TargetKey)]) -> Option<Statement> {
+pub(super) fn read(trip: &mut Trip, pairs: &[(&SubjectId, &TargetKey)]) -> Option<RowsOf<Numbered>> {
     let pairs: Vec<_> = pairs.iter().map(|(subject, target)| json!({ "subject": subject, "target": target })).collect();
-    (!pairs.is_empty()).then(|| (READ_LAST_NUMBERS, (json!(pairs).to_string(),).into()))
+    if pairs.is_empty() { None } else { Some(trip.read(READ_LAST_NUMBERS, (json!(pairs).to_string(),))) }
 }
 
 impl Numbers {
-    /// From the answer to [`read`].
-    pub fn of(rows: Vec<Row>) -> Result<Self, StoreError> {
+    pub fn of(rows: Vec<Numbered>) -> Self {
         let mut numbers = Self::default();
-        typed(READ_LAST_NUMBERS, rows)?.into_iter().for_each(|numbered| numbers.raise(numbered));
-        Ok(numbers)
+        for numbered in rows {
+            numbers.raise(numbered);
+        }
+        numbers
     }
 
     fn raise(&mut self, numbered: Numbered) {

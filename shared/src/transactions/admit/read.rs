@@ -16,23 +16,22 @@ use model::decide::route::{NO_TARGET, partition_in};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
-use mysql_async::Row;
 use serde_json::{Value, json};
 
 use self::names::Names;
+use self::rules::RuleReads;
 use self::statements::{READ_BACKLOGS, READ_CREATORS, READ_KNOWN_KEYS, READ_NAMED, READ_TARGETS};
 use super::marks::{self, Marks};
 use super::numbers::{self, Numbers};
+use super::proposals::Heading;
 use super::spelled::Spellings;
 use super::stored_state::{Backlog, FirstAnswer, KnownKey, StoredState};
-use super::{Admission, AdmitOutcome, Member};
+use super::{Admission, Member};
 use crate::error::StoreError;
-use crate::packet::Statement;
-use crate::read::marks::READ_MARKS_OF_PATHS;
 use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
 use crate::read::{persons, standing};
-use crate::tx::{Tx, typed};
+use crate::tx::{Answers, RowsOf, Trip, Tx};
 
 /// If an access still changes during this read, its request is preempted.
 const READS_MAX: u32 = 4;
@@ -63,9 +62,9 @@ impl KeyRow {
             _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
         };
 
-        // Another release may have stored a refusal that this one does not know. The item is overtaken all the same.
         let stored = if self.has_own_request { None } else { self.refusal };
-        let refusal = stored.map(|text| serde_json::from_str(&text).unwrap_or(AdmitOutcome::Preempted));
+        let refusal = stored.as_deref().map(serde_json::from_str).transpose();
+        let refusal = refusal.map_err(|why| StoreError::corrupt(format!("the stored refusal of an idempotency key: {why}")))?;
         Ok(KnownKey { payload_hash, answer, refusal })
     }
 }
@@ -106,72 +105,85 @@ async fn read(tx: &mut Tx<'_>, members: &[Member], names: &[Names], has_seen_rul
 
     let numbered = members.iter().zip(names).filter(|(one, _)| one.request.sequence.is_some());
     let pairs: BTreeSet<_> = numbered.flat_map(|(_, names)| names.subjects.iter().map(|subject| (subject, &names.target))).collect();
-    // The numbers come first: the marks then include those of each request that has one of these numbers.
-    let mut reads = Vec::from_iter(numbers::read(&Vec::from_iter(pairs)));
-    let of_numbers = reads.len();
-    reads.extend(marks::read(members));
-    let of_marks = reads.len() - of_numbers;
-    reads.push((READ_STORED, (spellings::names(members.iter().map(|one| (&one.request.subject, &one.request.target))),).into()));
-    reads.extend([of_list(READ_TARGETS, targets.clone()), of_list(READ_BACKLOGS, callers(members, names))]);
-    // After the targets: if a folder moves between the two statements, its changes find another partition, and the read is repeated.
-    reads.extend((!of_changes.is_empty()).then(|| of_list(READ_OF_TARGETS, siblings::asked(of_changes.iter().copied()))));
-    reads.extend(accesses.reads());
-    reads.push(of_list(READ_KNOWN_KEYS, keys.collect()));
-    if !touched.is_empty() {
-        reads.extend([of_list(READ_CREATORS, json!(touched)), of_list(READ_NAMED, json!(named))]);
-    }
-    let mut state = StoredState::before_read(has_seen_rules);
-    let mut answers = look_around(tx, members, &targets, reads, &mut state).await?.into_iter();
 
-    let numbers = Numbers::of(answers.by_ref().take(of_numbers).flatten().collect())?;
-    let marks = typed(READ_MARKS_OF_PATHS, answers.by_ref().take(of_marks).flatten().collect())?;
-    state.marks = Marks::of(complete_marks(marks)?, numbers);
-    let mut next = || answers.next().unwrap_or_default();
-    state.spellings = Spellings::of(typed(READ_STORED, next())?);
-    targets::add(typed(READ_TARGETS, next())?, &mut state)?;
-    for (principal, partition, last_turn, waiting) in typed(READ_BACKLOGS, next())? {
+    let mut state = StoredState::before_read(has_seen_rules);
+    let mut trip = Trip::default();
+    let open_proposals = rules::read_open_proposals(&mut trip, members, &state);
+    // The numbers come before the marks, which then include those of each request that has one of these numbers.
+    let numbers = numbers::read(&mut trip, &Vec::from_iter(pairs));
+    let marks = marks::read(&mut trip, members);
+    let spellings = trip.read(READ_STORED, (spellings::names(members.iter().map(|one| (&one.request.subject, &one.request.target))),));
+    let target_rows = read_list(&mut trip, READ_TARGETS, &targets);
+    let backlogs = read_list(&mut trip, READ_BACKLOGS, &callers(members, names));
+    // After the targets: if a folder moves between the two statements, its changes find another partition, and the read is repeated.
+    let mut siblings = None;
+    if !of_changes.is_empty() {
+        siblings = Some(read_list(&mut trip, READ_OF_TARGETS, &siblings::asked(of_changes.iter().copied())));
+    }
+    let access_reads = accesses.reads(&mut trip);
+    let known_keys = read_list::<KeyRow>(&mut trip, READ_KNOWN_KEYS, &keys.collect());
+    let mut creators = None;
+    let mut named_ids = None;
+    if !touched.is_empty() {
+        creators = Some(read_list::<(Vec<u8>, SubjectId, TargetKey)>(&mut trip, READ_CREATORS, &json!(touched)));
+        named_ids = Some(read_list::<(String, bool, bool)>(&mut trip, READ_NAMED, &json!(named)));
+    }
+    let mut answers = look_with_rights(tx, trip, open_proposals, members, &targets, &mut state).await?;
+
+    let numbers = Numbers::of(answers.take_if_asked(numbers)?);
+    state.marks = Marks::of(complete_marks(answers.take_if_asked(marks)?)?, numbers);
+    state.spellings = Spellings::of(answers.take(spellings)?);
+    targets::add(answers.take(target_rows)?, &mut state)?;
+    for (principal, partition, last_turn, waiting) in answers.take(backlogs)? {
         state.backlogs.insert((principal, partition), Backlog { last_turn, waiting });
     }
-    if !of_changes.is_empty() {
-        state.siblings = siblings::by_target(typed(READ_OF_TARGETS, next())?)?;
-    }
-    accesses.add(&mut next, &mut state)?;
-    for row in typed::<KeyRow>(READ_KNOWN_KEYS, next())? {
+    state.siblings = siblings::by_target(answers.take_if_asked(siblings)?)?;
+    accesses.add(access_reads, &mut answers, &mut state)?;
+    for row in answers.take(known_keys)? {
         state.known.insert(row.position, row.known_key()?);
     }
-    for (path, subject, target) in typed::<(Vec<u8>, SubjectId, TargetKey)>(READ_CREATORS, next())? {
+    for (path, subject, target) in answers.take_if_asked(creators)? {
         let path = String::from_utf8(path).map_err(|_| StoreError::corrupt("a stored path is not UTF-8"))?;
         state.neighbours.creators.entry(path).or_default().push((subject, target));
     }
-    for (id, is_target, is_subject) in typed::<(String, bool, bool)>(READ_NAMED, next())? {
+    for (id, is_target, is_subject) in answers.take_if_asked(named_ids)? {
         state.neighbours.targets.extend(is_target.then(|| id.clone()));
         state.neighbours.subjects.extend(is_subject.then_some(id));
     }
     Ok(state)
 }
 
-/// As [`rules::look_around`]. If a member has a caller, the same packet also reads the lock-outs and the linked names into `state`.
-async fn look_around(
+/// Sends the trip, and reads in it what decides about rights into `state`: the lock-outs and the linked names if a member has a caller, and
+/// the rules if the trip has begun with the open proposals.
+async fn look_with_rights(
     tx: &mut Tx<'_>,
+    mut trip: Trip,
+    open_proposals: Option<RowsOf<Heading>>,
     members: &[Member],
     targets: &Value,
-    mut reads: Vec<Statement>,
     state: &mut StoredState,
-) -> Result<Vec<Vec<Row>>, StoreError> {
+) -> Result<Answers, StoreError> {
     let parties = super::lockouts::to_read(members);
-    let count = reads.len();
-    reads.extend((!parties.is_empty()).then(|| standing::read_locked(&parties)));
-    reads.extend((!parties.is_empty()).then(|| super::linked::parties(members).statement()));
-    let mut answers = rules::look_around(tx, members, targets, reads, state).await?;
-    let mut of_parties = answers.split_off(count).into_iter();
-    state.locked = standing::locked_of(of_parties.next())?;
-    persons::add_rows(of_parties.next().unwrap_or_default(), &mut state.persons)?;
+    let mut locked = None;
+    let mut linked_names = None;
+    if !parties.is_empty() {
+        locked = Some(standing::read_locked(&mut trip, &parties));
+        linked_names = Some(super::linked::parties(members).read(&mut trip));
+    }
+    let rule_reads = open_proposals.map(|open| RuleReads::new(&mut trip, open, members, targets));
+    let mut answers = tx.look(trip).await?;
+
+    if let Some(reads) = rule_reads {
+        reads.add_to(state, &mut answers)?;
+    }
+    state.locked = answers.take_if_asked(locked)?.into_iter().collect();
+    persons::add_rows(answers.take_if_asked(linked_names)?, &mut state.persons);
     Ok(answers)
 }
 
-/// A statement whose only parameter is a list.
-fn of_list(sql: &'static str, list: Value) -> Statement {
-    (sql, (list.to_string(),).into())
+/// A read whose only parameter is a list.
+fn read_list<T>(trip: &mut Trip, sql: &'static str, list: &Value) -> RowsOf<T> {
+    trip.read(sql, (list.to_string(),))
 }
 
 /// The callers with their targets. `waiting_max` applies only to a caller who is not an operator and asks for a grant or a change.

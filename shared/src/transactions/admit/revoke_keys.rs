@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{OperationId, Principal, ProposalId, RequestKey, SubjectId, TargetKey};
+use model::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, HandChange, OperationStatus};
 use mysql_async::Params;
@@ -97,7 +97,7 @@ impl RevokeKeys {
             return refusal;
         }
         if let AdmitOutcome::RevokedProposal { proposal } = &refusal {
-            self.add_key(member, None, Some(proposal), None);
+            self.add_key(member, &FirstAnswer::Proposal(proposal.clone()), None);
             return refusal;
         }
 
@@ -119,16 +119,13 @@ impl RevokeKeys {
             self.read_accesses.insert((member.request.subject.clone(), member.request.target.clone()), (version, holder.clone()));
         }
         self.met.insert(holder.clone());
-        self.add_key(member, Some(holder), None, None);
+        self.add_key(member, &FirstAnswer::Request(admission.clone()), None);
         AdmitOutcome::Replayed(admission)
     }
 
     /// The row names the request of the later item, so the purge keeps it as long as the key of that item.
     pub fn add_overtaken(&mut self, member: &Member, later: &FirstAnswer, refusal: String) {
-        match later {
-            FirstAnswer::Request(admission) => self.add_key(member, Some(&admission.operation), None, Some(refusal)),
-            FirstAnswer::Proposal(proposal) => self.add_key(member, None, Some(proposal), Some(refusal)),
-        }
+        self.add_key(member, later, Some(refusal));
     }
 
     /// Whether this transaction stores the member's key here.
@@ -136,7 +133,11 @@ impl RevokeKeys {
         self.new_keys.contains_key(&(member.principal.clone(), member.key.clone()))
     }
 
-    fn add_key(&mut self, member: &Member, operation: Option<&OperationId>, proposal: Option<&ProposalId>, refusal: Option<String>) {
+    fn add_key(&mut self, member: &Member, answer: &FirstAnswer, refusal: Option<String>) {
+        let (operation, proposal) = match answer {
+            FirstAnswer::Request(admission) => (Some(&admission.operation), None),
+            FirstAnswer::Proposal(proposal) => (None, Some(proposal)),
+        };
         let Member { principal, key, request, .. } = member;
         let row: Params = (principal, key, request.payload_hash().to_vec(), &request.subject, operation, proposal, refusal).into();
         self.new_keys.insert((principal.clone(), key.clone()), row);

@@ -3,12 +3,11 @@
 use model::ids::{BatchId, ClaimToken, PartitionKey};
 use model::rows::FromRow;
 use model::state::{BatchStatus, FailCause};
-use mysql_async::Row;
 
 use crate::error::StoreError;
 use crate::outbox::CausingBatch;
 use crate::packet::{COUNT_CHANGED, Statement};
-use crate::tx::{Tx, outcomes, typed};
+use crate::tx::{Answers, Trip, Tx, outcomes};
 
 /// The columns of a batch that a settling transaction needs.
 #[derive(Debug, Clone, FromRow)]
@@ -59,48 +58,56 @@ const LOCK_BATCH: &str = "/* batch.lock */ \
 ///
 /// The guard in the caller's write still decides. The columns that are read here only give versions and members.
 pub async fn lock_gate_of(tx: &mut Tx<'_>, batch: BatchId) -> Result<Option<BatchRow>, StoreError> {
-    Ok(lock_gate_and(tx, batch, Vec::new()).await?.map(|(row, _)| row))
+    Ok(lock_gate_and(tx, batch, |_| ()).await?.map(|(row, ..)| row))
 }
 
 /// A batch whose gate is locked, after the transaction's guarded write of it.
-pub struct Written {
+pub struct Written<R> {
     /// As it was before the write.
     pub row: BatchRow,
     /// Whether the guard held.
     pub is_changed: bool,
-    /// The rows of each read.
-    pub answers: std::vec::IntoIter<Vec<Row>>,
+    /// The handles of the caller's reads.
+    pub reads: R,
+    pub answers: Answers,
 }
 
 /// Locks as [`lock_gate_of`] does. In the same trip it writes the batch and reads. `None`: no such batch.
-pub async fn lock_and_write(
+pub async fn lock_and_write<R>(
     tx: &mut Tx<'_>,
     batch: BatchId,
     write: Statement,
-    reads: Vec<Statement>,
-) -> Result<Option<Written>, StoreError> {
-    let further = [write, (COUNT_CHANGED, ().into())].into_iter().chain(reads).collect();
-    let Some((row, mut answers)) = lock_gate_and(tx, batch, further).await? else { return Ok(None) };
-    let changed = typed::<(i64,)>(COUNT_CHANGED, answers.nth(1).unwrap_or_default())?;
-    Ok(Some(Written { row, is_changed: changed == [(1,)], answers }))
+    add_reads: impl FnOnce(&mut Trip) -> R,
+) -> Result<Option<Written<R>>, StoreError> {
+    let add_further = |trip: &mut Trip| {
+        trip.write(write);
+        let changed = trip.read::<i64>(COUNT_CHANGED, ());
+        (changed, add_reads(trip))
+    };
+    let Some((row, (changed, reads), mut answers)) = lock_gate_and(tx, batch, add_further).await? else { return Ok(None) };
+    let is_changed = answers.take(changed)? == [1];
+    Ok(Some(Written { row, is_changed, reads, answers }))
 }
 
-async fn lock_gate_and(
+async fn lock_gate_and<R>(
     tx: &mut Tx<'_>,
     batch: BatchId,
-    further: Vec<Statement>,
-) -> Result<Option<(BatchRow, std::vec::IntoIter<Vec<Row>>)>, StoreError> {
-    let locks = [(LOCK_GATE, (batch,).into()), (LOCK_BATCH, (batch,).into())];
-    let mut answers = tx.together(locks.into_iter().chain(further).collect()).await?.into_iter();
-    let gate = answers.next().unwrap_or_default();
-    let Some(row) = typed::<BatchRow>(LOCK_BATCH, answers.next().unwrap_or_default())?.pop() else { return Ok(None) };
-    if gate.is_empty() {
+    add_further: impl FnOnce(&mut Trip) -> R,
+) -> Result<Option<(BatchRow, R, Answers)>, StoreError> {
+    let mut trip = Trip::default();
+    let gate = trip.read(LOCK_GATE, (batch,));
+    let row = trip.read::<BatchRow>(LOCK_BATCH, (batch,));
+    let further = add_further(&mut trip);
+    let mut answers = tx.together(trip).await?;
+
+    let Some(row) = answers.take(row)?.pop() else { return Ok(None) };
+    if !answers.exists(gate)? {
         if tx.exists(FIND_PARTITION, (&row.partition,)).await? {
             return Ok(None); // The claim of the batch was committed after the gate was looked for.
         }
         return Err(StoreError::corrupt(format!("batch {batch} belongs to the partition {}, which does not exist", row.partition)));
     }
-    Ok(Some((row, answers)))
+    Ok(Some((row, further, answers)))
 }
 
 outcomes! {

@@ -14,7 +14,6 @@ use model::decide::settlement::{FAILS_EVERYBODY, MEMBER_WITHDRAWN, PIPELINE_FAIL
 use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, FILE_UNREAD, MemberOutcome, OperationStatus, TARGET_MOVED};
-use mysql_async::Row;
 use serde_json::{Value, json};
 
 use crate::access::{self, Asked};
@@ -25,7 +24,7 @@ use crate::sql::sql;
 use crate::transactions::deliveries::clip;
 use crate::transactions::seats;
 use crate::transactions::settle::fail::COMMIT_TOO_SLOW;
-use crate::tx::{Ended, Tx, typed};
+use crate::tx::{Ended, RowsOf, Trip, Tx};
 use bindings::move_bindings;
 pub(super) use bindings::{HistoryEntry, record_history, renew};
 
@@ -151,13 +150,8 @@ const NOTE_IDLE_OPEN_MEMBERS: &str = sql!(
 );
 
 /// Reads the members that are still in the batch, ordered by their rows.
-pub fn read(batch: BatchId) -> Statement {
-    (READ_MEMBERS, (batch,).into())
-}
-
-/// The answer to [`read`].
-pub fn found(rows: Option<Vec<Row>>) -> Result<Vec<Member>, StoreError> {
-    typed(READ_MEMBERS, rows.unwrap_or_default())
+pub fn read(trip: &mut Trip, batch: BatchId) -> RowsOf<Member> {
+    trip.read(READ_MEMBERS, (batch,))
 }
 
 /// The states after one end: that of the operation, and those of the binding before and after it (`None`: unchanged).

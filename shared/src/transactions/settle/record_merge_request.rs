@@ -55,7 +55,7 @@ impl Guarded for RecordMergeRequest {
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordMergeRequestOutcome> {
         let columns = (self.iid, &self.url, &self.head_sha, self.batch);
         let write = (STORE_FIRST_MERGE_REQUEST, columns.into());
-        let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, write, Vec::new()).await? else {
+        let Some(Written { row, is_changed, .. }) = lock_and_write(tx, self.batch, write, |_| ()).await? else {
             return refuse(RecordMergeRequestOutcome::UnknownBatch);
         };
         let may_run_on = row.status == BatchStatus::Running && row.fail_code.is_none();

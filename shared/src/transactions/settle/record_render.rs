@@ -107,10 +107,10 @@ impl Guarded for RecordRender {
 
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<RecordRenderOutcome> {
         let write = (STORE_START_OF_UNRENDERED_BATCH, (&self.start_sha, self.batch).into());
-        let Some(mut written) = lock_and_write(tx, self.batch, write, vec![members::read(self.batch)]).await? else {
+        let Some(mut written) = lock_and_write(tx, self.batch, write, |trip| members::read(trip, self.batch)).await? else {
             return refuse(RecordRenderOutcome::UnknownBatch);
         };
-        let present = members::found(written.answers.next())?;
+        let present = written.answers.take(written.reads)?;
         if !written.is_changed {
             return refuse(self.guard_lost(tx, present.len()).await?);
         }

@@ -8,7 +8,7 @@ use crate::packet::Statement;
 use crate::read::siblings::shares_branch;
 use crate::transactions::settle::batch_row::{BatchRow, SettleOutcome, lock_and_write};
 use crate::transactions::settle::members::{self, Member};
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 /// MariaDB may read all waiting requests for an EXISTS, but not for a LIMIT.
 const READ_PARTITION: &str = concat!(
@@ -48,13 +48,15 @@ pub struct Settling {
 /// Ends the batch by this guarded write. The error is the outcome of a transaction that has lost its guard. `by` is what the write stores as
 /// `settled_by`.
 pub async fn begin(tx: &mut Tx<'_>, batch: BatchId, write: Statement, by: &str) -> Result<Result<Settling, SettleOutcome>, StoreError> {
-    let reads = vec![members::read(batch), (READ_PARTITION, (batch,).into())];
+    let reads = |trip: &mut Trip| (members::read(trip, batch), trip.read::<Partition>(READ_PARTITION, (batch,)));
     let Some(mut written) = lock_and_write(tx, batch, write, reads).await? else { return Ok(Err(SettleOutcome::UnknownBatch)) };
     if !written.is_changed {
         return Ok(Err(SettleOutcome::guard_lost(&written.row, tx.is_resumed(), by)));
     }
-    let members = members::found(written.answers.next())?;
-    let partition = typed(READ_PARTITION, written.answers.next().unwrap_or_default())?.pop();
+
+    let (members, partition) = written.reads;
+    let members = written.answers.take(members)?;
+    let partition = written.answers.take(partition)?.pop();
     let partition = partition.ok_or_else(|| StoreError::corrupt(format!("the partition {} does not exist", written.row.partition)))?;
     Ok(Ok(Settling { row: written.row, members, partition }))
 }

@@ -1,7 +1,7 @@
 //! No JSON null reaches `JSON_TABLE`, where MySQL 8.0.19 would turn it into a text.
 
 use muster_tests::{World, statements};
-use mysql_async::from_row;
+use shared::tx::Trip;
 use shared::{Decision, Guarded, StoreError, Tx, refuse};
 
 const LIST: &str = r#"[{"a": null}, {"a": "null"}, null]"#;
@@ -21,7 +21,9 @@ impl Guarded for EachWay {
     type Outcome = Vec<Rows>;
 
     async fn apply(&self, tx: &mut Tx<'_>) -> Result<Decision<Self::Outcome>, StoreError> {
-        let in_packet = tx.look(vec![(READ, (LIST,).into())]).await?.into_iter().flatten().map(from_row).collect();
+        let mut trip = Trip::default();
+        let rows = trip.read(READ, (LIST,));
+        let in_packet = tx.look(trip).await?.take(rows)?;
         let prepared = tx.rows(READ, (LIST,)).await?;
         tx.write_exactly(1, WRITE, (LIST,)).await?;
         refuse(vec![in_packet, prepared])

@@ -88,6 +88,18 @@ async fn an_overtaken_key_keeps_its_refusal_also_in_a_single_call() {
 }
 
 #[tokio::test]
+async fn a_stored_refusal_that_cannot_be_read_is_corruption() {
+    let world = World::new().await;
+    let api = Api::of(&world);
+    api.grant(BOB, "carol").await;
+    post(&api, &json!({ "requests": [item("a", "carol", "db"), revoking("b", "Carol")] })).await;
+
+    world.sql("UPDATE revoke_key SET refusal = '{}'", ()).await;
+
+    assert_eq!(api.post(ALICE, "a", &grant_body("carol")).await.status, 500);
+}
+
+#[tokio::test]
 async fn a_refused_revoke_tells_whether_muster_has_seen_the_target() {
     let world = World::new().await;
     let api = Api::of(&world);

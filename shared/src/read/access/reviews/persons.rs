@@ -5,17 +5,16 @@ use std::collections::BTreeSet;
 use model::ids::{Principal, SubjectId};
 use model::rules::rights::{About, Act, ReviewParties, Rights};
 use model::rules::{Identity, Persons};
-use mysql_async::Row;
 use serde_json::json;
 
 use super::{Reviewed, Subjects};
 use crate::error::StoreError;
 use crate::packet::Statement;
-use crate::read::persons::{AskedNames, add_rows};
-use crate::read::standing::{Party, locked_of, read_locked};
+use crate::read::persons::{AskedNames, NameRow, add_rows};
+use crate::read::standing::{Party, read_locked};
 use crate::sql::{require, sql};
 use crate::store::Store;
-use crate::tx::typed;
+use crate::tx::{Answers, RowsOf, Trip};
 
 /// The other names of the persons in a list. Two names belong to one person if one account has had both. A link on either side counts,
 /// too: the account may be bound under a linked name, and its earlier name may have links of its own. The `sub` of the account is one more
@@ -83,14 +82,18 @@ pub struct Reviewers {
     locked: BTreeSet<Party>,
 }
 
+pub(crate) struct ReviewerReads {
+    links: RowsOf<NameRow>,
+    other_names: RowsOf<(String, String, String)>,
+    locked: RowsOf<Party>,
+}
+
 impl Reviewers {
     pub async fn read(store: &Store, reviewer: &Reviewer, targets: &[Reviewed]) -> Result<Self, StoreError> {
         let persons = Self::of(reviewer, targets, &[]);
-        let mut answers = Vec::new();
-        for (sql, params) in persons.reads() {
-            answers.push(store.rows::<Row>(sql, params).await?);
-        }
-        persons.with(answers)
+        let mut trip = Trip::default();
+        let reads = persons.reads(&mut trip);
+        persons.with(reads, &mut trip.read_one_by_one(store).await?)
     }
 
     /// The persons before [`Self::reads`] have run.
@@ -100,19 +103,22 @@ impl Reviewers {
         Self { asked: persons.map(SubjectId::folded).collect(), linkable, ..Self::default() }
     }
 
-    pub(crate) fn reads(&self) -> Vec<Statement> {
+    pub(crate) fn reads(&self, trip: &mut Trip) -> ReviewerReads {
         let parties: Vec<Party> = self.asked.iter().map(|name| Party::named(name)).collect();
-        vec![self.linkable.statement(), (READ_OTHER_NAMES, (json!(self.asked).to_string(),).into()), read_locked(&parties)]
+        ReviewerReads {
+            links: self.linkable.read(trip),
+            other_names: trip.read(READ_OTHER_NAMES, (json!(self.asked).to_string(),)),
+            locked: read_locked(trip, &parties),
+        }
     }
 
-    /// Takes the answers to [`Self::reads`].
-    pub(crate) fn with(self, mut answers: Vec<Vec<Row>>) -> Result<Self, StoreError> {
-        let locked = locked_of(answers.pop())?;
-        let rows: Vec<(String, String, String)> = typed(READ_OTHER_NAMES, answers.pop().unwrap_or_default())?;
+    pub(crate) fn with(self, reads: ReviewerReads, answers: &mut Answers) -> Result<Self, StoreError> {
+        let locked = answers.take(reads.locked)?.into_iter().collect();
+        let rows = answers.take(reads.other_names)?;
         let name_rows = rows.len();
         let other_names = rows.into_iter().flat_map(|(person, name, sub)| [(person.clone(), name), (person, sub)]).collect();
         let mut links = Persons::default();
-        add_rows(answers.pop().unwrap_or_default(), &mut links)?;
+        add_rows(answers.take(reads.links)?, &mut links);
         Ok(Self { other_names, name_rows, links, locked, ..self })
     }
 

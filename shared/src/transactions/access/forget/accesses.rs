@@ -15,7 +15,7 @@ use crate::packet::{Statement, in_chunks};
 use crate::sql::sql;
 use crate::transactions::sweep::purge::roles::keep_roles;
 use crate::transactions::sweep::purge::{DELETE_CONTENTS, DELETE_KEPT_ROWS, DELETE_PATHS};
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 /// Accesses of one transaction, with all their requests.
 const ACCESSES: u32 = 50;
@@ -63,10 +63,14 @@ pub(super) async fn find(tx: &mut Tx<'_>, person: &Forgotten, after: Option<&str
     let targets = tx.look_one::<(String, bool)>(FIND_ACCESSES, (name, target, name, target, ACCESSES)).await?;
     let more = (number + 1 < person.spelled().len()).then(|| format!("{} ", number + 1));
     let Some((last, _)) = targets.last() else { return Ok(Rewrites { after: more, ..Rewrites::default() }) };
-    let reads = vec![(FIND_REQUESTS, (name, target, last).into()), (FIND_HISTORY, (name, target, last).into())];
-    let mut answers = tx.look(reads).await?.into_iter();
-    let requests = typed::<(String, Option<u64>, u64, u64)>(FIND_REQUESTS, answers.next().unwrap_or_default())?;
-    let history = typed::<(u64,)>(FIND_HISTORY, answers.next().unwrap_or_default())?;
+
+    let mut trip = Trip::default();
+    let requests = trip.read::<(String, Option<u64>, u64, u64)>(FIND_REQUESTS, (name, target, last));
+    let history = trip.read::<(u64,)>(FIND_HISTORY, (name, target, last));
+    let mut answers = tx.look(trip).await?;
+    let requests = answers.take(requests)?;
+    let history = answers.take(history)?;
+
     let mut kept: Vec<u64> = requests.iter().filter_map(|request| request.1).collect();
     kept.sort_unstable();
     let ids: Vec<&String> = requests.iter().map(|request| &request.0).collect();

@@ -15,7 +15,7 @@ use crate::read::access::reviews::persons::{Authority, Reviewers};
 use crate::read::access::reviews::{DueRow, Reviewed};
 use crate::read::rules::READ_RULE_SETS;
 use crate::sql::sql;
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 const READ_TARGETS: &str = sql!(
     "/* review.read_targets */ SELECT target.target_key, gate.partition_key, gate.version \
@@ -56,11 +56,15 @@ pub(super) struct Allowed<'s> {
 /// an earlier attempt has decided does not count as decided by another person.
 pub(super) async fn state(tx: &mut Tx<'_>, review: &Review) -> Result<State, StoreError> {
     let named: BTreeSet<&TargetKey> = review.accesses.iter().map(|seen| &seen.target).collect();
-    let mut answers = tx.look(vec![(READ_TARGETS, (json!(named).to_string(),).into()), (READ_RULE_SETS, ().into())]).await?;
-    let sets: Vec<RuleSet> = typed(READ_RULE_SETS, answers.pop().unwrap_or_default())?;
+    let mut trip = Trip::default();
+    let known_targets = trip.read::<(TargetKey, PartitionKey, u64)>(READ_TARGETS, (json!(named).to_string(),));
+    let sets = trip.read::<RuleSet>(READ_RULE_SETS, ());
+    let mut answers = tx.look(trip).await?;
+
+    let sets = answers.take(sets)?;
     let mut partitions = BTreeMap::new();
     let mut targets = Vec::new();
-    for (target, partition, version) in typed::<(TargetKey, PartitionKey, u64)>(READ_TARGETS, answers.pop().unwrap_or_default())? {
+    for (target, partition, version) in answers.take(known_targets)? {
         targets.extend(sets.iter().find(|set| set.partition == partition).and_then(|set| Reviewed::of(set, &target)));
         partitions.insert(partition, version);
     }
@@ -73,12 +77,16 @@ pub(super) async fn state(tx: &mut Tx<'_>, review: &Review) -> Result<State, Sto
     let ids: Value = review.accesses.iter().map(|seen| json!(seen.id)).collect();
     let subjects: Vec<&SubjectId> = review.accesses.iter().map(|seen| &seen.subject).collect();
     let persons = Reviewers::of(&review.reviewer, &targets, &subjects);
-    let mut reads = persons.reads();
-    reads.extend([(READ_DUE_OF_KEYS, (keys.to_string(),).into()), (READ_OWN_REVIEWS, (ids.to_string(),).into())]);
-    let mut answers = tx.look(reads).await?;
-    let stored = typed(READ_OWN_REVIEWS, answers.pop().unwrap_or_default())?.into_iter().collect();
-    let due = typed(READ_DUE_OF_KEYS, answers.pop().unwrap_or_default())?;
-    Ok(State { partitions, persons: persons.with(answers)?, sets, targets, due, stored })
+
+    let mut trip = Trip::default();
+    let of_persons = persons.reads(&mut trip);
+    let due = trip.read(READ_DUE_OF_KEYS, (keys.to_string(),));
+    let own_reviews = trip.read(READ_OWN_REVIEWS, (ids.to_string(),));
+    let mut answers = tx.look(trip).await?;
+
+    let persons = persons.with(of_persons, &mut answers)?;
+    let stored = answers.take(own_reviews)?.into_iter().collect();
+    Ok(State { partitions, persons, sets, targets, due: answers.take(due)?, stored })
 }
 
 impl State {

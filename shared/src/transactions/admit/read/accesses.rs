@@ -7,18 +7,16 @@ use model::moment::Moment;
 use model::request::GrantChange;
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, OperationStatus};
-use mysql_async::Row;
 use serde_json::json;
 
 use super::names::Names;
-use super::of_list;
+use super::read_list;
 use super::statements::{READ_BINDINGS, READ_GRANTS};
 use crate::access::{Facts, State};
 use crate::error::StoreError;
-use crate::packet::Statement;
 use crate::transactions::admit::Member;
 use crate::transactions::admit::stored_state::{Access, FailedGrant, StoredState, Underway};
-use crate::tx::typed;
+use crate::tx::{Answers, RowsOf, Trip};
 
 /// A request that prolongs an expired access prevents its revoke for this time at most.
 const PROLONGING_US: i64 = 24 * 3_600 * 1_000_000;
@@ -65,6 +63,11 @@ struct GrantRow {
     target_key: String,
 }
 
+pub(super) struct AccessReads {
+    accesses: RowsOf<AccessRow>,
+    grants: Option<RowsOf<GrantRow>>,
+}
+
 impl<'n> AccessesToRead<'n> {
     pub fn by(members: &[Member], names: &'n [Names]) -> Self {
         let mut asked = Self { keys: Vec::new(), is_revoked: BTreeMap::new() };
@@ -81,16 +84,17 @@ impl<'n> AccessesToRead<'n> {
         asked
     }
 
-    pub fn reads(&self) -> Vec<Statement> {
+    pub fn reads(&self, trip: &mut Trip) -> AccessReads {
         let row = |(subject, target): &Key<'_>| json!({ "subject": subject, "target": target });
-        let grants = (!self.is_revoked.is_empty()).then(|| of_list(READ_GRANTS, self.is_revoked.keys().map(row).collect()));
-        std::iter::once(of_list(READ_BINDINGS, self.keys.iter().map(row).collect())).chain(grants).collect()
+        let accesses = read_list(trip, READ_BINDINGS, &self.keys.iter().map(row).collect());
+        let grants =
+            if self.is_revoked.is_empty() { None } else { Some(read_list(trip, READ_GRANTS, &self.is_revoked.keys().map(row).collect())) };
+        AccessReads { accesses, grants }
     }
 
-    /// Takes the answers to [`Self::reads`].
-    pub fn add(&self, mut next: impl FnMut() -> Vec<Row>, state: &mut StoredState) -> Result<(), StoreError> {
-        let accesses: Vec<AccessRow> = typed(READ_BINDINGS, next())?;
-        let grants: Vec<GrantRow> = if self.is_revoked.is_empty() { Vec::new() } else { typed(READ_GRANTS, next())? };
+    pub fn add(&self, reads: AccessReads, answers: &mut Answers, state: &mut StoredState) -> Result<(), StoreError> {
+        let accesses = answers.take(reads.accesses)?;
+        let grants = answers.take_if_asked(reads.grants)?;
         let grants: BTreeMap<(&str, &str), &GrantRow> = grants.iter().map(|row| ((&*row.subject_id, &*row.target_key), row)).collect();
         for row in accesses {
             let mut access = row.access();

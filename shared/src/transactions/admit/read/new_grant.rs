@@ -13,7 +13,7 @@ use crate::read::spellings::SUBJECT;
 use crate::transactions::admit::spelled::Spellings;
 use crate::transactions::admit::stored_state::{Backlog, StoredState};
 use crate::transactions::admit::{MEMBERS_MAX, Member};
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 /// `None`: the members need the full read.
 pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &AtomicBool) -> Result<Option<StoredState>, StoreError> {
@@ -24,23 +24,24 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &A
     }
     let subject = &request.subject;
     let target = &request.target;
-    let reads = vec![
-        (READ_TARGET, (target,).into()),
-        (READ_TURNS, (target, principal).into()),
-        (READ_SPELLINGS, (subject.folded(), target.folded()).into()),
-        // The key is read last, as in the full read.
-        (FIND_ACCESS_OR_KEY, (subject, target, principal, &member.key, principal, &member.key).into()),
-    ];
-    let mut state = StoredState::before_read(has_seen_rules);
-    let mut answers = super::look_around(tx, members, &serde_json::json!([{ "target": target }]), reads, &mut state).await?.into_iter();
-    let mut next = || answers.next().unwrap_or_default();
 
-    targets::add(typed(READ_TARGET, next())?, &mut state)?;
+    let mut state = StoredState::before_read(has_seen_rules);
+    let mut trip = Trip::default();
+    let open_proposals = rules::read_open_proposals(&mut trip, members, &state);
+    let target_rows = trip.read(READ_TARGET, (target,));
+    let turns = trip.read::<(Option<u64>, Option<u64>)>(READ_TURNS, (target, principal));
+    let spellings = trip.read(READ_SPELLINGS, (subject.folded(), target.folded()));
+    // The key is read last, as in the full read.
+    let access_or_key = trip.read(FIND_ACCESS_OR_KEY, (subject, target, principal, &member.key, principal, &member.key));
+    let asked = serde_json::json!([{ "target": target }]);
+    let mut answers = super::look_with_rights(tx, trip, open_proposals, members, &asked, &mut state).await?;
+
+    targets::add(answers.take(target_rows)?, &mut state)?;
     let Some((key, partition)) = state.partitions.first_key_value() else { return Ok(None) };
     if rules::are_missing(has_seen_rules, &state) {
         return Ok(None);
     }
-    if let Some((Some(first_turn), Some(last_turn))) = typed::<(Option<u64>, Option<u64>)>(READ_TURNS, next())?.pop() {
+    if let Some((Some(first_turn), Some(last_turn))) = answers.take(turns)?.pop() {
         // Near the limit, the full read counts the requests.
         let waiting = last_turn - first_turn + 1;
         if !member.is_operator && waiting + MEMBERS_MAX as u64 >= partition.waiting_max {
@@ -48,8 +49,8 @@ pub(super) async fn read(tx: &mut Tx<'_>, members: &[Member], has_seen_rules: &A
         }
         state.backlogs.insert((principal.clone(), key.clone()), Backlog { last_turn, waiting });
     }
-    state.spellings = Spellings::of(typed(READ_SPELLINGS, next())?);
+    state.spellings = Spellings::of(answers.take(spellings)?);
     let has_other_spelling = state.spellings.of_name(SUBJECT, subject.folded()).any(|spelled| spelled != subject.as_str());
-    let is_new = next().is_empty();
+    let is_new = !answers.exists(access_or_key)?;
     Ok((is_new && !has_other_spelling).then_some(state))
 }

@@ -3,20 +3,19 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use model::ids::Principal;
 use model::rules::stored::RuleSet;
-use mysql_async::Row;
 use serde_json::{Value, json};
 
-use super::of_list;
+use super::read_list;
 use super::statements::READ_RULES;
 use crate::error::StoreError;
-use crate::packet::Statement;
 use crate::sql::sql;
 use crate::transactions::admit::Member;
 use crate::transactions::admit::proposals::{Heading, access_key, proposal_heading_columns};
 use crate::transactions::admit::proposing::{Keyed, key_of};
 use crate::transactions::admit::stored_state::StoredState;
-use crate::tx::{Tx, typed};
+use crate::tx::{Answers, RowsOf, Trip};
 
 const READ_OPEN_PROPOSALS: &str = sql!(
     "/* admit.read_open_proposals */ SELECT ",
@@ -42,33 +41,50 @@ const READ_PROPOSED_KEYS: &str = sql!(
     LEFT JOIN operation request FORCE INDEX (PRIMARY) ON request.operation_id = proposal.operation_id"
 );
 
-/// Sends the other reads, and returns the rows of each. If this store has met a partition with rules, the same packet also reads the rules
-/// and the proposals into `state`.
+/// The first read of the trip. `None`: this store has met no partition with rules.
 ///
-/// The open proposals are read before the accesses, so a revoke finds either the proposal or the request that its approval has admitted. The
-/// rules are read after the partitions, so the guard of a partition's version also covers its rules.
-pub(super) async fn look_around(
-    tx: &mut Tx<'_>,
-    members: &[Member],
-    targets: &Value,
-    others: Vec<Statement>,
-    state: &mut StoredState,
-) -> Result<Vec<Vec<Row>>, StoreError> {
+/// The open proposals are read before the accesses, so a revoke finds either the proposal or the request that its approval has admitted.
+pub(super) fn read_open_proposals(trip: &mut Trip, members: &[Member], state: &StoredState) -> Option<RowsOf<Heading>> {
     if !state.has_read_rules {
-        return tx.look(others).await;
+        return None;
     }
-    let mut reads = vec![
-        of_list(READ_OPEN_PROPOSALS, json!(members.iter().map(|one| key_of(&one.request)).collect::<BTreeSet<_>>())),
-        of_list(READ_RULES, targets.clone()),
-        of_list(COUNT_OPEN_PROPOSALS, json!(members.iter().map(|one| &one.principal).collect::<BTreeSet<_>>())),
-        of_list(READ_PROPOSED_KEYS, members.iter().map(|one| json!({ "principal": one.principal, "key": one.key })).collect()),
-    ];
-    let inner = 1..1 + others.len();
-    reads.splice(1..1, others);
-    let mut answers = tx.look(reads).await?;
-    let of_others = answers.drain(inner).collect();
-    add(answers, state)?;
-    Ok(of_others)
+    let keys: BTreeSet<_> = members.iter().map(|member| key_of(&member.request)).collect();
+    Some(read_list(trip, READ_OPEN_PROPOSALS, &json!(keys)))
+}
+
+pub(super) struct RuleReads {
+    open_proposals: RowsOf<Heading>,
+    rule_sets: RowsOf<RuleSet>,
+    proposal_counts: RowsOf<(Principal, u64)>,
+    proposed_keys: RowsOf<Keyed>,
+}
+
+impl RuleReads {
+    /// The last reads of the trip. The rules are read after the partitions, so the guard of a partition's version also covers its rules.
+    pub fn new(trip: &mut Trip, open_proposals: RowsOf<Heading>, members: &[Member], targets: &Value) -> Self {
+        let callers: BTreeSet<_> = members.iter().map(|member| &member.principal).collect();
+        let keys = members.iter().map(|member| json!({ "principal": member.principal, "key": member.key })).collect();
+        Self {
+            open_proposals,
+            rule_sets: read_list(trip, READ_RULES, targets),
+            proposal_counts: read_list(trip, COUNT_OPEN_PROPOSALS, &json!(callers)),
+            proposed_keys: read_list(trip, READ_PROPOSED_KEYS, &keys),
+        }
+    }
+
+    pub fn add_to(self, state: &mut StoredState, answers: &mut Answers) -> Result<(), StoreError> {
+        for open in answers.take(self.open_proposals)? {
+            state.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
+        }
+        for set in answers.take(self.rule_sets)? {
+            state.rules.insert(set.partition.clone(), set);
+        }
+        state.proposals.of_caller = answers.take(self.proposal_counts)?.into_iter().collect();
+        for keyed in answers.take(self.proposed_keys)? {
+            state.proposals.by_key.insert((keyed.principal.clone(), keyed.request_key.clone()), keyed);
+        }
+        Ok(())
+    }
 }
 
 /// Whether a partition has rules that were not read. All later admissions of this store then read the rules.
@@ -78,20 +94,4 @@ pub(super) fn are_missing(has_seen_rules: &AtomicBool, state: &StoredState) -> b
         has_seen_rules.store(true, Ordering::Relaxed);
     }
     are_missing
-}
-
-fn add(answers: Vec<Vec<Row>>, state: &mut StoredState) -> Result<(), StoreError> {
-    let mut answers = answers.into_iter();
-    let mut next = || answers.next().unwrap_or_default();
-    for open in typed::<Heading>(READ_OPEN_PROPOSALS, next())? {
-        state.proposals.open.insert(access_key(open.action, open.subject_id.as_str(), open.target_key.as_str()), open);
-    }
-    for set in typed::<RuleSet>(READ_RULES, next())? {
-        state.rules.insert(set.partition.clone(), set);
-    }
-    state.proposals.of_caller = typed(COUNT_OPEN_PROPOSALS, next())?.into_iter().collect();
-    for keyed in typed::<Keyed>(READ_PROPOSED_KEYS, next())? {
-        state.proposals.by_key.insert((keyed.principal.clone(), keyed.request_key.clone()), keyed);
-    }
-    Ok(())
 }

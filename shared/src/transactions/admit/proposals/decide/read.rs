@@ -17,7 +17,7 @@ use crate::read::rules::rule_set_columns;
 use crate::read::standing::read_names_of_account;
 use crate::transactions::admit::proposals::Heading;
 use crate::transactions::admit::proposals::end::READ_HEADING;
-use crate::tx::{Tx, typed};
+use crate::tx::{Trip, Tx};
 
 const READ_PROPOSAL: &str = "/* decide.read_proposal */ \
     SELECT proposal.rule_name, proposal.request_key, proposal.requester, proposal.folded_requester, proposal.content, proposal.content_hash, \
@@ -110,17 +110,19 @@ impl State {
 
 /// The versions are read first, so their guards also cover the later reads.
 pub(super) async fn state(tx: &mut Tx<'_>, Decide { proposal: id, actor, person, .. }: &Decide) -> Result<Option<State>, StoreError> {
-    let mut reads = Vec::from([READ_PROPOSAL, READ_HEADING, READ_VERDICTS, READ_RULES].map(|sql| (sql, (id,).into())));
-    let (of_account, parameters) = read_names_of_account(actor);
-    reads.push((of_account, parameters));
-    let mut answers = tx.look(reads).await?.into_iter();
-    let mut next = || answers.next().unwrap_or_default();
-    let proposal = typed::<Proposal>(READ_PROPOSAL, next())?.pop();
-    let heading = typed::<Heading>(READ_HEADING, next())?.pop();
-    let Some((proposal, heading)) = proposal.zip(heading) else { return Ok(None) };
-    let verdicts: Vec<Verdict> = typed(READ_VERDICTS, next())?;
-    let rules = typed::<RuleSet>(READ_RULES, next())?.pop();
-    let mut account_names: Vec<String> = typed(of_account, next())?;
+    let mut trip = Trip::default();
+    let proposal = trip.read::<Proposal>(READ_PROPOSAL, (id,));
+    let heading = trip.read::<Heading>(READ_HEADING, (id,));
+    let verdicts = trip.read::<Verdict>(READ_VERDICTS, (id,));
+    let rules = trip.read::<RuleSet>(READ_RULES, (id,));
+    let account_names = read_names_of_account(&mut trip, actor);
+    let mut answers = tx.look(trip).await?;
+
+    let Some(proposal) = answers.take(proposal)?.pop() else { return Ok(None) };
+    let Some(heading) = answers.take(heading)?.pop() else { return Ok(None) };
+    let verdicts = answers.take(verdicts)?;
+    let rules = answers.take(rules)?.pop();
+    let mut account_names = answers.take(account_names)?;
     account_names.push(edits::folded(actor.as_str()));
     let rule = rules.as_ref().and_then(|set| set.rules.named(&proposal.rule_name));
     let mut names = vec![person.as_str(), heading.subject_id.as_str(), &proposal.folded_requester];
