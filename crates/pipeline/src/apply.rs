@@ -38,32 +38,48 @@ pub(crate) async fn expect(
     if entries.is_empty() {
         return Ok(());
     }
-    let places = batch.layout.places();
-    let mut idle: BTreeSet<&OperationId> = rendered.idle.iter().map(|idle| &idle.operation).collect();
-    if !idle.is_empty() {
-        // If a person has brought an earlier value back, the checks of its first deploy say nothing about the present.
-        let mut unchanged = recording::of_batch(&places, members, base, rendered, &batch.secrets);
-        unchanged.retain(ValueChange::changes_nothing);
-        let keys: BTreeSet<(&str, &str)> = unchanged.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
-        let branches = Branches::read(&relay.store).await?;
-        let present = Present::of_keys(&relay.store, &branches, &keys).await?;
-        for change in &unchanged {
-            let newest = present.get(branches.of(&batch.partition), &change.path, &change.key);
-            if !newest.is_some_and(|newest| newest.operation_id.is_some() && newest.new == change.new) {
-                idle.remove(&change.operation);
-            }
-        }
-    }
+
+    let repeating = repeating_members(relay, batch, members, base, rendered).await?;
     let mut transaction = ExpectApply { batch: batch.id, members: Vec::new() };
-    let all = expected_of(&places, members, base, rendered, &batch.secrets);
-    for (operation, expected, digest) in all {
+    for (operation, expected, digest) in expected_of(&batch.layout.places(), members, base, rendered, &batch.secrets) {
         let Some(check) = expected.checks(&entries).pop_first() else { continue };
+
         // A job that runs again changes nothing, so no check reports on it. The checks of its first run count.
         let commit =
-            if idle.contains(&operation) { apply::commit_with_digest(&relay.store, &batch.partition, &digest).await? } else { None };
+            if repeating.contains(&operation) { apply::commit_with_digest(&relay.store, &batch.partition, &digest).await? } else { None };
         transaction.members.push(ExpectedMember { operation, expected, digest, check, commit });
     }
+
     if transaction.members.is_empty() { Ok(()) } else { relay.store.run(&transaction).await }
+}
+
+/// The members that change nothing, and whose values are still those that a request has set.
+///
+/// If a person has brought an earlier value back, the checks of its first deploy say nothing about the present.
+async fn repeating_members<'r>(
+    relay: &Relay,
+    batch: &Batch,
+    members: &Members,
+    base: &BaseFiles,
+    rendered: &'r Rendered,
+) -> Result<BTreeSet<&'r OperationId>, StoreError> {
+    if rendered.idle.is_empty() {
+        return Ok(BTreeSet::new());
+    }
+
+    let mut unchanged = recording::of_batch(&batch.layout.places(), members, base, rendered, &batch.secrets);
+    unchanged.retain(ValueChange::changes_nothing);
+
+    let keys: BTreeSet<(&str, &str)> = unchanged.iter().map(|change| (change.path.as_str(), change.key.as_str())).collect();
+    let branches = Branches::read(&relay.store).await?;
+    let present = Present::of_keys(&relay.store, &branches, &keys).await?;
+
+    let is_set_by_request = |change: &ValueChange| {
+        let newest = present.get(branches.of(&batch.partition), &change.path, &change.key);
+        newest.is_some_and(|newest| newest.operation_id.is_some() && newest.new == change.new)
+    };
+    let repeats = |operation: &&OperationId| unchanged.iter().filter(|change| change.operation == **operation).all(is_set_by_request);
+    Ok(rendered.idle.iter().map(|idle| &idle.operation).filter(repeats).collect())
 }
 
 /// Looks at the checks of a partition, if its pause is over. Returns the number of requests that have changed.
@@ -77,11 +93,13 @@ pub async fn look(relay: &Relay, backlog: &Backlog, until: Instant) -> Result<us
     if last.as_ref().is_some_and(|last| last.age_s < schedule::pause_s(last, backlog, is_budget_low)) {
         return Ok(0);
     }
+
     let Some(settings) = partition(&relay.store, key).await?.map(|found| found.settings) else { return Ok(0) };
     let limit_s = settings.limits.apply_limit_s;
     let rows = apply::open_rows(&relay.store, key, limit_s, schedule::page(backlog.count())).await?;
     let applied = apply::watched_rows(&relay.store, key, limit_s, schedule::page(backlog.watched)).await?;
     let progress = last.and_then(|last| serde_json::from_str(&last.progress).ok()).unwrap_or_default();
+
     let timely = relay.within(until);
     let forge = &*timely.forge;
     let calls_before = forge.calls();
@@ -91,6 +109,7 @@ pub async fn look(relay: &Relay, backlog: &Backlog, until: Instant) -> Result<us
         Err(EffectError::Forge(error)) => tracing::warn!(event = "apply_checks_not_read", partition = %key, %error),
         Err(EffectError::Store(error)) => return Err(error),
     }
+
     let pause_s = schedule::pause_after(forge.calls().saturating_sub(calls_before));
     let progress = serde_json::json!(look.progress).to_string();
     let transaction = RecordApply { partition: key.clone(), requests: look.changes(), progress, pause_s };
@@ -107,6 +126,7 @@ async fn tell_of_undone_revokes(relay: &Relay, recorded: &RecordApply) -> Result
             replaced.push(&judged.operation);
         }
     }
+
     let partition = recorded.partition.as_str();
     for operation in apply::undone_revokes(&relay.store, &replaced).await? {
         tracing::error!(event = "alarm", alarm = "revoke_not_applied", partition, %operation, revokes = 1);

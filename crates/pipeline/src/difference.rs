@@ -29,17 +29,21 @@ pub async fn between(before: At<'_>, after: At<'_>) -> ForgeResult<BTreeMap<Stri
         let old = entries(before, &folder, depth).await?;
         let new = entries(after, &folder, depth).await?;
         let paths: BTreeSet<&String> = old.keys().chain(new.keys()).filter(|path| old.get(*path) != new.get(*path)).collect();
+
         let mut subfolders = Vec::new();
         for path in paths {
-            let sides = [old.get(path), new.get(path)];
-            if depth == Depth::One && sides.iter().flatten().any(|entry| entry.kind == Kind::Folder) {
+            let old_entry = old.get(path);
+            let new_entry = new.get(path);
+            if depth == Depth::One && (is_folder(old_entry) || is_folder(new_entry)) {
                 subfolders.push((path.clone(), Depth::One));
             }
-            let [before, after] = sides.map(|entry| entry.filter(|entry| entry.kind != Kind::Folder).cloned());
-            if before != after {
-                differing.insert(path.clone(), Differing { before, after });
+
+            let files = Differing { before: unless_folder(old_entry), after: unless_folder(new_entry) };
+            if files.before != files.after {
+                differing.insert(path.clone(), files);
             }
         }
+
         if subfolders.len() > SUBFOLDERS_MAX && !folder.is_empty() {
             unread.push((folder, Depth::All));
         } else {
@@ -47,4 +51,12 @@ pub async fn between(before: At<'_>, after: At<'_>) -> ForgeResult<BTreeMap<Stri
         }
     }
     Ok(differing)
+}
+
+fn is_folder(entry: Option<&FolderEntry>) -> bool {
+    entry.is_some_and(|entry| entry.kind == Kind::Folder)
+}
+
+fn unless_folder(entry: Option<&FolderEntry>) -> Option<FolderEntry> {
+    if is_folder(entry) { None } else { entry.cloned() }
 }

@@ -1,7 +1,7 @@
 //! Ends a batch after a confirmation.
 
 use api::ops::batches::BatchAnswer;
-use api::ops::orders;
+use api::ops::orders::Order;
 use clap::Args;
 use model::state::BatchStatus;
 use serde::Deserialize;
@@ -29,33 +29,36 @@ pub struct Ending {
     pub yes: bool,
 }
 
-/// `abort` and `requeue`.
-pub async fn end(client: &Client, action: &str, ending: Ending, screen: &Screen) -> Done {
-    let Ending { batch_id: id, signed, confirm_not_merged, yes } = ending;
-    let aborts = action == "abort";
-    let question = if aborts { "Reject all requests, and end" } else { "Let all requests wait again, and end" };
-    confirm(client, &id, question, yes || signed.dry_run).await?;
-    let answered = if aborts {
-        order(client, &orders::Abort { batch_id: id.clone(), confirm_not_merged }, &signed).await?
-    } else {
-        order(client, &orders::Requeue { batch_id: id.clone(), confirm_not_merged }, &signed).await?
-    };
-    answered.print(screen, |answer, screen| screen.say(&ended(answer, &id, aborts)));
+/// What a command does with the requests of the batch, in the words of its sentences.
+pub struct Fate {
+    /// The start of the question before the order.
+    pub question: &'static str,
+    /// The sentence for a batch that has ended.
+    pub done: String,
+    /// For a dry run: what the command would do.
+    pub would: &'static str,
+    /// What the batch is after an earlier order.
+    pub already: &'static str,
+}
+
+/// Asks for a confirmation, sends the order, and says how the batch has ended.
+pub async fn end(client: &Client, ending: &Ending, wish: &impl Order<Answer = BatchAnswer>, fate: &Fate, screen: &Screen) -> Done {
+    let Ending { batch_id, signed, yes, .. } = ending;
+    confirm(client, batch_id, fate.question, *yes || signed.dry_run).await?;
+
+    let answered = order(client, wish, signed).await?;
+    answered.print(screen, |answer, screen| screen.say(&ended(answer, batch_id, fate)));
     Ok(())
 }
 
-fn ended(answer: &BatchAnswer, id: &str, aborts: bool) -> String {
+fn ended(answer: &BatchAnswer, id: &str, Fate { done, would, already, .. }: &Fate) -> String {
     let done = match answer.after.as_ref().and_then(|after| BatchStatus::from_name(&after.status)) {
-        Some(BatchStatus::Failed) if aborts => {
-            format!("Ended batch {id}, and rejected its requests. `muster reopen {id}` lets them wait again.")
-        }
-        Some(BatchStatus::Failed) => format!("Ended batch {id}. Its requests wait for the next round."),
+        Some(BatchStatus::Failed) => done.clone(),
         Some(BatchStatus::Succeeded) => {
             format!("Batch {id} was merged before Muster could stop it. `muster show {id}` shows its requests.")
         }
         _ => format!("Muster has begun to end batch {id}. `muster why {id}` says what it still waits for."),
     };
-    let (would, already) = if aborts { ("reject its requests", "aborted") } else { ("let its requests wait again", "requeued") };
     result(answer.outcome, done, format!("end batch {id}, and {would}."), format!("Batch {id} is already {already}."))
 }
 

@@ -74,8 +74,18 @@ struct ReplacedRequest {
     clearance: Option<String>,
 }
 
-/// A replaced request that cannot return any more, and its new successor with the message.
-type End<'m> = (&'m Mark, Option<(&'m OperationId, String)>);
+/// A replaced request whose value will not return again.
+struct Retired<'m> {
+    replaced: &'m Mark,
+    /// `None`: it keeps the successor that it names.
+    successor: Option<Successor<'m>>,
+}
+
+struct Successor<'m> {
+    operation: &'m OperationId,
+    /// For the sender of the replaced request.
+    message: String,
+}
 
 impl Guarded for SendAgain {
     const NAME: &'static str = "send_again";
@@ -85,33 +95,53 @@ impl Guarded for SendAgain {
     async fn apply(&self, tx: &mut Tx<'_>) -> TxResult<SendAgainOutcome> {
         let all = complete_marks(tx.look_one(READ_MARKS_BESIDE, (json!(self.replaced).to_string(),)).await?)?;
         let Returns { ended, next } = returns(&self.replaced, &all);
-        match next {
-            Some(marks) => self.send(tx, marks[0]).await,
-            None if ended.is_empty() => refuse(SendAgainOutcome::NotDue),
-            None => end(tx, ended.into_iter().take(CHUNK).map(link_to_landed).collect()).await,
+
+        if let Some(marks) = next {
+            return self.send(tx, marks[0]).await;
         }
+        if ended.is_empty() {
+            return refuse(SendAgainOutcome::NotDue);
+        }
+
+        let retired = ended.into_iter().take(CHUNK).map(|(replaced, landed)| Retired::by_landed(replaced, landed));
+        retire(tx, retired.collect()).await
     }
 }
 
-fn link_to_landed<'m>((replaced, landed): (&'m Mark, Option<&'m Mark>)) -> End<'m> {
-    // A late merge of its own batch has made the request MERGED.
-    let successor = if replaced.status == Some(OperationStatus::Closed) { landed } else { None };
-    (replaced, successor.map(|landed| (&landed.operation_id, format!("the newer request {} sets the same places", landed.operation_id))))
+impl<'m> Retired<'m> {
+    fn without_new_successor(replaced: &'m Mark) -> Self {
+        Self { replaced, successor: None }
+    }
+
+    fn by_landed(replaced: &'m Mark, landed: Option<&'m Mark>) -> Self {
+        match landed {
+            // A request that is not CLOSED has become MERGED by a late merge of its own batch.
+            Some(Mark { operation_id: operation, .. }) if replaced.status == Some(OperationStatus::Closed) => {
+                let message = format!("the newer request {operation} sets the same places");
+                Self { replaced, successor: Some(Successor { operation, message }) }
+            }
+            _ => Self::without_new_successor(replaced),
+        }
+    }
+
+    /// Its row for [`LINK_READ_REQUESTS`].
+    fn link(&self) -> Option<Value> {
+        let Successor { operation, message } = self.successor.as_ref()?;
+        Some(json!({ "id": self.replaced.operation_id, "version": self.replaced.version, "successor": operation, "message": message }))
+    }
 }
 
-async fn end(tx: &mut Tx<'_>, ends: Vec<End<'_>>) -> TxResult<SendAgainOutcome> {
-    tx.end(writes_of(ends).alone()).await?.commit_or_rerun(SendAgainOutcome::Ended, SendAgainOutcome::Preempted)
+async fn retire(tx: &mut Tx<'_>, retired: Vec<Retired<'_>>) -> TxResult<SendAgainOutcome> {
+    tx.end(writes_of(retired).alone()).await?.commit_or_rerun(SendAgainOutcome::Ended, SendAgainOutcome::Preempted)
 }
 
-fn writes_of(mut ends: Vec<End<'_>>) -> Beside {
-    ends.sort_by_key(|(replaced, _)| &replaced.operation_id);
-    let link = |(replaced, successor): &End<'_>| -> Option<Value> {
-        let (successor, message) = successor.as_ref()?;
-        Some(json!({ "id": replaced.operation_id, "version": replaced.version, "successor": successor, "message": message }))
-    };
+fn writes_of(mut retired: Vec<Retired<'_>>) -> Beside {
+    retired.sort_by_key(|request| &request.replaced.operation_id);
+    let ids = retired.iter().map(|request| &request.replaced.operation_id);
+    let links = retired.iter().filter_map(Retired::link);
     Beside {
-        marks: in_chunks(END_RETURNS, ends.iter().map(|(replaced, _)| &replaced.operation_id), |ids| (ids,), None),
-        operations: in_chunks(LINK_READ_REQUESTS, ends.iter().filter_map(link), |links| (links,), Some(EXPECT_CHANGED)),
+        marks: in_chunks(END_RETURNS, ids, |ids| (ids,), None),
+        operations: in_chunks(LINK_READ_REQUESTS, links, |links| (links,), Some(EXPECT_CHANGED)),
         ..Beside::default()
     }
 }
@@ -121,8 +151,9 @@ impl SendAgain {
     async fn send(&self, tx: &mut Tx<'_>, replaced: &Mark) -> TxResult<SendAgainOutcome> {
         let id = &replaced.operation_id;
         let Some(stored) = tx.look_one::<ReplacedRequest>(READ_REPLACED_REQUEST, (id,)).await?.pop() else {
-            return end(tx, vec![(replaced, None)]).await;
+            return retire(tx, vec![Retired::without_new_successor(replaced)]).await;
         };
+
         let members = [self.member(replaced, &stored)?];
         let mut state = read::stored_state(tx, &members, &AtomicBool::new(true)).await?;
         state.marks.continue_from(Continued::Replaced { id: id.clone() });
@@ -133,12 +164,15 @@ impl SendAgain {
         }
         let Some(admitted) = decided.admitted.first_mut() else {
             tracing::warn!(event = "value_not_sent_again", operation = %id, outcome = decided.answers.first().map(AdmitOutcome::name));
-            return end(tx, vec![(replaced, None)]).await;
+            return retire(tx, vec![Retired::without_new_successor(replaced)]).await;
         };
+
         admitted.cleared =
             Cleared { requester: stored.requester, clearance: stored.clearance.as_deref().map(serde_json::from_str).transpose()? };
+
         let message = format!("the newer request did not land, so request {} sets this value again", self.operation);
-        let writes = steps::rows(&decided.admitted, &state, writes_of(vec![(replaced, Some((&self.operation, message)))]))?;
+        let retired = Retired { replaced, successor: Some(Successor { operation: &self.operation, message }) };
+        let writes = steps::rows(&decided.admitted, &state, writes_of(vec![retired]))?;
         tx.end(writes).await?.commit_or_rerun(SendAgainOutcome::Sent { replaced: id.clone() }, SendAgainOutcome::Preempted)
     }
 

@@ -55,48 +55,74 @@ pub fn requirement(all: &[Matches], at: usize) -> Option<String> {
     })
 }
 
+/// Members of a place, by their names.
+type Members = Vec<(&'static str, Value)>;
+
 /// The members with which `inner` requires `outer`. The path of `outer` is like `orgs/{target_key}/org.yaml`.
-fn requiring(inner: &Matches, outer: &Matches) -> Option<Vec<(&'static str, Value)>> {
-    let target_of = |place: &Draft| place.target.as_deref().unwrap_or("{target_key}").to_owned();
-    let inner_path = &inner.place.path;
-    let outer_path = &outer.place.path;
-    let outer_target = target_of(&outer.place);
-    let (outer_folders, ..) = split(outer_path);
+fn requiring(inner: &Matches, outer: &Matches) -> Option<Members> {
+    let (outer_folders, ..) = split(&outer.place.path);
     let (capture, above) = outer_folders.split_last().filter(|(last, _)| last.starts_with('{'))?;
-    let (inner_folders, ..) = split(inner_path);
+    let depth = above.len();
+    let required = |folder: &str| target_of(&outer.place).replace(capture, folder);
+
+    let (inner_folders, ..) = split(&inner.place.path);
     let folder = *inner_folders.strip_prefix(above)?.first()?;
-    let required = |folder: &str| outer_target.replace(capture, folder);
+
     let listed: BTreeSet<_> = outer.listed.iter().map(|entry| (folded(&entry.access.subject), folded(&entry.access.target))).collect();
     let is_listed = |entry: &Entry| {
-        let folder = split(&entry.path).0.get(above.len()).copied();
+        let folder = split(&entry.path).0.get(depth).copied();
         folder.is_some_and(|folder| listed.contains(&(folded(&entry.access.subject), folded(&required(folder)))))
     };
     if !inner.listed.iter().all(is_listed) {
         return None;
     }
+
     if !folder.contains('*') {
         return Some(vec![("requires", json!(required(folder)))]);
     }
-    // A wildcard gives the folder no name. It becomes a capture, and so a part of the target.
-    let capture = match folder {
+    let mut members = capturing_wildcard(&inner.place, depth)?;
+    members.push(("requires", json!(required("{org}"))));
+    Some(members)
+}
+
+/// A wildcard gives its folder no name. With these members it becomes the capture `{org}`, and so a part of the target.
+fn capturing_wildcard(place: &Draft, depth: usize) -> Option<Members> {
+    let mut path: Vec<&str> = place.path.split('/').collect();
+    path[depth] = match path[depth] {
         "*" => "{org}",
         "**" => "{org}/**",
         _ => return None,
     };
-    let renamed = |text: &str| text.replace("{target_key}", "{team}");
-    let mut path: Vec<&str> = inner_path.split('/').collect();
-    path[above.len()] = capture;
-    let mut members = vec![("path", json!(renamed(&path.join("/"))))];
-    for (name, old) in [("at", json!(inner.place.at)), ("entry", json!(inner.place.entry)), ("leavers", json!(inner.place.leavers))] {
-        let old = old.to_string();
-        if old.contains("{target_key}") {
-            members.push((name, serde_json::from_str(&renamed(&old)).ok()?));
+    let mut members = vec![("path", json!(with_team(&path.join("/"))))];
+
+    for (name, old) in [("at", json!(place.at)), ("entry", json!(place.entry)), ("leavers", json!(place.leavers))] {
+        let new = with_team_in_texts(&old);
+        if new != old {
+            members.push((name, new));
         }
     }
-    if let Some(except) = &inner.place.except {
+
+    if let Some(except) = &place.except {
         members.push(("except", except.iter().map(|target| format!("*/{target}")).collect()));
     }
-    members.push(("target", json!(format!("{{org}}/{}", renamed(&target_of(&inner.place))))));
-    members.push(("requires", json!(required("{org}"))));
+    members.push(("target", json!(format!("{{org}}/{}", with_team(target_of(place))))));
     Some(members)
+}
+
+fn target_of(place: &Draft) -> &str {
+    place.target.as_deref().unwrap_or("{target_key}")
+}
+
+/// What was the whole target is now only its second part.
+fn with_team(text: &str) -> String {
+    text.replace("{target_key}", "{team}")
+}
+
+fn with_team_in_texts(value: &Value) -> Value {
+    match value {
+        Value::String(text) => with_team(text).into(),
+        Value::Array(items) => items.iter().map(with_team_in_texts).collect(),
+        Value::Object(members) => members.iter().map(|(name, value)| (with_team(name), with_team_in_texts(value))).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) => value.clone(),
+    }
 }
