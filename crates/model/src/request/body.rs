@@ -1,11 +1,12 @@
 //! Reads and checks the members of a request's body, and its change.
 
-use std::ops::RangeInclusive;
+mod fields;
 
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
+use self::fields::Fields;
 use super::json::{self, Members};
 use super::limits::NESTING_MAX;
 use super::text::other_than_json;
@@ -59,7 +60,6 @@ pub(super) struct BodyChange<'j> {
 
 /// An edit needs a condition for each other file of its environment.
 const EXPECTS_MAX: usize = 4 * EDITS_MAX;
-const MEMBERS_TOLD: usize = 50;
 const MEMBERS: [&str; 19] = [
     "idempotency_key",
     "subject_id",
@@ -187,102 +187,6 @@ impl<'j> Body<'j> {
             problems.push(InputError::invalid("expires_at", "expires_at and duration_s both give the end; send one of them"));
         }
         problems
-    }
-}
-
-/// The members of an object, taken out one by one.
-struct Fields<'j, 'p> {
-    /// The text before the members' names in the problems.
-    of: &'static str,
-    members: Vec<(String, &'j RawValue)>,
-    problems: &'p mut Vec<InputError>,
-}
-
-impl<'j, 'p> Fields<'j, 'p> {
-    fn new(of: &'static str, known: &[&str], members: Vec<(String, &'j RawValue)>, problems: &'p mut Vec<InputError>) -> Self {
-        let parent = of.strip_suffix('.').unwrap_or("a request");
-        // If there are more members than this, some of the first ones are wrong in any case. Their problems are enough.
-        for (at, (name, _)) in members.iter().enumerate().take(MEMBERS_TOLD) {
-            let field = || format!("{of}{name:.80}");
-            if !known.contains(&name.as_str()) {
-                problems.push(InputError::unknown(
-                    &field(),
-                    format!("{of}{name:.80} is not a member of {parent}; the members are {}", known.join(", ")),
-                ));
-            } else if members[..at].iter().any(|(earlier, _)| earlier == name) {
-                problems.push(InputError::invalid(&field(), format!("{of}{name} appears twice; send it once")));
-            }
-        }
-        Self { of, members, problems }
-    }
-
-    /// The member's text. `None`: the member is missing or `null`.
-    fn given(&self, name: &str) -> Option<&'j RawValue> {
-        self.members.iter().find(|(known, _)| known == name).map(|(_, text)| *text).filter(|text| text.get() != "null")
-    }
-
-    /// As [`Self::given`]. An empty text also counts as missing, because forms send it for an empty field.
-    fn filled(&self, name: &str) -> Option<&'j RawValue> {
-        self.given(name).filter(|text| text.get() != "\"\"")
-    }
-
-    fn text(&mut self, name: &str) -> Option<String> {
-        let text = self.given(name)?;
-        self.read(name, text, "a text in double quotes")
-    }
-
-    fn flag(&mut self, name: &str) -> bool {
-        let Some(text) = self.filled(name) else { return false };
-        let flag = text.get().trim_matches('"').trim().to_lowercase().parse();
-        keep(self.problems, flag.map_err(|_| InputError::invalid(name, format!("{name} is {:.40}; send true or false", text.get()))))
-            .unwrap_or_default()
-    }
-
-    fn whole(&mut self, name: &str, range: RangeInclusive<u64>) -> Option<u64> {
-        let text = self.filled(name)?;
-        let number = text.get().trim_matches('"').trim().parse().ok().filter(|number| range.contains(number));
-        let wrong = || {
-            InputError::invalid(
-                name,
-                format!("{name} is {:.40}; send a whole number from {} to {}", text.get(), range.start(), range.end()),
-            )
-        };
-        keep(self.problems, number.ok_or_else(wrong))
-    }
-
-    fn needed(&mut self, name: &str) -> Option<String> {
-        if self.given(name).is_none() {
-            let field = format!("{}{name}", self.of);
-            self.problems.push(InputError::missing(&field, format!("{field} is missing")));
-        }
-        self.text(name)
-    }
-
-    fn object(&mut self, name: &str, text: &'j RawValue) -> Option<Members<'j>> {
-        self.read(name, text, "an object")
-    }
-
-    fn list<T: Deserialize<'j>>(&mut self, name: &str) -> Option<Vec<T>> {
-        let text = self.given(name)?;
-        let mut from = serde_json::Deserializer::from_str(text.get());
-        let read = serde_path_to_error::deserialize(&mut from).map_err(|why| {
-            // The line and column in this error count from the start of the member, so the problem names only the path.
-            let way = why.path().to_string();
-            let why = without_sent_text(&why.into_inner().to_string());
-            let field = format!("{}{name}{}", self.of, way.trim_matches('.'));
-            InputError::invalid(&field, format!("{field}: {}", why.split(" at line ").next().unwrap_or_default()))
-        });
-        keep(self.problems, read)
-    }
-
-    fn read<T: Deserialize<'j>>(&mut self, name: &str, text: &'j RawValue, kind: &str) -> Option<T> {
-        let read = serde_json::from_str(text.get()).map_err(|_| {
-            let field = format!("{}{name}", self.of);
-            // A change can contain a secret.
-            let sent = if name == "change" { "of another type" } else { text.get() };
-            InputError::invalid(&field, format!("{field} is {sent:.40}; send {kind}"))
-        });
-        keep(self.problems, read)
     }
 }
 

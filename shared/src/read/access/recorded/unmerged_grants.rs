@@ -6,7 +6,8 @@ use model::moment::Moment;
 use model::state::Action;
 use serde_json::json;
 
-use super::{AccessRow, WITH_REQUESTS};
+use super::AccessRow;
+use super::statements::WITH_REQUESTS;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::store::Store;
