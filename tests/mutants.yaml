@@ -1573,7 +1573,7 @@
   file: shared/src/read/access/access_list/grants.rs
   text: "earlier.expires_at != grant.expires_at"
   replacement: "false"
-  killers: [access::who::grants::an_access_keeps_its_start_and_approvers_through_extension_return_withdrawal_and_purge]
+  killers: [access::who::grants::an_access_keeps_its_start_and_approvers_through_changes_and_purge]
 
 - id: R-who-no-file
   what: "a target that no file has reaches no owner"
@@ -2260,14 +2260,14 @@
   file: crates/model/src/decide/order/replacing.rs
   text: "covers(new, &proposal)"
   replacement: "false"
-  killers: [values::proposing::a_hold_ends_each_proposal_of_its_place_and_an_allowed_change_those_that_it_covers]
+  killers: [values::proposing::a_hold_ends_the_proposals_it_touches_and_a_change_those_it_covers]
 
 - id: R-order-proposal-held
   what: "a hold ends the proposals of its place"
   file: crates/model/src/decide/order/replacing.rs
   text: "found.contains(&Ruling::EndsProposal)"
   replacement: "false"
-  killers: [values::proposing::a_hold_ends_each_proposal_of_its_place_and_an_allowed_change_those_that_it_covers]
+  killers: [values::proposing::a_hold_ends_the_proposals_it_touches_and_a_change_those_it_covers]
 
 - id: R-order-returns
   what: "a replaced value returns"
@@ -5091,7 +5091,7 @@
   file: shared/src/transactions/access/review.rs
   text: "state.persons.guards()"
   replacement: "{ let [accounts, _] = state.persons.guards(); [accounts.clone(), accounts] }"
-  killers: [access::reviews::guards::an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_comes_after_the_read]
+  killers: [access::reviews::guards::a_link_after_the_read_still_makes_an_access_the_reviewers_own]
 
 - id: S-forget-unapplied
   what: "a person is not forgotten while a revoke waits for its check"

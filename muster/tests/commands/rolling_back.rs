@@ -84,7 +84,7 @@ async fn an_unread_commit_makes_history_warn_and_stops_a_rollback() {
 }
 
 #[tokio::test]
-async fn a_rollback_exits_5_while_the_forge_does_not_list_a_commit_and_then_reads_it_first() {
+async fn a_rollback_exits_5_until_it_has_read_an_unlisted_commit() {
     let shop = Shop::new("tag: v1\n").await;
     shop.deploy("tag=v2").await;
     shop.expect("olga", "rollback FILE --dry-run", 0, "v2 → v1").await;

@@ -39,7 +39,7 @@ async fn status_of(site: &Site, request: &OperationId) -> String {
 }
 
 #[tokio::test]
-async fn a_deploy_whose_job_fails_is_replaced_by_its_rollback_which_also_applies_another_change() {
+async fn a_rollback_replaces_a_failed_deploy_and_applies_another_change() {
     let workflow = format!(
         "name: CD\non:\n  push:\n    branches: [main]\n    paths: [access/apps/**]\njobs:\n  apply:\n    runs-on: {RUNNER_LABEL}\n    steps: [{{run: apply}}]\n"
     );

@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revoke_goes_first_after_an_hour_or_if_another_batch_has_passed_between_the_failures() {
+    fn a_revoke_goes_first_after_an_hour_or_after_a_pass_between_its_failures() {
         let twice = FailedReturns { count: 2, since_first_s: 600, since_last_s: 119, ..FailedReturns::default() };
         let old = FailedReturns { since_first_s: 3_600, ..twice };
 

@@ -51,7 +51,7 @@ async fn a_name_in_data_may_give_access_and_a_name_in_prose_does_not() {
 }
 
 #[tokio::test]
-async fn a_dry_run_finds_a_name_beside_an_entry_in_a_record_in_an_ambiguous_entry_and_behind_an_escape() {
+async fn a_dry_run_finds_a_name_that_is_no_plain_entry() {
     let places = json!([
         { "path": "teams/{target_key}.yaml", "at": ["members"] },
         { "path": "people/{subject_id}.yaml", "at": ["groups"], "entry": "{target_key}" },

@@ -227,7 +227,7 @@ async fn a_batch_with_a_held_place_is_not_armed() {
 }
 
 #[tokio::test]
-async fn of_builds_that_submit_from_one_commit_the_newer_wins_unless_somebody_else_changed_the_file() {
+async fn the_newer_build_from_one_commit_wins_unless_others_changed_the_file() {
     let journey = shop().await;
     let build = |name: &str, number: u64| {
         let files =

@@ -48,7 +48,7 @@ async fn a_job_that_has_landed_on_one_place_still_lands_on_another() {
 }
 
 #[tokio::test]
-async fn a_change_does_not_land_in_part_if_it_would_lose_a_condition_or_damage_a_later_value() {
+async fn no_part_lands_that_would_lose_a_condition_or_damage_a_later_value() {
     let key = |at: &[&str]| json!({ "path": SHOP, "at": at, "set": "x", "create": true });
     let with_condition = json!([{ "path": SHOP, "at": ["image", "tag"], "set": "y", "was": "x" }, key(&["replicas"])]);
     for (edits, place) in [(with_condition, "replicas"), (json!([key(&["image"])]), "image")] {
@@ -124,7 +124,7 @@ async fn a_waiting_step_of_a_build_lands_beside_another_step_of_the_next_build()
 }
 
 #[tokio::test]
-async fn an_older_step_learns_that_its_place_has_no_value_also_after_a_person_has_replaced_a_build() {
+async fn an_older_step_learns_of_its_unset_place_after_a_person_replaced_a_build() {
     let world = World::new().await;
     world.admitted(step(7, "tag")).await;
     merged(&world).await;

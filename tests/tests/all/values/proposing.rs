@@ -117,7 +117,7 @@ async fn the_proposals_of_one_transaction_replace_each_other() {
 }
 
 #[tokio::test]
-async fn a_hold_ends_each_proposal_of_its_place_and_an_allowed_change_those_that_it_covers() {
+async fn a_hold_ends_the_proposals_it_touches_and_a_change_those_it_covers() {
     let journey = with_rules().await;
     let both = proposed(&journey, job(84, &[("tag", "v84"), ("replicas", "two")])).await;
     let schema = proposed(&journey, job(84, &[("schema", "s84")])).await;

@@ -155,7 +155,7 @@ async fn a_link_makes_two_approvals_one_and_voids_that_of_the_subject() {
 }
 
 #[tokio::test]
-async fn an_approval_stops_counting_when_another_name_of_its_account_is_linked_to_the_subject() {
+async fn an_approval_stops_counting_when_its_account_is_linked_to_the_subject() {
     let (journey, api) = company().await;
     let world = &journey.world;
     let earlier_name = "INSERT INTO sign_in_account (person, issuer, principal, is_current) VALUES ('robert', '', ?, NULL)";

@@ -90,7 +90,7 @@ async fn a_decision_is_refused_if_the_reviewer_loses_the_right_after_the_read() 
 }
 
 #[tokio::test]
-async fn an_access_under_a_linked_name_is_the_reviewers_own_also_if_the_link_comes_after_the_read() {
+async fn a_link_after_the_read_still_makes_an_access_the_reviewers_own() {
     let company = Company::with(&[("bob-gh", "db"), ("ann", "db"), ("bob-gh", "vault")], 400).await;
     let link = |name: &str, other: &str| LinkNames {
         person: subject(name),

@@ -19,7 +19,7 @@ async fn returned(company: &Company) -> Value {
 }
 
 #[tokio::test]
-async fn an_access_keeps_its_start_and_approvers_through_extension_return_withdrawal_and_purge() {
+async fn an_access_keeps_its_start_and_approvers_through_changes_and_purge() {
     let company = Company::new().await;
     let first = company.granted("reader", json!({ "duration_s": 30 * DAY, "reason": "audit" }), Some("bob")).await;
     let extended = company.granted("reader", json!({ "duration_s": 900 * DAY }), Some("cy")).await;

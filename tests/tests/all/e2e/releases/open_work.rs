@@ -101,7 +101,7 @@ async fn the_open_batch_waiting_changes_and_checks_continue_after_the_upgrade() 
 }
 
 #[tokio::test]
-async fn the_temporary_role_reviews_and_the_approval_of_a_group_continue_after_the_upgrade() {
+async fn temporary_roles_reviews_and_group_approvals_continue_after_the_upgrade() {
     let (journey, api) = upgraded().await;
     let world = &journey.world;
     let lead = Identity { groups: ["leads".to_owned()].into(), ..signed_in("chen") };

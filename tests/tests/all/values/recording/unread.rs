@@ -152,7 +152,7 @@ async fn a_waiting_change_follows_its_file_through_two_unread_moves() {
 }
 
 #[tokio::test]
-async fn without_calls_to_spare_a_deploy_merges_and_thirty_commits_wait_for_the_next_minute() {
+async fn without_calls_to_spare_a_deploy_merges_and_unread_commits_wait() {
     let journey = with_apps(30).await;
     set_each_to_v2(&journey, 30).await;
     journey.forge.set_rate_limits(Some(RateLimits { calls_a_minute: 1_000, ..RateLimits::FREE_PLAN }));
