@@ -15,7 +15,7 @@ use crate::commands::base::branch_values;
 use crate::commands::base::confirm::{can_ask, is_confirmed};
 use crate::commands::base::orders::Signed;
 use crate::commands::base::paged::join;
-use crate::commands::base::words::{counted, form, result};
+use crate::commands::base::phrases::{counted, form, result};
 use crate::screen::Screen;
 
 /// `adopt` ends so many accesses without a question.

@@ -13,8 +13,8 @@ use super::spelling;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::repository::WhichRepository;
-use crate::commands::base::sending::Sending;
-use crate::commands::base::{lists, options, wording};
+use crate::commands::base::send_request::Sending;
+use crate::commands::base::{describe, lists, options};
 use crate::input;
 use crate::moment::{at, seconds_until};
 use crate::screen::Screen;
@@ -71,14 +71,14 @@ pub async fn ask(client: &Client, mut request: NewRequest, asking: Asking, scree
 
 /// `grant ann billing (role: reader) for 8h`
 fn in_words(request: &NewRequest) -> String {
-    let attributes = wording::attributes(&request.attributes).map(|words| format!(" ({words})")).unwrap_or_default();
+    let attributes = describe::attributes(&request.attributes).map(|words| format!(" ({words})")).unwrap_or_default();
     let end = match (request.expires_at.as_deref(), request.duration_s) {
         (Some("never"), _) => " without an end".to_owned(),
         (Some(end), _) => format!(" until {}", at(end)),
         (None, Some(seconds)) => format!(" for {}", Span(seconds)),
         (None, None) => String::new(),
     };
-    format!("{}{attributes}{end}", wording::what(&request.action, &request.subject_id, &request.target_key))
+    format!("{}{attributes}{end}", describe::what(&request.action, &request.subject_id, &request.target_key))
 }
 
 /// What happens when the time of a grant is over.

@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::branch::{all_read, show_differing, show_unrecorded};
 use crate::commands::base::paged::{InParts, all_parts, join};
-use crate::commands::base::words::{counted, sentences};
+use crate::commands::base::phrases::{counted, sentences};
 use crate::screen::Screen;
 
 /// A partition that cannot be read does not hide the others.

@@ -9,8 +9,8 @@ use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::order;
-use crate::commands::base::words::{counted, named_in_rules, result};
+use crate::commands::base::phrases::{counted, named_in_rules, result};
+use crate::commands::base::send_order::order;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

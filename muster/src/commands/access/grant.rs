@@ -10,7 +10,7 @@ use serde_json::json;
 use super::asking::{Asking, ask};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::sending::not_blank;
+use crate::commands::base::send_request::not_blank;
 use crate::moment::{duration, until};
 use crate::screen::Screen;
 use crate::typed;

@@ -8,7 +8,7 @@ use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::commands::base::proposals::{approvals, changes, requester};
 use crate::commands::base::repository::{Label, label_all};
-use crate::commands::base::{lists, wording};
+use crate::commands::base::{describe, lists};
 use crate::moment::since;
 use crate::screen::Screen;
 
@@ -42,7 +42,7 @@ pub async fn inbox(client: &Client, inbox: &Inbox, screen: &Screen) -> Result<()
 }
 
 fn row(one: &Answer<ProposalAnswer>, screen: &Screen) -> Vec<String> {
-    let attributes = wording::attributes(&one.attributes);
+    let attributes = describe::attributes(&one.attributes);
     let mut row = vec![screen.id(&one.proposal_id).to_owned(), one.status.to_string()];
     if !screen.is_terminal() {
         row.extend([one.action.to_string(), one.subject_id.clone(), one.target_key.clone(), attributes.unwrap_or_default()]);
@@ -50,7 +50,7 @@ fn row(one: &Answer<ProposalAnswer>, screen: &Screen) -> Vec<String> {
         row.push(Label::of(&one.json).after(&changes(one).join("; ")));
     } else {
         let attributes = attributes.map(|words| format!(" ({words})")).unwrap_or_default();
-        row.push(Label::of(&one.json).after(&(wording::what(&one.action, &one.subject_id, &one.target_key) + &attributes)));
+        row.push(Label::of(&one.json).after(&(describe::what(&one.action, &one.subject_id, &one.target_key) + &attributes)));
     }
     row.extend([requester(one).to_owned(), approvals(one), since(&one.created_at)]);
     row

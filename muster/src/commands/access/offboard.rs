@@ -19,9 +19,9 @@ use crate::client::{Answer, Client};
 use crate::commands::base::orders::Signed;
 use crate::commands::base::outage::until_ctrl_c;
 use crate::commands::base::paged::{InParts, Retries, all_parts, join};
+use crate::commands::base::phrases::{counted, ended_proposals, named_in_rules};
 use crate::commands::base::repository::Served;
 use crate::commands::base::waiting;
-use crate::commands::base::words::{counted, ended_proposals, named_in_rules};
 use crate::screen::Screen;
 use verdict::{join_counted, obstacles, verdict};
 

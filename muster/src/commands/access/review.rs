@@ -12,8 +12,8 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Call, Client};
 use crate::commands::base::access_list::{approvers, reasons, role};
 use crate::commands::base::confirm::agreed;
+use crate::commands::base::phrases::beside_list;
 use crate::commands::base::repository::Served;
-use crate::commands::base::words::beside_list;
 use crate::screen::{Screen, put};
 
 /// The API's largest page.

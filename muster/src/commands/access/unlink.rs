@@ -7,8 +7,8 @@ use super::names::other_names;
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::order;
-use crate::commands::base::words::result;
+use crate::commands::base::phrases::result;
+use crate::commands::base::send_order::order;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

@@ -6,7 +6,7 @@ use api::ops::{Outcome, orders};
 use super::branch::all_read;
 use super::orders::Signed;
 use super::paged::{InParts, all_parts, join};
-use super::words::{counted, form, sentences};
+use super::phrases::{counted, form, sentences};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::moment::at;

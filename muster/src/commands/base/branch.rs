@@ -2,7 +2,7 @@
 
 use api::ops::branch::{AccessName, Counted, DifferingAccess};
 
-use super::words::{counted, form, partition_option};
+use super::phrases::{counted, form, partition_option};
 use crate::client::failure::{Failure, Kind};
 use crate::screen::Screen;
 

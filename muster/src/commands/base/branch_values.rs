@@ -5,7 +5,7 @@ use api::ops::orders::AdoptValues;
 
 use super::orders::Signed;
 use super::paged::{InParts, all_parts};
-use super::words::counted;
+use super::phrases::counted;
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::screen::Screen;

@@ -4,8 +4,8 @@ use api::ops::checks::{Check, DoctorAnswer, Findings};
 use api::ops::orders;
 
 use super::options::with_hints;
-use super::send::ask;
-use super::words::counted;
+use super::phrases::counted;
+use super::send_order::ask;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::screen::Screen;

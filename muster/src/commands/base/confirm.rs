@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, IsTerminal, Write};
 
-use super::send::Done;
+use super::send_order::Done;
 use crate::client::failure::{Failure, Kind};
 
 /// Asks the person at the terminal, and waits for a yes.

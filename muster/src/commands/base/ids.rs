@@ -2,7 +2,7 @@
 
 use model::ids::{IdPart, OperationId};
 
-use super::{lists, wording};
+use super::{describe, lists};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::screen::SHORT_ID;
@@ -71,11 +71,11 @@ pub async fn id_or_batch(client: &Client, typed: &str) -> Result<Id, Failure> {
 async fn candidates(client: &Client, filters: &[(&'static str, Option<String>)], limit: usize) -> Result<Vec<Candidate>, Failure> {
     let mut found = Vec::new();
     for one in lists::requests(client, filters, limit).await? {
-        let what = format!("{} request: {}", one.status, wording::what(&one.action, &one.subject_id, &one.target_key));
+        let what = format!("{} request: {}", one.status, describe::what(&one.action, &one.subject_id, &one.target_key));
         found.push(Candidate { id: one.typed.operation_id, what });
     }
     for one in lists::proposals(client, filters, limit).await? {
-        let what = format!("{} proposal: {}", one.status, wording::what(&one.action, &one.subject_id, &one.target_key));
+        let what = format!("{} proposal: {}", one.status, describe::what(&one.action, &one.subject_id, &one.target_key));
         found.push(Candidate { id: one.typed.proposal_id, what });
     }
     Ok(found)

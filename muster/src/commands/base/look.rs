@@ -7,7 +7,7 @@ use model::decide::route::is_no_target;
 use model::state::{Action, OperationStatus};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::wording;
+use super::describe;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 
@@ -41,7 +41,7 @@ pub fn asked_for(action: &Named<Action>, subject: &str, target: &str, changes: &
 
 /// `None`: the batch has ended, so its status says all.
 pub fn present_step(batch: &BatchAnswer) -> Option<String> {
-    batch.settled_at.is_none().then(|| wording::step(&batch.step, wording::forge(batch.merge_request_url())))
+    batch.settled_at.is_none().then(|| describe::step(&batch.step, describe::forge(batch.merge_request_url())))
 }
 
 /// One part of a path.

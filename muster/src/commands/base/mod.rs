@@ -7,6 +7,7 @@ pub mod branch;
 pub mod branch_values;
 pub mod checks;
 pub mod confirm;
+pub mod describe;
 pub mod folders;
 pub mod ids;
 pub mod lists;
@@ -16,14 +17,16 @@ pub mod orders;
 pub mod outage;
 mod pace;
 pub mod paged;
+pub mod phrases;
 pub mod places_file;
 pub mod proposals;
 pub mod repository;
-pub mod send;
-pub mod sending;
+pub mod send_order;
+pub mod send_request;
 pub mod shell;
 pub mod sign_in;
 pub mod survey;
 pub mod waiting;
-pub mod wording;
-pub mod words;
+
+// `deploy` imports these modules by their earlier names.
+pub use {describe as wording, send_order as send, send_request as sending};

@@ -9,7 +9,7 @@ use api::ops::orders::Order;
 use serde::Deserialize;
 
 use super::orders::Signed;
-use super::send::send;
+use super::send_order::send;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::screen::Screen;

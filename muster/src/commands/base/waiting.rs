@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep};
 use super::outage::{read_again, until_ctrl_c};
 use super::pace::Pace;
 use super::proposals::{self, RequestOrProposal};
-use super::{apply, look, repository, wording};
+use super::{apply, describe, look, repository};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::moment::{ago, between};
@@ -119,7 +119,7 @@ pub async fn to_its_end(client: &Client, first_id: &str, goal: Goal, until: Opti
         };
         if now != shown {
             let outlook = match &request.details.waits {
-                Some(waits) if !returns => wording::outlook(waits),
+                Some(waits) if !returns => describe::outlook(waits),
                 _ => String::new(),
             };
             screen.state(&format!("{now}{outlook}"));
@@ -185,7 +185,7 @@ pub async fn all(client: &Client, ids: &[String], timeout: Option<Duration>, scr
         let now = format!(
             "Ended: {} of {}. The next one is {}",
             ended.len(),
-            wording::counted(ids.len(), "request"),
+            describe::counted(ids.len(), "request"),
             state(client, &request).await
         );
         if now != shown {
@@ -206,7 +206,7 @@ fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) 
     let took = between(&request.created_at, request.settled_at.as_deref()).map(|s| format!(" after {}", ago(s))).unwrap_or_default();
     let url = request.merge_request_url().map(|url| format!(" by {url}")).unwrap_or_default();
     // For example, a revoke that found nothing to remove.
-    let note = wording::reason(request).map(|note| format!(": {note}")).unwrap_or_default();
+    let note = describe::reason(request).map(|note| format!(": {note}")).unwrap_or_default();
     let commit = watched.merge_sha.clone().flatten().map(|commit| format!("\nMerge commit: {commit}")).unwrap_or_default();
     for key in &request.details.added {
         screen.progress(&format!("This key was missing, and has been added: {key}"));
@@ -221,7 +221,7 @@ fn show_merged(request: &RequestAnswer, watched: &Watched<'_>, screen: &Screen) 
 }
 
 fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {
-    let why = wording::reason(request).map(|why| format!(": {why}")).unwrap_or_default();
+    let why = describe::reason(request).map(|why| format!(": {why}")).unwrap_or_default();
     let url = request.merge_request_url().filter(|url| !why.contains(url)).map(|url| format!(" ({url})")).unwrap_or_default();
     let mut lines = vec![format!("the request is {}{why}{url}", request.status)];
     if let Some(job) = &request.details.failed_job {
@@ -229,7 +229,7 @@ fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {
         lines.extend(job.lines.iter().map(|line| format!("  | {line}")));
     }
     if request.status == OperationStatus::Failed {
-        lines.extend(wording::next_step(request, screen));
+        lines.extend(describe::next_step(request, screen));
     }
     let kind = match (request.status.known(), request.code.as_deref()) {
         (Some(OperationStatus::Rejected), Some(HELD)) => Kind::Held,

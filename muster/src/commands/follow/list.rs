@@ -7,7 +7,7 @@ use model::state::OperationStatus;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::commands::base::repository::{Label, label_all};
-use crate::commands::base::{lists, options, wording};
+use crate::commands::base::{describe, lists, options};
 use crate::moment::since;
 use crate::screen::Screen;
 
@@ -46,7 +46,7 @@ pub async fn list(client: &Client, list: List, screen: &Screen) -> Result<(), Fa
         }
         let row = |one: &Answer<RequestAnswer>| {
             let status = if one.superseded_by.is_some() { format!("{} (superseded)", one.status) } else { one.status.to_string() };
-            let what = Label::of(&one.json).after(&wording::what_with_value(one));
+            let what = Label::of(&one.json).after(&describe::what_with_value(one));
             [screen.id(&one.operation_id).to_owned(), status, what, since(&one.created_at)]
         };
         screen.table(&["ID", "STATUS", "REQUEST", "ASKED"], found.iter().map(row));

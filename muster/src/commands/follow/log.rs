@@ -13,10 +13,10 @@ use shared::read::operate::audit_log::PAGE_MAX;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
+use crate::commands::base::describe::code_in_words;
 use crate::commands::base::ids;
-use crate::commands::base::send::ask;
-use crate::commands::base::wording::code_in_words;
-use crate::commands::base::words::counted;
+use crate::commands::base::phrases::counted;
+use crate::commands::base::send_order::ask;
 use crate::moment::{past_end, past_start};
 use crate::screen::{Screen, has_output_ended, put};
 

@@ -9,11 +9,11 @@ use shared::read::values::LISTED_MAX;
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};
 use crate::commands::base::apply;
+use crate::commands::base::describe::{self, joined};
 use crate::commands::base::ids::{Id, id_or_batch};
 use crate::commands::base::look::{asked_for, batch, merge_commit, present_step};
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::{Label, Served};
-use crate::commands::base::wording::{self, joined};
 use crate::moment::at;
 use crate::screen::Screen;
 
@@ -54,22 +54,22 @@ fn show_request(one: &Answer<RequestAnswer>, commit: Option<String>, screen: &Sc
         ("request", Some(one.operation_id.clone())),
         ("status", Some(one.status.to_string())),
         ("effect", details.apply.as_ref().map(apply::in_words)),
-        ("why", wording::reason(one)),
+        ("why", describe::reason(one)),
         ("failed job", details.failed_job.as_ref().map(|job| [&[job.title()][..], &job.lines].concat().join("; "))),
         ("superseded by", one.superseded_by.clone()),
-        ("waits", details.waits.as_ref().map(|waits| wording::waiting_for(waits, &one.partition) + &wording::outlook(waits))),
-        ("next", wording::next_step(one, screen)),
+        ("waits", details.waits.as_ref().map(|waits| describe::waiting_for(waits, &one.partition) + &describe::outlook(waits))),
+        ("next", describe::next_step(one, screen)),
     ];
     facts.extend(asked_for(&one.action, &one.subject_id, &one.target_key, changes));
     facts.extend([
         ("sequence", one.sequence.map(|sequence| sequence.to_string())),
-        ("attributes", details.attributes.as_ref().and_then(wording::attributes)),
+        ("attributes", details.attributes.as_ref().and_then(describe::attributes)),
     ]);
     let has_all_values = (1..LISTED_MAX).contains(&one.values.len()) && one.values.iter().all(|value| value.new.is_some());
     if !has_all_values || !screen.is_terminal() {
         facts.push(("changes", joined(changes, "; ")));
     }
-    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(wording::changed_value(value)))));
+    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(describe::changed_value(value)))));
     facts.extend([
         ("kept a later value", joined(&details.skipped, "; ")),
         ("access", one.binding.as_ref().map(|access| access.status.to_string())),
@@ -83,7 +83,7 @@ fn show_request(one: &Answer<RequestAnswer>, commit: Option<String>, screen: &Sc
         ("repository", Label::of(&one.json).words()),
         ("partition", Some(one.partition.clone())),
         ("batch", one.batch_id.clone()),
-        (wording::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
+        (describe::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
         ("merge commit", commit),
         ("asked", Some(at(&one.created_at))),
         ("ended", one.settled_at.as_deref().map(at)),
@@ -95,11 +95,11 @@ fn show_batch(one: &Answer<BatchAnswer>, screen: &Screen) {
     screen.facts(&[
         ("batch", Some(one.batch_id.clone())),
         ("status", Some(one.status.to_string())),
-        ("why", wording::reason_of_batch(one)),
+        ("why", describe::reason_of_batch(one)),
         ("repository", Label::of(&one.json).words()),
         ("partition", Some(one.partition.clone())),
         ("step", present_step(one)),
-        (wording::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
+        (describe::forge(one.merge_request_url()).merge_request, one.merge_request_url().map(str::to_owned)),
         ("branch", Some(one.branch.clone())),
         ("started", Some(at(&one.created_at))),
         ("ended", one.settled_at.as_deref().map(at)),
@@ -124,7 +124,7 @@ fn member_row(one: &Member, batch: &BatchAnswer, screen: &Screen) -> Vec<String>
     vec![
         screen.id(&one.operation_id).to_owned(),
         one.status.to_string(),
-        wording::what(&one.action, &one.subject_id, &one.target_key),
+        describe::what(&one.action, &one.subject_id, &one.target_key),
         note,
     ]
 }

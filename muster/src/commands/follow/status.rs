@@ -7,7 +7,7 @@ use model::state::ForgeState;
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::apply;
-use crate::commands::base::wording::{self, code_in_words};
+use crate::commands::base::describe::{self, code_in_words};
 use crate::moment::{ago, at};
 use crate::screen::Screen;
 
@@ -51,7 +51,7 @@ fn forge_trouble(forge: &ForgeView) -> String {
 }
 
 fn step_in_words(batch: &ActiveBatch) -> String {
-    wording::step(&batch.step, wording::forge(batch.merge_request.as_ref().and_then(|opened| opened.url.as_deref())))
+    describe::step(&batch.step, describe::forge(batch.merge_request.as_ref().and_then(|opened| opened.url.as_deref())))
 }
 
 fn partition_row(one: &PartitionStatus, screen: &Screen) -> Vec<String> {

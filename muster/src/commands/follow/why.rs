@@ -16,7 +16,7 @@ use crate::client::{Answer, Client};
 use crate::commands::base::ids::{Id, id_or_batch};
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::Served;
-use crate::commands::base::{apply, look, wording};
+use crate::commands::base::{apply, describe, look};
 use crate::moment::at;
 use crate::screen::Screen;
 
@@ -93,14 +93,14 @@ async fn ask_as_operator(client: &Client, about: WhyAbout) -> Result<Answer<WhyA
 fn tell_request(request: &RequestAnswer, screen: &Screen) {
     let status = &request.status;
     if let Some(waits) = &request.details.waits {
-        screen.state(&format!("{status}: {}{}", wording::waiting_for(waits, &request.partition), wording::outlook(waits)));
+        screen.state(&format!("{status}: {}{}", describe::waiting_for(waits, &request.partition), describe::outlook(waits)));
         return screen.say(&format!("Follow it: muster watch {}", screen.id(&request.operation_id)));
     }
     let since = at(request.settled_at.as_ref().unwrap_or(&request.updated_at));
-    screen.state(&format!("{status} since {since}{}", after_colon(wording::reason(request))));
+    screen.state(&format!("{status} since {since}{}", after_colon(describe::reason(request))));
     tell_effect(request, screen);
     let details = || format!("See its details: muster show {}", screen.id(&request.operation_id));
-    screen.say(&wording::next_step(request, screen).unwrap_or_else(details));
+    screen.say(&describe::next_step(request, screen).unwrap_or_else(details));
 }
 
 /// The check that applies a merged request.
@@ -125,7 +125,7 @@ fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
     if proposals::lacks_owners(proposal) {
         return screen.say(&format!("To withdraw it: muster withdraw {}", screen.id(&proposal.proposal_id)));
     }
-    if let Some(pause) = proposal.waits.as_ref().and_then(|waits| wording::pause(waits, &proposal.partition)) {
+    if let Some(pause) = proposal.waits.as_ref().and_then(|waits| describe::pause(waits, &proposal.partition)) {
         screen.say(&format!("After the approval it waits longer, because {pause}"));
     }
     let who = if proposal.may_decide { "You can decide" } else { "Ask an owner to run" };
@@ -133,8 +133,8 @@ fn tell_proposal(proposal: &ProposalAnswer, screen: &Screen) {
 }
 
 fn tell_batch(batch: &BatchAnswer, screen: &Screen) {
-    let step = || wording::step(&batch.step, wording::forge(batch.merge_request_url()));
-    let reason = match wording::reason_of_batch(batch) {
+    let step = || describe::step(&batch.step, describe::forge(batch.merge_request_url()));
+    let reason = match describe::reason_of_batch(batch) {
         None if batch.status == BatchStatus::Running => Some(step()),
         reason => reason,
     };

@@ -6,8 +6,8 @@ use clap::Args;
 use super::ending::confirm;
 use crate::client::Client;
 use crate::commands::base::orders::OnBatch;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::result;
+use crate::commands::base::phrases::result;
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

@@ -8,8 +8,8 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::branch::{show_differing, show_unrecorded};
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::{counted, form, quoted, sentences};
+use crate::commands::base::phrases::{counted, form, quoted, sentences};
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

@@ -11,8 +11,8 @@ use crate::commands::base::checks::{examine, list_checks, show_problems};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::orders::Signed;
 use crate::commands::base::paged::Retries;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::counted;
+use crate::commands::base::phrases::counted;
+use crate::commands::base::send_order::{Done, order};
 use crate::commands::base::{repository, sign_in};
 use crate::screen::Screen;
 

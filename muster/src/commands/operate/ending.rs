@@ -10,8 +10,8 @@ use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::look::encoded;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::{counted, result};
+use crate::commands::base::phrases::{counted, result};
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

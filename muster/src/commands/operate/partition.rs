@@ -10,10 +10,10 @@ use serde_json::Map;
 
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
+use crate::commands::base::phrases::{counted, form, result, sentences};
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::repository;
-use crate::commands::base::send::{Done, ask, order, set_partition};
-use crate::commands::base::words::{counted, form, result, sentences};
+use crate::commands::base::send_order::{Done, ask, order, set_partition};
 use crate::screen::Screen;
 use crate::typed;
 use arguments::{Partition, SetPartition, SplitPartition};

@@ -7,9 +7,9 @@ use clap::Args;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::orders::{Signed, WhichPartition};
+use crate::commands::base::phrases::{form, partition_option, quoted, result};
 use crate::commands::base::repository;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::{form, partition_option, quoted, result};
+use crate::commands::base::send_order::{Done, order};
 use crate::moment::{at, until};
 use crate::screen::Screen;
 

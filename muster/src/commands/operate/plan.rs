@@ -6,9 +6,9 @@ use clap::Args;
 
 use crate::client::Client;
 use crate::commands::base::orders::WhichPartition;
+use crate::commands::base::phrases::{counted, form, partition_option};
 use crate::commands::base::repository;
-use crate::commands::base::send::{Done, ask};
-use crate::commands::base::words::{counted, form, partition_option};
+use crate::commands::base::send_order::{Done, ask};
 use crate::moment::ago;
 use crate::screen::Screen;
 

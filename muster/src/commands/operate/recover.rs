@@ -6,8 +6,8 @@ use clap::{Args, ValueEnum};
 use crate::client::Client;
 use crate::commands::base::ids::id_to_change;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::result;
+use crate::commands::base::phrases::result;
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

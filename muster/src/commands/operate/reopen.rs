@@ -6,8 +6,8 @@ use model::state::OperationStatus;
 
 use crate::client::Client;
 use crate::commands::base::orders::OnBatch;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::{beside_list, counted, form, result};
+use crate::commands::base::phrases::{beside_list, counted, form, result};
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 pub async fn reopen(client: &Client, on: OnBatch, screen: &Screen) -> Done {

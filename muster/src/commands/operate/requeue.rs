@@ -4,7 +4,7 @@ use api::ops::orders;
 
 use super::ending::{Ending, Fate, end};
 use crate::client::Client;
-use crate::commands::base::send::Done;
+use crate::commands::base::send_order::Done;
 use crate::screen::Screen;
 
 pub async fn requeue(client: &Client, ending: Ending, screen: &Screen) -> Done {

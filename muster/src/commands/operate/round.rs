@@ -8,8 +8,8 @@ use model::ids::PartitionKey;
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::orders::WhichPartition;
-use crate::commands::base::send::{Done, ask};
-use crate::commands::base::words::{counted, partition_option};
+use crate::commands::base::phrases::{counted, partition_option};
+use crate::commands::base::send_order::{Done, ask};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

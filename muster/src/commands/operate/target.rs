@@ -7,9 +7,9 @@ use clap::{Args, Subcommand};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::orders::Signed;
+use crate::commands::base::phrases::{counted, ended_proposals, result};
 use crate::commands::base::repository;
-use crate::commands::base::send::{Done, ask, order};
-use crate::commands::base::words::{counted, ended_proposals, result};
+use crate::commands::base::send_order::{Done, ask, order};
 use crate::screen::Screen;
 
 #[derive(Debug, Subcommand)]

@@ -4,8 +4,8 @@ use api::ops::orders;
 
 use crate::client::Client;
 use crate::commands::base::orders::OnBatch;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::result;
+use crate::commands::base::phrases::result;
+use crate::commands::base::send_order::{Done, order};
 use crate::screen::Screen;
 
 pub async fn unblock(client: &Client, on: OnBatch, screen: &Screen) -> Done {

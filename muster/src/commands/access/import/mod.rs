@@ -20,7 +20,7 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::outage::until_ctrl_c;
 use crate::commands::base::repository::WhichRepository;
-use crate::commands::base::{proposals, waiting, wording};
+use crate::commands::base::{describe, proposals, waiting};
 use crate::input::{self, Text};
 use crate::moment::at;
 use crate::screen::Screen;
@@ -96,7 +96,7 @@ pub async fn import(client: &Client, import: Import, screen: &Screen) -> Result<
     match counts.get(&Outcome::Failed) {
         Some(failed) => Err(Failure::new(
             Kind::No,
-            format!("{failed} of {} failed; correct the file and import it again", wording::counted(rows.len(), "row")),
+            format!("{failed} of {} failed; correct the file and import it again", describe::counted(rows.len(), "row")),
         )
         .shown()),
         None => Ok(()),
@@ -124,7 +124,7 @@ async fn find_repositories(client: &Client, which: &WhichRepository, rows: &mut 
             Err(failure) => return Err(failure),
         }
     }
-    counts.iter().for_each(|(words, count)| screen.progress(&format!("Repository: {words}, for {}", wording::counted(*count, "row"))));
+    counts.iter().for_each(|(words, count)| screen.progress(&format!("Repository: {words}, for {}", describe::counted(*count, "row"))));
     Ok(())
 }
 
@@ -145,7 +145,7 @@ async fn wait(client: &Client, rows: &mut [Row], timeout: Option<Duration>, scre
     let ended = waiting::all(client, &ids, until.map(|until| until.saturating_duration_since(Instant::now())), screen).await?;
     for (row, request) in rows.iter_mut().filter(|row| row.operation_id.is_some()).zip(ended) {
         let request: Answer<RequestAnswer> = Answer::of(request)?;
-        let why = wording::reason(&request);
+        let why = describe::reason(&request);
         if request.status == OperationStatus::Merged {
             row.result = Outcome::Merged;
             row.message = why.or(row.message.take());
@@ -171,7 +171,7 @@ fn cells(row: &Row, screen: &Screen) -> Vec<String> {
         row.action.map(|action| model::state::Action::from(action).to_string()).unwrap_or_default(),
         row.subject_id.clone(),
         row.target_key.clone(),
-        wording::attributes(&row.attributes).unwrap_or_default(),
+        describe::attributes(&row.attributes).unwrap_or_default(),
         if screen.is_terminal() { at(&end) } else { end },
         row.operation_id.as_ref().or(row.proposal_id.as_ref()).map_or("", |id| screen.id(id)).to_owned(),
         row.message.clone().unwrap_or_default(),

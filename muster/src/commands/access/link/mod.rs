@@ -16,8 +16,8 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::{can_ask, is_confirmed};
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::order;
-use crate::commands::base::words::{counted, result};
+use crate::commands::base::phrases::{counted, result};
+use crate::commands::base::send_order::order;
 use crate::screen::Screen;
 
 const USAGE: &str = "muster link [OPTIONS] --reason <TEXT> <PERSON> <NAME>...

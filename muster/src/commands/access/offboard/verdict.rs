@@ -5,7 +5,7 @@ use api::ops::persons::Offboarded;
 
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::paged::join;
-use crate::commands::base::words::{counted, form};
+use crate::commands::base::phrases::{counted, form};
 
 /// The command has already refused an answer without them.
 pub fn obstacles(found: &Offboarded) -> Obstacles {

@@ -11,7 +11,7 @@ use model::state::{OwnerVerdict, ProposalStatus};
 use tokio::time::{Instant, sleep};
 
 use super::pace::Pace;
-use super::{look, wording};
+use super::{describe, look};
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::moment::at;
@@ -119,7 +119,7 @@ pub fn approvals(proposal: &ProposalAnswer) -> String {
 }
 
 fn reason(proposal: &ProposalAnswer) -> Option<String> {
-    wording::cause(proposal.code.as_deref(), proposal.message.as_deref())
+    describe::cause(proposal.code.as_deref(), proposal.message.as_deref())
 }
 
 /// The person who sent it, or else its caller.

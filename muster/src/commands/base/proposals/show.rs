@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::{approvals, changes, lacks_owners, reason, requester, who_must_approve};
 use crate::client::Answer;
 use crate::commands::base::repository::Label;
-use crate::commands::base::{look, wording};
+use crate::commands::base::{describe, look};
 use crate::moment::at;
 use crate::screen::Screen;
 
@@ -31,16 +31,16 @@ pub fn show(proposal: &Answer<ProposalAnswer>, screen: &Screen) {
 fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
     let now = one.current.as_ref().map(|current| {
         let end = current.expires_at.as_deref().map_or_else(|| "without an end".to_owned(), |end| format!("until {}", at(end)));
-        format!("{}, {end}", wording::attributes(&current.attributes).unwrap_or_else(|| "access".to_owned()))
+        format!("{}, {end}", describe::attributes(&current.attributes).unwrap_or_else(|| "access".to_owned()))
     });
     let mut facts = vec![("proposal", Some(one.proposal_id.clone())), ("status", Some(one.status.to_string())), ("why", reason(one))];
     facts.push(("repository", Label::of(&one.json).words()));
     facts.extend(look::asked_for(&one.action, &one.subject_id, &one.target_key, &one.changes));
     facts.extend(changes(one).into_iter().map(|change| ("changes", Some(change))));
-    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(wording::changed_value(value)))));
+    facts.extend(one.values.iter().filter(|value| value.new.is_some()).map(|value| ("value", Some(describe::changed_value(value)))));
     facts.extend([
         ("sequence", one.sequence.map(|sequence| sequence.to_string())),
-        ("attributes", wording::attributes(&one.attributes)),
+        ("attributes", describe::attributes(&one.attributes)),
         ("role", one.default_role.clone()),
         ("ends", end(one)),
         ("has now", now),
@@ -48,13 +48,13 @@ fn facts(one: &Answer<ProposalAnswer>) -> Vec<(&'static str, Option<String>)> {
         ("asked by", Some(requester(one).to_owned())),
         ("reason", one.reason.clone()),
         ("rule", Some(one.rule.clone())),
-        ("approvers", wording::joined(&one.approvers, ", ")),
+        ("approvers", describe::joined(&one.approvers, ", ")),
         ("approvals", Some(approvals(one))),
         ("warning", lacks_owners(one).then(|| who_must_approve(one.needed, &one.deadline, &one.approvers))),
     ]);
     facts.extend(one.decisions.iter().map(|one| ("decision", Some(decision(one)))));
     facts.extend([
-        ("paused", one.waits.as_ref().and_then(|waits| wording::pause(waits, &one.partition))),
+        ("paused", one.waits.as_ref().and_then(|waits| describe::pause(waits, &one.partition))),
         ("deadline", Some(at(&one.deadline))),
         ("request", one.operation_id.clone()),
         ("hash", Some(one.hash.clone())),

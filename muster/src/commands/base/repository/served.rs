@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::{DEFAULT_PARTITION, Label, wrong};
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
-use crate::commands::base::send::ask;
+use crate::commands::base::send_order::ask;
 use crate::remote;
 
 #[derive(Default)]

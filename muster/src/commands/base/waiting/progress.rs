@@ -5,14 +5,14 @@ use api::waits::FORGE_AWAY;
 use model::state::OperationStatus;
 
 use crate::client::Client;
-use crate::commands::base::{look, wording};
+use crate::commands::base::{describe, look};
 
 /// The status of a request that has not ended, and what it waits for.
 pub(super) async fn state(client: &Client, request: &RequestAnswer) -> String {
     let status = &request.status;
     match &request.details.waits {
         Some(waits) if *status == OperationStatus::Waiting || waits.code == FORGE_AWAY => {
-            format!("{status}: {}", wording::waiting_for(waits, &request.partition))
+            format!("{status}: {}", describe::waiting_for(waits, &request.partition))
         }
         _ => format!("{status}{}", step(client, request).await),
     }
@@ -24,10 +24,10 @@ async fn step(client: &Client, request: &RequestAnswer) -> String {
     let url = request.merge_request_url().map(|url| format!(", {url}")).unwrap_or_default();
     match look::batch(client, id).await {
         Ok(batch) if batch.needs_operator() => {
-            let why = wording::reason_of_batch(&batch).map(|why| format!(": {why}")).unwrap_or_default();
+            let why = describe::reason_of_batch(&batch).map(|why| format!(": {why}")).unwrap_or_default();
             format!(" {id}, which is BLOCKED: an operator must check it{url}{why}")
         }
-        Ok(batch) => format!(" {id}: {}{url}", wording::step(&batch.step, wording::forge(batch.merge_request_url()))),
+        Ok(batch) => format!(" {id}: {}{url}", describe::step(&batch.step, describe::forge(batch.merge_request_url()))),
         Err(_) => format!(" {id}{url}"),
     }
 }

@@ -7,22 +7,22 @@ use model::state::Action;
 use shared::outbox::kind;
 
 use super::{after_colon, tell_effect};
-use crate::commands::base::wording;
-use crate::commands::base::words::partition_option;
+use crate::commands::base::describe;
+use crate::commands::base::phrases::partition_option;
 use crate::moment::{at, plain_times, seconds_until};
 use crate::screen::Screen;
 
 /// `id`: the request or the batch, as the user can type it. `request` is `None` for a batch, and if the API does not know the operator.
 pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Screen) {
     let since = since(why, request).map(|since| format!(" since {}", at(since))).unwrap_or_default();
-    let outlook = request.and_then(|request| request.details.waits.as_ref()).map(wording::outlook).unwrap_or_default();
+    let outlook = request.and_then(|request| request.details.waits.as_ref()).map(describe::outlook).unwrap_or_default();
     let warning = why.facts.as_ref().and_then(|facts| facts.warning.as_deref());
     let reason = match request {
-        Some(request) if request.has_ended() && request.status.to_string() == why.status => wording::reason(request),
-        _ => Some(reason(why).map_or_else(|| plain(&why.reason, screen), |words| wording::with_warning(words, warning))),
+        Some(request) if request.has_ended() && request.status.to_string() == why.status => describe::reason(request),
+        _ => Some(reason(why).map_or_else(|| plain(&why.reason, screen), |words| describe::with_warning(words, warning))),
     };
     screen.state(&format!("{}{since}{}{outlook}", why.status, after_colon(reason)));
-    if let Some(changes) = wording::joined(&why.changes, "; ") {
+    if let Some(changes) = describe::joined(&why.changes, "; ") {
         screen.say(&format!("It changes {changes}"));
     }
     if let Some(request) = request {
@@ -36,7 +36,7 @@ pub fn tell(why: &Why, id: &str, request: Option<&RequestAnswer>, screen: &Scree
         screen.say(&format!("Next: {}", next(why, id, request).unwrap_or_else(|| plain(&why.next, screen))));
     }
     if let Some(request) = request.filter(|request| request.keeps_hold) {
-        screen.say(&wording::kept_hold(request, screen));
+        screen.say(&describe::kept_hold(request, screen));
     }
     why.pending.iter().for_each(|effect| screen.say(&still_to_do(effect)));
 }
@@ -67,13 +67,13 @@ fn reason(why: &Why) -> Option<String> {
 
 fn state_of_batch(facts: &WhyFacts) -> Option<String> {
     let url = facts.merge_request_url.as_deref();
-    let cause = after_colon(wording::code_in_words(facts.cause.as_deref(), facts.message.as_deref()));
+    let cause = after_colon(describe::code_in_words(facts.cause.as_deref(), facts.message.as_deref()));
     let state = match facts.batch_code.as_deref()? {
         "ended" => format!("has ended{cause}"),
         "blocked" => format!("needs an operator{cause}"),
         "failing" => format!("is being withdrawn{cause}"),
         "merge_request_open" => {
-            let step = wording::step(facts.step.as_ref()?, wording::forge(url));
+            let step = describe::step(facts.step.as_ref()?, describe::forge(url));
             format!("is under way, and {step}{}", after_colon(url.map(str::to_owned)))
         }
         _ => return None,

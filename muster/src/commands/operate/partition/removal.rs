@@ -11,8 +11,8 @@ use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::{Done, order};
-use crate::commands::base::words::counted;
+use crate::commands::base::phrases::counted;
+use crate::commands::base::send_order::{Done, order};
 use crate::moment::at;
 use crate::screen::Screen;
 

@@ -14,10 +14,10 @@ use super::example::{Example, Imagined};
 use super::warnings::warnings;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::options;
+use crate::commands::base::phrases::{counted, form};
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::PLACES_FILE;
 use crate::commands::base::survey::choice::Choice;
-use crate::commands::base::words::{counted, form};
 use crate::input;
 use crate::screen::Screen;
 

@@ -10,9 +10,9 @@ use serde_json::Value;
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::base::orders::Signed;
+use crate::commands::base::phrases::{ended_proposals, partition_option, result, sentences};
 use crate::commands::base::repository;
-use crate::commands::base::send::{ask, order};
-use crate::commands::base::words::{ended_proposals, partition_option, result, sentences};
+use crate::commands::base::send_order::{ask, order};
 use crate::moment::at;
 use crate::screen::Screen;
 

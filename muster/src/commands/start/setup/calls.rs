@@ -14,9 +14,9 @@ use crate::commands::base::adoption::{adopt_all, adoption_verdict, show_unadopte
 use crate::commands::base::branch_values::adopt_values;
 use crate::commands::base::checks;
 use crate::commands::base::orders::Signed;
-use crate::commands::base::send::{ask, set_partition};
+use crate::commands::base::phrases::counted;
+use crate::commands::base::send_order::{ask, set_partition};
 use crate::commands::base::shell::quoted;
-use crate::commands::base::words::counted;
 use crate::screen::Screen;
 
 pub const PARTITION: &str = "default";

@@ -14,10 +14,10 @@ use super::forge::ChosenForge;
 use super::{exclusions, generated, titles, unpushed, wrong};
 use crate::client::failure::Failure;
 use crate::commands::base::folders::Checkout;
+use crate::commands::base::phrases::{counted, partition_option};
 use crate::commands::base::places_file::PlacesFile;
 use crate::commands::base::survey::choice::{Asking, Choice};
 use crate::commands::base::survey::{self, PLACES_FILE};
-use crate::commands::base::words::{counted, partition_option};
 use crate::remote::Remote;
 use crate::screen::Screen;
 

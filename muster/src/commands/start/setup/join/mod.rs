@@ -15,9 +15,9 @@ use super::partition::{self, Layout, Plan};
 use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, known};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::send::ask;
+use crate::commands::base::phrases::sentences;
+use crate::commands::base::send_order::ask;
 use crate::commands::base::shell;
-use crate::commands::base::words::sentences;
 use crate::remote::Remote;
 use crate::screen::Screen;
 

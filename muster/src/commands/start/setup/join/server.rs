@@ -7,7 +7,7 @@ use super::{Join, TOKEN_STAYS};
 use crate::client::credentials::Credentials;
 use crate::client::failure::Failure;
 use crate::client::{Client, Connection};
-use crate::commands::base::send::ask;
+use crate::commands::base::send_order::ask;
 use crate::commands::base::shell::quoted;
 use crate::commands::start::setup::{Changes, Setup, calls, forge, settings_of, wrong};
 use crate::environment::variable;

@@ -8,7 +8,7 @@ use reqwest::Method;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{look, proposals, waiting, wording};
+use super::{describe, look, proposals, waiting};
 use crate::client::failure::Failure;
 use crate::client::{Answer, Call, Client};
 use crate::screen::Screen;
@@ -66,7 +66,7 @@ impl Sending {
         }
         let request = look::request(client, admitted.id()).await.ok()?;
         let waits = request.details.waits.as_ref().filter(|waits| matches!(waits.code.as_str(), "paused" | "frozen"))?;
-        Some(format!("It waits, because {}", wording::waiting_for(waits, &request.partition)))
+        Some(format!("It waits, because {}", describe::waiting_for(waits, &request.partition)))
     }
 
     /// Prints the answer to an admitted request. `asked` describes the request, and each note gets a line below it.

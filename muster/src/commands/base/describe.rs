@@ -14,7 +14,7 @@ use model::state::{Action, OperationStatus};
 use serde_json::{Map, Value};
 
 use super::options;
-pub use super::words::counted;
+pub use super::phrases::counted;
 use crate::moment::{ago, at, plain_times, since};
 use crate::screen::Screen;
 
