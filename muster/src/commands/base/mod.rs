@@ -27,6 +27,3 @@ pub mod shell;
 pub mod sign_in;
 pub mod survey;
 pub mod waiting;
-
-// `deploy` imports these modules by their earlier names.
-pub use {describe as wording, send_order as send, send_request as sending};

@@ -40,7 +40,7 @@ use serde_json::{Value, json};
 use self::location::Location;
 use super::base::options;
 use super::base::repository::{DRY_RUN_LIMIT, Destination, Files, Label, WhichBranch};
-use super::base::sending::Sending;
+use super::base::send_request::Sending;
 use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client, Connection};
 use crate::screen::{Screen, put_json};

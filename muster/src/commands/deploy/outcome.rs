@@ -5,7 +5,7 @@ use api::promotions::PromotedService;
 use serde_json::{Value, json};
 
 use crate::client::failure::{Failure, Kind};
-use crate::commands::base::{proposals, wording};
+use crate::commands::base::{describe, proposals};
 use crate::commands::deploy::Options;
 use crate::screen::Screen;
 
@@ -60,7 +60,7 @@ pub(super) fn result(outcomes: &[Outcome<'_>], action: &str, noun: &str) -> Resu
     let Some((_, first)) = failed.first() else { return Ok(()) };
     let kind = if failed.iter().all(|(_, failure)| failure.kind() == first.kind()) { first.kind() } else { Kind::No };
 
-    let mut message = format!("{action} of {} has not succeeded", wording::counted(failed.len(), noun));
+    let mut message = format!("{action} of {} has not succeeded", describe::counted(failed.len(), noun));
     for (service, failure) in &failed {
         message += &format!("\n- {service}: {}", failure.message().replace('\n', "\n  "));
     }

@@ -12,8 +12,8 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Client};
 use crate::commands::base::confirm::agreed;
 use crate::commands::base::repository::{Destination, WhichBranch};
-use crate::commands::base::sending::Sending;
-use crate::commands::base::{options, wording};
+use crate::commands::base::send_request::Sending;
+use crate::commands::base::{describe, options};
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]
@@ -71,7 +71,7 @@ pub async fn promote(client: &Client, promote: Promote, screen: &Screen) -> Resu
     to.label.tell(screen);
     show(&plan, promote.all, screen);
     if ready > 0 && !promote.yes && !promote.dry_run {
-        let question = format!("Promote {} from {} to {}", wording::counted(ready, "service"), plan.from, plan.to);
+        let question = format!("Promote {} from {} to {}", describe::counted(ready, "service"), plan.from, plan.to);
         agreed("this promotes", async || Ok(question)).await?;
     }
 

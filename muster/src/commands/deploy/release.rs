@@ -21,7 +21,7 @@ use crate::commands::base::ids::{Candidate, check_length, only};
 use crate::commands::base::options;
 use crate::commands::base::orders::Signed;
 use crate::commands::base::repository::{Destination, Files, Label, Served, WhichBranch};
-use crate::commands::base::send::order;
+use crate::commands::base::send_order::order;
 use crate::screen::Screen;
 
 #[derive(Debug, Args)]

@@ -22,11 +22,11 @@ use super::{Options, addressed, show_dry_run, wrong};
 use crate::client::failure::Failure;
 use crate::client::{Call, Client};
 use crate::commands::base::confirm::agreed;
+use crate::commands::base::describe;
 use crate::commands::base::ids::id_to_change;
 use crate::commands::base::proposals::{self, RequestOrProposal};
 use crate::commands::base::repository::{Destination, WhichBranch};
-use crate::commands::base::sending::Sending;
-use crate::commands::base::wording;
+use crate::commands::base::send_request::Sending;
 use crate::screen::Screen;
 use plan::checked_plan;
 
@@ -201,7 +201,7 @@ pub async fn rollback(client: &Client, rollback: Rollback, screen: &Screen) -> R
     notes.iter().for_each(|note| screen.progress(note));
     if !yes && !plan.was_sent {
         to.label.tell(screen);
-        plan.values.iter().for_each(|value| screen.progress(&wording::changed_value(value)));
+        plan.values.iter().for_each(|value| screen.progress(&describe::changed_value(value)));
         agreed("this rolls back", async || Ok("Roll back, and hold these keys against jobs".to_owned())).await?;
     }
     options.send(client, &to, body, &asked, &[], screen).await?;

@@ -13,7 +13,7 @@ use crate::client::failure::{Failure, Kind};
 use crate::client::{BATCH_PATH, Call, Client};
 use crate::commands::base::outage::until_ctrl_c;
 use crate::commands::base::repository::Destination;
-use crate::commands::base::sending::Sending;
+use crate::commands::base::send_request::Sending;
 use crate::commands::base::waiting::{Goal, to_its_end};
 use crate::commands::deploy::{Options, addressed, wrong};
 use crate::screen::Screen;

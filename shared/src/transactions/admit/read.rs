@@ -26,7 +26,7 @@ use super::numbers::{self, Numbers};
 use super::proposals::Heading;
 use super::spelled::Spellings;
 use super::stored_state::{Backlog, FirstAnswer, KnownKey, StoredState};
-use super::{Admission, Member};
+use super::{Admission, AdmitOutcome, Member};
 use crate::error::StoreError;
 use crate::read::siblings::{self, READ_OF_TARGETS};
 use crate::read::spellings::{self, READ_STORED};
@@ -62,9 +62,9 @@ impl KeyRow {
             _ => return Err(StoreError::corrupt("an idempotency key without an answer")),
         };
 
+        // A newer release may have stored a refusal that this one does not know. The item is overtaken all the same.
         let stored = if self.has_own_request { None } else { self.refusal };
-        let refusal = stored.as_deref().map(serde_json::from_str).transpose();
-        let refusal = refusal.map_err(|why| StoreError::corrupt(format!("the stored refusal of an idempotency key: {why}")))?;
+        let refusal = stored.map(|text| serde_json::from_str(&text).unwrap_or(AdmitOutcome::Preempted));
         Ok(KnownKey { payload_hash, answer, refusal })
     }
 }

@@ -88,7 +88,7 @@ async fn an_overtaken_key_keeps_its_refusal_also_in_a_single_call() {
 }
 
 #[tokio::test]
-async fn a_stored_refusal_that_cannot_be_read_is_corruption() {
+async fn a_stored_refusal_of_a_newer_release_still_counts_as_overtaken() {
     let world = World::new().await;
     let api = Api::of(&world);
     api.grant(BOB, "carol").await;
@@ -96,7 +96,7 @@ async fn a_stored_refusal_that_cannot_be_read_is_corruption() {
 
     world.sql("UPDATE revoke_key SET refusal = '{}'", ()).await;
 
-    assert_eq!(api.post(ALICE, "a", &grant_body("carol")).await.status, 500);
+    assert_eq!(api.post(ALICE, "a", &grant_body("carol")).await.status, 409);
 }
 
 #[tokio::test]

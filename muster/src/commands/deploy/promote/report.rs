@@ -6,8 +6,8 @@ use serde_json::json;
 
 use crate::client::Answer;
 use crate::client::failure::Failure;
+use crate::commands::base::describe;
 use crate::commands::base::repository::Destination;
-use crate::commands::base::wording;
 use crate::commands::deploy::Options;
 use crate::commands::deploy::outcome::{Outcome, result};
 use crate::screen::Screen;
@@ -59,7 +59,7 @@ fn tell(plan: &Promotion, outcomes: &[Outcome<'_>], options: &Options, screen: &
         return;
     }
 
-    let counted = wording::counted(good.len(), "service");
+    let counted = describe::counted(good.len(), "service");
     if options.dry_run {
         screen.say(&format!("Nothing was sent. The command would promote {counted} from {from} to {to}."));
         for outcome in good.iter().filter(|one| matches!(one.admitted, Some(Admitted::Proposal(_)))) {

@@ -8,8 +8,8 @@ use super::{Rollback, request_id};
 use crate::client::Client;
 use crate::client::failure::Failure;
 use crate::commands::base::confirm::agreed;
+use crate::commands::base::describe;
 use crate::commands::base::repository::Destination;
-use crate::commands::base::wording;
 use crate::commands::deploy::outcome::{self, Outcome};
 use crate::commands::deploy::{Options, send_planned, wrong};
 use crate::screen::Screen;
@@ -47,11 +47,11 @@ pub(super) async fn rollback(client: &Client, rollback: Rollback, typed: Vec<Str
 
     to.label.tell(screen);
     for part in &planned {
-        part.values.iter().for_each(|value| screen.progress(&wording::changed_value(value)));
+        part.values.iter().for_each(|value| screen.progress(&describe::changed_value(value)));
         part.notes.iter().for_each(|note| screen.progress(note));
     }
     if !targets.is_empty() && !rollback.yes && !rollback.dry_run {
-        let question = format!("Roll back {}, and hold these keys against jobs", wording::counted(targets.len(), "request"));
+        let question = format!("Roll back {}, and hold these keys against jobs", describe::counted(targets.len(), "request"));
         agreed("this rolls back", async || Ok(question)).await?;
     }
 
@@ -98,7 +98,7 @@ fn report(outcomes: &[Outcome<'_>], options: &Options, screen: &Screen) -> Resul
         document
     };
     let good: Vec<&Outcome<'_>> = outcomes.iter().filter(|outcome| outcome.is_good()).collect();
-    let counted = wording::counted(good.len(), "request");
+    let counted = describe::counted(good.len(), "request");
 
     screen.answer(&json!({ "rollbacks": outcomes.iter().map(document).collect::<Value>() }), |screen| {
         if good.is_empty() {
