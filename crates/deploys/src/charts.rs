@@ -1,5 +1,7 @@
 //! The dependencies of a Helm chart. Helm refuses a `Chart.lock` that does not fit them, and it prefers the folder `charts/` to them.
 
+mod digest;
+
 use std::collections::BTreeSet;
 
 use edits::{Edit, Format, Step};
@@ -57,16 +59,20 @@ pub fn is_exact(version: &str) -> bool {
     !is_range(version) && version.matches('.').count() >= 2
 }
 
-/// Whether the lock has each exact version of the chart. A lock that fits does.
-pub fn has_versions(lock: &str, chart: &str) -> bool {
-    let [locked, wanted] = [lock, chart].map(dependencies);
-    let fits = |(locked, wanted): (&Dependency, &Dependency)| !is_exact(&wanted.version) || wanted.has_version(&locked.version);
-    locked.len() == wanted.len() && locked.iter().zip(&wanted).all(fits)
-}
+/// Whether `helm dependency build` accepts this lock for this chart.
+///
+/// A caller refuses a change only if the files fit before it. So a form that Muster does not know stops nothing.
+pub fn fits(lock: &str, chart: &str) -> bool {
+    let wanted = dependency_list(chart);
+    // Helm replaces the short name of a repository by an address that only the user's machine knows.
+    let has_short_name = |item: &Value| item["repository"].as_str().is_some_and(|name| name.starts_with('@') || name.starts_with("alias:"));
+    if !wanted.as_array().into_iter().flatten().any(has_short_name) {
+        return top_value(lock, "digest") == digest::of(&wanted, &dependency_list(lock));
+    }
 
-/// Whether two locks differ only in their time.
-pub fn is_same_lock(one: &str, other: &str) -> bool {
-    [DEPENDENCIES, "digest"].into_iter().all(|key| top_value(one, key) == top_value(other, key))
+    let [locked, wanted] = [lock, chart].map(dependencies);
+    let is_locked = |(locked, wanted): (&Dependency, &Dependency)| !is_exact(&wanted.version) || wanted.has_version(&locked.version);
+    locked.len() == wanted.len() && locked.iter().zip(&wanted).all(is_locked)
 }
 
 /// The place of one key at the top of a lock.

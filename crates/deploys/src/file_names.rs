@@ -4,7 +4,8 @@ use model::paths::file_name;
 
 use crate::layout::folder_of;
 
-const CHART_LOCK: &str = "Chart.lock";
+/// The files with the dependencies of a chart, each with its lock. A chart with `apiVersion: v1` has the second pair.
+const LOCKS: [(&str, &str); 2] = [("Chart.yaml", "Chart.lock"), ("requirements.yaml", "requirements.lock")];
 pub(crate) const KUSTOMIZATIONS: [&str; 2] = ["kustomization.yaml", "kustomization.yml"];
 
 pub(crate) fn is_kustomization(path: &str) -> bool {
@@ -13,12 +14,12 @@ pub(crate) fn is_kustomization(path: &str) -> bool {
 
 /// Helm writes this file from `Chart.yaml`, so its versions are not those of a service.
 pub fn is_chart_lock(path: &str) -> bool {
-    file_name(path) == CHART_LOCK
+    LOCKS.iter().any(|(_, lock)| *lock == file_name(path))
 }
 
-/// `None`: the file is no `Chart.yaml`.
+/// `None`: the file does not have the dependencies of a chart.
 pub fn lock_of(path: &str) -> Option<String> {
-    (file_name(path) == "Chart.yaml").then(|| format!("{}{CHART_LOCK}", folder_of(path)))
+    LOCKS.iter().find(|(chart, _)| *chart == file_name(path)).map(|(_, lock)| format!("{}{lock}", folder_of(path)))
 }
 
 #[cfg(test)]
@@ -29,6 +30,7 @@ mod tests {
     fn only_the_whole_name_of_a_file_counts() {
         assert_eq!(lock_of("Chart.yaml").as_deref(), Some("Chart.lock"));
         assert_eq!(lock_of("charts/web/Chart.yaml").as_deref(), Some("charts/web/Chart.lock"));
+        assert_eq!(lock_of("web/requirements.yaml").as_deref(), Some("web/requirements.lock"));
         assert_eq!(lock_of("charts/web/my-Chart.yaml"), None);
 
         assert!(is_chart_lock("charts/web/Chart.lock"));

@@ -10,6 +10,7 @@ use places::Places;
 
 use crate::file::{File, Files};
 use crate::layout::{Chain, ServiceLayout};
+use crate::outline::kustomize_image;
 use crate::table::{Cell, Key, Known, Layers, Table};
 use crate::versions::without_name;
 
@@ -70,6 +71,12 @@ fn cells_with<'t>(table: &'t Table, key: &Key) -> impl Iterator<Item = &'t Cell>
     table.lines.iter().flat_map(|line| &line.cells).filter(move |cell| number.is_some_and(|number| cell.value.keys.contains(&number)))
 }
 
+/// Whether this is an entry of Kustomize's `images` that finds its image. If an earlier file gives that image another name, it has no effect.
+fn sets_an_image(table: &Table, key: &Key, environment: &str) -> bool {
+    let mut cells = cells_with(table, key).filter(|cell| cell.chain.environment == environment);
+    key.place.as_ref().and_then(kustomize_image).is_some() && cells.any(|cell| table.overrides_a_value(cell))
+}
+
 /// A hold whose value an environment gets in `before`, and no longer in `after`. A held tag also protects its digest, and the other way round.
 pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> Option<(&'p Mark, &'p str)> {
     let holds_key =
@@ -80,7 +87,8 @@ pub fn passed_hold<'p>(before: &'p Table, after: &Table, holds: &'p [Mark]) -> O
 
         let environment = cell.chain.environment.as_str();
         let [old, new] = [before, after].map(|table| received(table, before.key(cell), environment, |_, _| true));
-        (old != new).then_some((hold, environment))
+        let [had_image, has_image] = [before, after].map(|table| sets_an_image(table, before.key(cell), environment));
+        (old != new || had_image && !has_image).then_some((hold, environment))
     })
 }
 

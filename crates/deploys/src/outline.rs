@@ -15,7 +15,7 @@ use serde_json::Value;
 use crate::deployed::{Certainty, each_version};
 use crate::file::File;
 use crate::file_names::is_kustomization;
-use crate::layout::Declared;
+use crate::layout::{Declared, folder_of};
 use crate::leaves::Leaf;
 use crate::versions::whole_value;
 
@@ -33,6 +33,9 @@ pub struct Outline {
     /// The images that a kustomization renames, by their old names.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) new_names: BTreeMap<String, String>,
+    /// The folders on which a kustomization builds, each with a final slash.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) bases: Vec<String>,
     #[serde(skip)]
     positions: Positions,
 }
@@ -86,6 +89,7 @@ impl Outline {
         });
         if is_kustomization(file.path) {
             outline.new_names = new_names(documents);
+            outline.bases = bases(file.path, documents);
         }
         outline
     }
@@ -113,6 +117,23 @@ impl Outline {
         let is_same = |version: &Version| whole_value(&version.place.at).len() == steps.len() && edits::collide(&version.place, place);
         positions.get(&name(place)).copied().or_else(|| self.all().position(is_same))
     }
+}
+
+/// Only the folders outside its own one. So it has no address, which may contain a password.
+fn bases(path: &str, kustomization: &[Value]) -> Vec<String> {
+    let lists = kustomization.iter().flat_map(|document| ["resources", "bases"].map(|key| document[key].as_array())).flatten();
+    let absolute = |relative: &str| {
+        let mut names: Vec<&str> = folder_of(path).split_terminator('/').collect();
+        for name in relative.split('/').filter(|name| !["", "."].contains(name)) {
+            if name == ".." {
+                names.pop()?;
+            } else {
+                names.push(name);
+            }
+        }
+        Some(names.join("/") + "/")
+    };
+    lists.flatten().filter_map(Value::as_str).filter(|text| text.starts_with("..")).filter_map(absolute).collect()
 }
 
 fn new_names(kustomization: &[Value]) -> BTreeMap<String, String> {

@@ -23,7 +23,8 @@ use crate::versions::{is_version, is_version_of_service};
 pub use cell::{Cell, Layers};
 pub(crate) use declared::slot_of;
 use folders::Folders;
-pub(crate) use warnings::IdleEntry;
+pub(crate) use folders::Undeclared;
+pub(crate) use warnings::Flaw;
 
 /// One key of one file.
 #[derive(Debug, Clone)]
@@ -54,7 +55,7 @@ pub struct Table {
     pub known: Known,
     pub parts: Vec<Part>,
     pub lines: Vec<Line>,
-    pub(crate) idle_entries: Vec<IdleEntry>,
+    pub(crate) flaws: Vec<Flaw>,
     folders: Folders,
 }
 
@@ -145,11 +146,11 @@ impl Table {
         let mut parts = known.layout.as_ref().map(|layout| layout.parts(&paths)).unwrap_or_default();
         share_with_hidden_regions(&known, &mut parts);
 
-        let (lines, idle_entries) = declared::lines(&known, &parts);
+        let (lines, flaws) = declared::lines(&known, &parts);
         let declared: BTreeSet<&String> = parts.iter().flat_map(|part| &part.chains).flat_map(|chain| &chain.files).collect();
         let guessed = guessed_lines(&known, &declared);
 
-        let mut table = Self { folders: Folders::of(&parts), known, parts, lines, idle_entries };
+        let mut table = Self { folders: Folders::of(&parts), known, parts, lines, flaws };
         for line in guessed {
             let service = table.service_around(&line).map_or(line.service.clone(), str::to_owned);
             table.lines.push(Line { service, ..line });
@@ -159,6 +160,11 @@ impl Table {
 
     pub fn key(&self, cell: &Cell) -> &Key {
         &self.known.keys[cell.value.winner]
+    }
+
+    /// Whether an earlier file has a value for the key that wins.
+    pub fn overrides_a_value(&self, cell: &Cell) -> bool {
+        cell.value.overridden().iter().any(|key| matches!(self.known.keys[*key].value, Kept::Value(_)))
     }
 
     /// The position in `keys` of the key with this name.

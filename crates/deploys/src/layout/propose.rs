@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::values::environments::rows;
+use model::decide::values::environments::{is_region, rows};
 use model::decide::values::stages::stage;
 
-use super::pattern::ENVIRONMENT;
+use super::pattern::{ENVIRONMENT, REGION};
 use super::{ServiceLayout, folder_of};
 use crate::file_names::is_kustomization;
-use crate::table::{Table, name_of_file};
+use crate::table::{Known, Table, name_of_file};
 
 /// For a repository that gets no proposal.
 pub const EXAMPLE: &str = "\
@@ -113,7 +113,7 @@ pub fn propose(table: &Table) -> Result<Option<String>, String> {
     }
 
     let mut text = format!("{HEADING}environments: [{}]\nservices:\n", environments.join(", "));
-    for Files { name, inherited, own } in entries(table, &own_paths) {
+    for Files { name, inherited, own } in entries(table, &own_paths)? {
         text += &name.map_or_else(|| "  - files:\n".to_owned(), |name| format!("  - name: {name:?}\n    files:\n"));
         for mut files in [inherited, own].map(Vec::from_iter) {
             files.sort_by_key(|path| is_kustomization(path));
@@ -125,8 +125,28 @@ pub fn propose(table: &Table) -> Result<Option<String>, String> {
     if lines > LINES_MAX {
         return Err(format!("the paths have so many forms that it would need {lines} lines"));
     }
-    ServiceLayout::parse(&text).map_err(|_| "the paths do not fit its patterns".to_owned())?;
+    let layout = ServiceLayout::parse(&text).map_err(|_| "the paths do not fit its patterns".to_owned())?;
+    check(&Table::new(Known { layout: Some(layout), ..table.known.clone() }))?;
     Ok(Some(text))
+}
+
+/// `table` is that of the proposal.
+fn check(table: &Table) -> Result<(), String> {
+    if let Some(flaw) = table.flaws.iter().find(|flaw| flaw.image.is_none()) {
+        return Err(flaw.words.clone());
+    }
+
+    let mut environments = BTreeMap::<Option<&str>, BTreeSet<&String>>::new();
+    for part in &table.parts {
+        let present = part.chains.iter().filter(|chain| chain.is_present);
+        environments.entry(part.service()).or_default().extend(present.map(|chain| &chain.environment));
+    }
+    // For example, each cluster has its own name in the path.
+    let alone = environments.values().filter(|own| own.len() < 2).count();
+    if alone * 2 > environments.len() {
+        return Err("by their paths, most services would be in only one environment".to_owned());
+    }
+    Ok(())
 }
 
 /// The environments in the order of promotion, and the paths of their own files. Only a usual name counts, because `values-blog.yaml` may be a service.
@@ -152,7 +172,7 @@ fn own_files(table: &Table) -> (Vec<&str>, BTreeSet<String>) {
     (environments, paths)
 }
 
-fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Vec<Files> {
+fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Result<Vec<Files>, String> {
     let mut groups = BTreeMap::<_, Vec<OwnFile<'_>>>::new();
     for file in own_paths.iter().map(|path| OwnFile::of(path)) {
         groups.entry(file.shape()).or_default().push(file);
@@ -163,6 +183,9 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Vec<Files> {
     let mut entries = Vec::<Files>::new();
     for (file, group) in groups.values().flat_map(|group| group.iter().map(move |file| (file, group))) {
         let (own, texts) = file.pattern(group);
+        if let Some(name) = texts.iter().find(|text| is_region(text)) {
+            return Err(format!("the paths do not show whether {name} is a service or a region; write {REGION} for a region"));
+        }
         let inherited = name_of_file(file.path).and_then(|name| shared.get(&name)).into_iter().flatten();
         // `cart/migrate` is a part of `cart`.
         let whole = |name: String| services.iter().find(|whole| name.starts_with(&format!("{whole}/"))).cloned().unwrap_or(name);
@@ -180,7 +203,7 @@ fn entries(table: &Table, own_paths: &BTreeSet<String>) -> Vec<Files> {
         }
         entries.push(files);
     }
-    entries
+    Ok(entries)
 }
 
 fn name_of_service(path: &str) -> Option<String> {

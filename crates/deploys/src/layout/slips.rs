@@ -26,7 +26,7 @@ impl ServiceLayout {
             with_own_file.extend(uses.iter().filter(|one| one.fits && one.is_own).map(|one| one.environment));
             let fitting: BTreeSet<&String> = uses.iter().filter(|one| one.fits).map(|one| &one.written).collect();
             for pattern in uses.iter().map(|one| &one.written).filter(|pattern| !fitting.contains(pattern)).collect::<BTreeSet<_>>() {
-                slips.push(format!("{SERVICES_FILE}: {pattern} fits no file that Muster reads. Check its folders and its extension."));
+                slips.push(format!("{SERVICES_FILE}: {pattern} fits no file that Muster reads. Check its folders and its extension, and that a partition allows it."));
             }
 
             let versions = files.iter().flat_map(|path| outlines[*path].all());

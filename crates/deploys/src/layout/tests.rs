@@ -275,6 +275,13 @@ fn a_repository_without_a_short_layout_gets_the_reason() {
         |paths: &[String]| propose(&table(None, &Vec::from_iter(paths.iter().map(|path| (path.as_str(), "imageTag: v1"))))).unwrap_err();
     assert!(reason(&["blog", "fans"].map(|site| format!("wordpress/values-{site}.yaml"))).contains("the usual names of two environments"));
 
+    let regions = ["staging/values.yaml", "prod/eu-west-1/values.yaml", "prod/us-east-1/values.yaml"];
+    assert!(reason(&regions.map(|path| format!("apps/shop/{path}"))).contains("whether eu-west-1 is a service or a region"));
+    assert!(
+        reason(&["staging/blue", "prod/green"].map(|cluster| format!("clusters/{cluster}/shop/values.yaml")))
+            .contains("only one environment")
+    );
+
     let depths = (1..20).flat_map(|depth| ["staging", "prod"].map(|name| format!("{}{name}/values.yaml", "x/".repeat(depth))));
     assert!(reason(&Vec::from_iter(depths)).contains("so many forms"));
 }
@@ -286,4 +293,23 @@ fn the_order_of_files_is_refused_only_if_a_shared_file_hides_an_own_one() {
     assert!(parsed("{production: [base.yaml, values.yaml], dr: [values.yaml, dr.yaml]}").is_ok());
     assert!(parsed("{production: [values-prod.yaml, values.yaml], dr: [values.yaml, dr.yaml]}").is_err());
     assert!(parsed(&format!("[&a a.yaml{}]", ", *a".repeat(399))).unwrap_err().contains("more than 100 paths"));
+}
+
+#[test]
+fn an_overlay_on_another_environment_needs_its_files_in_the_layout() {
+    let texts = [
+        ("shop/base/a.yaml", "containers: [{name: app, image: 'shop:v1'}]"),
+        ("shop/staging/kustomization.yaml", "resources: [../base]\nimages: [{name: shop, newTag: v2}]"),
+        ("shop/prod/kustomization.yaml", "resources: [../staging/]"),
+    ];
+    let cause = "shop/prod/kustomization.yaml builds on shop/staging/, so muster-services.yaml must also list the files there for prod";
+    assert_eq!(propose(&table(None, &texts)), Err(cause.to_owned()));
+
+    let with = |files: &str| format!("environments: [staging, prod]\nservices:\n- name: shop\n  files: {files}");
+    let wrong = with("[shop/base/a.yaml, 'shop/{environment}/kustomization.yaml']");
+    assert_eq!(table(Some(&wrong), &texts).warnings(), [format!("{cause}.")]);
+
+    let staging = "shop/base/a.yaml, shop/staging/kustomization.yaml";
+    let right = with(&format!("{{staging: [{staging}], prod: [{staging}, shop/prod/kustomization.yaml]}}"));
+    assert_eq!((shown(&right, &texts), table(Some(&right), &texts).warnings().len()), (vec!["shop staging=v2 prod=(v2)".to_owned()], 0));
 }

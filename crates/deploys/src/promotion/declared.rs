@@ -13,7 +13,7 @@ use super::pairs::{Pair, Service, Version, Writing, place_of, version_in};
 use crate::differences::sources_for;
 use crate::layout::{Chain, Part};
 use crate::outline;
-use crate::table::{Cell, Layers, Line, Table, slot_of};
+use crate::table::{Cell, Flaw, Layers, Line, Table, slot_of};
 
 struct Pairing<'p> {
     table: &'p Table,
@@ -100,8 +100,9 @@ impl Pairing<'_> {
 
         let read = || sources.iter().chain(&destinations).flat_map(|chain| &chain.files);
         let has_image = |name: &str| part.service().is_some() || lines.iter().any(|line| line.row.key.contains(&format!("[name={name}]")));
-        if let Some(idle) = self.table.idle_entries.iter().find(|idle| read().any(|path| *path == idle.path) && has_image(&idle.name)) {
-            service.obstacle = Some(idle.in_words());
+        let concerns = |flaw: &&Flaw| read().any(|path| *path == flaw.path) && flaw.image.as_deref().is_none_or(has_image);
+        if let Some(flaw) = self.table.flaws.iter().find(concerns) {
+            service.obstacle = Some(flaw.words.clone());
         }
 
         for &destination in &destinations {

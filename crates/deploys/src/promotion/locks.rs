@@ -29,7 +29,7 @@ pub(super) fn copies(values: &[Copied], files: &Files<'_>, direction: Direction<
         }
 
         let Direction { from, .. } = direction;
-        let why = format!("{lock} would not fit the new dependencies, and {from} has no lock for the same ones; update both by a commit");
+        let why = format!("{lock} would not fit the new dependencies, and {from} has no lock that fits them; update both by a commit");
         copies.extend(of_lock(copied, values, &lock, files).ok_or(why)?);
     }
     Ok(copies)
@@ -46,6 +46,11 @@ fn of_lock(copied: &Copied, values: &[Copied], lock: &str, files: &Files<'_>) ->
     }
 
     let source = lock_of(&copied.pair.from.path)?;
+    // The source's own lock may be outdated.
+    if charts::fits(text(lock)?, text(chart)?) && !charts::fits(text(&source)?, &edited) {
+        return None;
+    }
+
     let [new, old] = [text(&source)?, text(lock)?].map(dependency_list);
     let without_versions = |list: &Value| {
         list.as_array().map(|items| items.iter().map(|one| (one["name"].clone(), one["repository"].clone())).collect::<Vec<_>>())

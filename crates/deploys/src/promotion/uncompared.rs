@@ -7,7 +7,8 @@ use model::paths::SERVICES_FILE;
 
 use super::Direction;
 use super::pairs::Service;
-use crate::table::Table;
+use crate::file_names::lock_of;
+use crate::table::{Table, Undeclared};
 
 /// Whether a file of this environment or region can decide what the named one gets.
 fn concerns(environment: &str, named: &str) -> bool {
@@ -15,12 +16,20 @@ fn concerns(environment: &str, named: &str) -> bool {
 }
 
 pub(super) fn name_files(table: &Table, Direction { from, to }: Direction<'_>, services: &mut BTreeMap<String, Service>) {
-    for (reader, path) in table.undeclared_files() {
-        let Some(service) = services.get_mut(&reader.service) else { continue };
+    for Undeclared { path, service, environment } in table.undeclared_files() {
+        let Some(service) = services.get_mut(service) else { continue };
+        let Some(environment) = environment else {
+            // Usually all environments read such a file, as they do a chart. Then nothing stays behind.
+            if lock_of(path).is_none() {
+                service.notes.insert(format!("{path} has a version, and {SERVICES_FILE} does not say which environments read it."));
+            }
+            continue;
+        };
+
         let is_paired = service.sides.iter().flatten().flatten().any(|file| file == path);
-        if is_paired && concerns(&reader.environment, to) {
+        if is_paired && concerns(&environment, to) {
             service.notes.insert(format!("{SERVICES_FILE} does not name {path}, so Muster has paired it by its path. Declare it there."));
-        } else if !is_paired && [from, to].iter().any(|named| concerns(&reader.environment, named)) {
+        } else if !is_paired && [from, to].iter().any(|named| concerns(&environment, named)) {
             service.left.insert(format!("{path} has a version that Muster has not compared. Declare that file in {SERVICES_FILE}"));
         }
     }

@@ -106,7 +106,9 @@ impl Inheritance {
         for step in steps {
             let has_moving_partner = steps.iter().any(|other| !other.stays() && are_partners(other.present, step.present));
             let is_absent = *step.to == Kept::Missing || self.value_at(&step.present.path, &step.present.key, step.seen) == Kept::Missing;
-            let below = self.below(step.present).filter(|_| is_absent && (!step.stays() || has_moving_partner));
+            let below = self
+                .below(step.present)
+                .filter(|_| is_absent && !is_replaced_by_digest(step, steps) && (!step.stays() || has_moving_partner));
 
             let as_override = below.and_then(|(_, below)| self.as_override(step, &below, &step.present.new));
             all.extend(as_override.or_else(|| Returned::as_written(step)));
@@ -262,6 +264,13 @@ impl Inheritance {
             |other: &Landed| are_partners(other, change) && other.merged_at < change.merged_at && other.merge_sha != change.merge_sha;
         change.is_first_value() && (has_added_file || self.history.iter().any(is_older_partner))
     }
+}
+
+/// An entry of Kustomize's `images` with only a digest drops the inherited tag. So that tag has not run.
+fn is_replaced_by_digest(step: &Step<'_>, steps: &[Step<'_>]) -> bool {
+    let is_tag = |place: &Edit| kustomize_image(place).is_some() && KeyKind::of_place(&place.at) == KeyKind::Tag;
+    step.present.place.as_ref().is_some_and(is_tag)
+        && steps.iter().any(|other| are_partners(other.present, step.present) && matches!(other.to, Kept::Value(_)))
 }
 
 fn are_partners(one: &Landed, other: &Landed) -> bool {

@@ -9,8 +9,9 @@ use edits::images::KeyKind;
 use edits::{Action, Edit, Step};
 use model::decide::values::Kept;
 use model::decide::values::environments::Row;
+use model::paths::SERVICES_FILE;
 
-use super::{Cell, IdleEntry, Known, Layers, Line};
+use super::{Cell, Flaw, Known, Layers, Line};
 use crate::layout::{Chain, Part, folder_of, with_stars};
 use crate::leaves::{INNER, keys_of, place_at};
 use crate::outline::{is_set_by_kustomize, kustomize_image};
@@ -72,22 +73,23 @@ struct Resolver<'k> {
     known: &'k Known,
     environments: &'k [String],
     by_path: BTreeMap<&'k str, Vec<usize>>,
-    idle_entries: BTreeSet<IdleEntry>,
+    flaws: BTreeSet<Flaw>,
 }
 
-pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, Vec<IdleEntry>) {
+pub(super) fn lines(known: &Known, parts: &[Part]) -> (Vec<Line>, Vec<Flaw>) {
     let Some(layout) = &known.layout else { return Default::default() };
-    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), idle_entries: BTreeSet::new() };
+    let mut resolver = Resolver { known, environments: &layout.environments, by_path: BTreeMap::new(), flaws: BTreeSet::new() };
     for (number, key) in known.keys.iter().enumerate() {
         resolver.by_path.entry(&key.path).or_default().push(number);
     }
     let lines = parts.iter().enumerate().flat_map(|(number, part)| resolver.lines_of(number, part)).collect();
-    (lines, Vec::from_iter(resolver.idle_entries))
+    (lines, Vec::from_iter(resolver.flaws))
 }
 
 impl<'k> Resolver<'k> {
     fn lines_of(&mut self, number: usize, part: &'k Part) -> Vec<Line> {
         let chains = part.chains.iter().filter(|chain| chain.is_present);
+        chains.clone().for_each(|chain| self.note_unlisted_bases(part, chain));
         let winners: Vec<(&Chain, Vec<Found<'k>>)> = chains.map(|chain| (chain, self.winners(part, chain))).collect();
 
         let selected: BTreeSet<&str> = winners.iter().flat_map(|(_, found)| found).filter_map(|found| found.selects).collect();
@@ -190,7 +192,7 @@ impl<'k> Resolver<'k> {
         for found in by_name {
             let same_image = by_image.entry(found.selects).or_default();
             if let Some(idle) = self.idle_entry(chain, &found, same_image) {
-                self.idle_entries.insert(idle);
+                self.flaws.insert(idle);
             } else if let Some(winner) = override_images(same_image, found) {
                 by_image.entry(winner.image).or_default().push(winner);
             }
@@ -202,7 +204,7 @@ impl<'k> Resolver<'k> {
     }
 
     /// `same_image` has the winners so far whose image has the name that the entry selects.
-    fn idle_entry(&self, chain: &Chain, entry: &Found<'k>, same_image: &[Found<'k>]) -> Option<IdleEntry> {
+    fn idle_entry(&self, chain: &Chain, entry: &Found<'k>, same_image: &[Found<'k>]) -> Option<Flaw> {
         let name = kustomize_image(self.known.keys[entry.layers.winner].place.as_ref()?).filter(|_| !entry.is_missing)?;
         let mut earlier = chain.files[..entry.position].iter().enumerate().rev();
         let (position, renamed_by, new_name) =
@@ -210,8 +212,24 @@ impl<'k> Resolver<'k> {
 
         // A later folder can add a container with the old name.
         let has_later_image = same_image.iter().any(|other| other.position > position && folder_of(other.path) != folder_of(renamed_by));
-        let [path, name] = [entry.path, name].map(str::to_owned);
-        (!has_later_image).then(|| IdleEntry { path, name, renamed_by: renamed_by.clone(), new_name: new_name.clone() })
+        let path = entry.path;
+        let words =
+            format!("images[name={name}] of {path} matches no image, because {renamed_by} renames it; write name: {new_name} there");
+        (!has_later_image).then(|| Flaw { path: path.to_owned(), image: Some(name.to_owned()), words })
+    }
+
+    /// A kustomization that builds on the folder of another environment gets versions from files that its list lacks.
+    fn note_unlisted_bases(&mut self, part: &Part, chain: &Chain) {
+        for path in &chain.files {
+            for base in self.known.outlines.get(path).iter().flat_map(|outline| &outline.bases) {
+                let is_in_base = |file: &String| folder_of(file) == base && self.known.outlines.contains_key(file);
+                if part.chains.iter().flat_map(|other| &other.files).any(is_in_base) && !chain.files.iter().any(is_in_base) {
+                    let environment = &chain.environment;
+                    let words = format!("{path} builds on {base}, so {SERVICES_FILE} must also list the files there for {environment}");
+                    self.flaws.insert(Flaw { path: path.clone(), image: None, words });
+                }
+            }
+        }
     }
 
     fn keys_in(&self, part: &Part, chain: &'k Chain, position: usize) -> Vec<Found<'k>> {

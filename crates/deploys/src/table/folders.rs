@@ -18,6 +18,14 @@ impl Folders {
     }
 }
 
+/// A file in the folder of a service that the layout does not name.
+pub(crate) struct Undeclared<'t> {
+    pub path: &'t str,
+    pub service: &'t str,
+    /// `None`: its path shows none.
+    pub environment: Option<String>,
+}
+
 impl Table {
     /// The part with the innermost folder around this file.
     fn part_around(&self, path: &str) -> Option<&Part> {
@@ -36,16 +44,16 @@ impl Table {
             || self.part_around(path).or_else(|| self.only_part_near(path)).and_then(Part::service).is_some_and(&is_service)
     }
 
-    /// The undeclared files in the folders of the services that have a version, and that belong to one environment.
-    pub(crate) fn undeclared_files(&self) -> BTreeSet<(Reader, &str)> {
-        let Some(layout) = &self.known.layout else { return BTreeSet::new() };
+    /// The undeclared files in the folders of the services that have a version.
+    pub(crate) fn undeclared_files(&self) -> Vec<Undeclared<'_>> {
+        let Some(layout) = &self.known.layout else { return Vec::new() };
         let mut paths = BTreeSet::new();
         for line in self.lines.iter().filter(|line| line.part.is_none()) {
             let keys = line.cells.iter().map(|cell| self.key(cell)).filter(|key| matches!(key.value, Kept::Value(_)));
             let versions = keys.filter(|key| line.is_version || layout.versions_in_folder(&key.path).contains(&key.name));
             paths.extend(versions.map(|key| key.path.as_str()));
         }
-        paths.into_iter().filter_map(|path| Some((self.reader_by_folder(path)?, path))).collect()
+        paths.into_iter().filter_map(|path| self.undeclared(path)).collect()
     }
 
     /// The services with a file that the caller may not read, each with the environment of that file.
@@ -56,7 +64,8 @@ impl Table {
             if layout.declared(path).is_some() {
                 readers.extend(layout.readers(path));
             } else {
-                readers.extend(self.reader_by_folder(path));
+                let Some(Undeclared { service, environment: Some(environment), .. }) = self.undeclared(path) else { continue };
+                readers.insert(Reader { service: service.to_owned(), environment, entry: None });
             }
         }
         readers
@@ -70,9 +79,8 @@ impl Table {
         (!has_other_service).then_some(part)
     }
 
-    fn reader_by_folder(&self, path: &str) -> Option<Reader> {
+    fn undeclared<'t>(&'t self, path: &'t str) -> Option<Undeclared<'t>> {
         let part = self.part_around(path).or_else(|| self.only_part_near(path))?;
-        let environment = self.known.layout.as_ref()?.environment_of(part, path)?;
-        Some(Reader { service: part.service()?.to_owned(), environment, entry: None })
+        Some(Undeclared { path, service: part.service()?, environment: self.known.layout.as_ref()?.environment_of(part, path) })
     }
 }

@@ -7,20 +7,14 @@ use super::Table;
 /// Sentences of one kind.
 const NAMED_MAX: usize = 10;
 
-/// An entry of Kustomize's `images` that has no effect, because an earlier file has renamed its image.
+/// A kustomization that does not work as the layout suggests.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct IdleEntry {
+pub(crate) struct Flaw {
     pub path: String,
-    pub name: String,
-    pub renamed_by: String,
-    pub new_name: String,
-}
-
-impl IdleEntry {
-    pub fn in_words(&self) -> String {
-        let Self { path, name, renamed_by, new_name } = self;
-        format!("images[name={name}] of {path} matches no image, because {renamed_by} renames it; write name: {new_name} there")
-    }
+    /// `None`: it concerns all images of the file.
+    pub image: Option<String>,
+    /// A sentence without its full stop.
+    pub words: String,
 }
 
 impl Table {
@@ -35,8 +29,8 @@ impl Table {
                 .push(format!("{path}: {cause}. Muster shows no version that this file could set, and does not promote its service."));
         }
 
-        let idle = self.idle_entries.iter().map(|entry| format!("{}.", entry.in_words())).collect();
-        [first_of(unreadable, "files cannot be read"), first_of(idle, "entries match no image")].concat()
+        let flaws = self.flaws.iter().map(|flaw| format!("{}.", flaw.words)).collect();
+        [first_of(unreadable, "files cannot be read"), first_of(flaws, "kustomizations do not fit the layout")].concat()
     }
 
     /// As [`Self::warnings`], with the slips of the layout itself. The table must have all files of the branch.

@@ -5,6 +5,7 @@ mod file;
 pub mod first;
 pub mod image_names;
 pub(super) mod layout;
+mod overrides;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,6 +66,7 @@ pub(super) async fn record(
 
     let paths: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
     for partition in partitions {
+        Box::pin(recorder.record_new_overrides(partition, &paths)).await?;
         recorder.record(Pass::Commits, partition, &paths).await?;
         recorder.record(Pass::Head, partition, &paths).await?;
         recorder.record_first_values(partition, files).await?;

@@ -39,7 +39,7 @@ pub async fn warnings(client: &Client, target: &str, change: &Change) -> BTreeSe
         let was_exact = present.is_some_and(|value| value.as_str().is_some_and(is_exact));
         if !was_exact || locked.is_none_or(|locked| edit.action != Action::Set(locked.value)) {
             warnings.insert(format!(
-                "Warning: {lock} will not fit the new dependencies, so Helm will refuse the chart. \
+                "Warning: {lock} will not fit the new dependencies, so `helm dependency build` will fail. \
                  Run `helm dependency update`, and commit the lock."
             ));
         }

@@ -170,3 +170,20 @@ async fn a_rollback_does_not_return_to_an_outdated_lock_unless_the_lock_is_outda
     shop.commit_files(&chart("prod", "4.0.0")).await;
     shop.expect("olga", &format!("rollback {CHART} --yes"), 1, "Chart.lock would not fit the dependencies").await;
 }
+
+#[test]
+fn muster_and_helm_agree_on_the_digest_of_a_lock() {
+    let members = ["alias: web", "condition: lib.enabled\n    tags: [a, b]\n    import-values: [data, {child: a, parent: b}]"];
+    for wanted in ["1.2.0", "'>=1.0.0 <2.0.0'", "1.2"] {
+        let [(_, chart), (_, lock)] = &chart_with("prod", wanted, "1.2.0", &members)[..] else { panic!("two files") };
+        assert!(deploys::charts::fits(lock, chart), "{chart}{lock}");
+        assert!(!deploys::charts::fits(lock, &chart.replace("web", "worker")), "{chart}{lock}");
+    }
+}
+
+#[tokio::test]
+async fn an_outdated_lock_of_the_source_is_not_promoted() {
+    let shop = Shop::with_charts(&[chart("prod", "1.0.0"), chart("staging", "2.0.0")]).await;
+    shop.commit_files(&chart("staging", "3.0.0")[..1]).await;
+    shop.promote("olga", "shop --yes", 1, "staging has no lock that fits them").await;
+}

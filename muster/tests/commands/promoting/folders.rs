@@ -44,10 +44,14 @@ async fn a_version_that_only_the_destination_has_beside_its_files_is_named_at_on
     let shop =
         Shop::with_entries("- files: 'apps/units/{service}/{environment}/base/a.yaml'", &[("apps/units/shop/ENV/base/a.yaml", TAG)]).await;
     let pin = "images: [{name: shop, newTag: 0.9.0}]\n";
-    let others = [("apps/units/shop/dev/us/kustomization.yaml", pin), ("apps/units/shop/prod/notes.yaml", "replicas: 3\n")];
+    let others = [("apps/units/other/prod/us/kustomization.yaml", pin), ("apps/units/shop/prod/notes.yaml", "replicas: 3\n")];
     shop.commit(&others).await;
     let clean = shop.promote("olga", "shop --dry-run", 0, "would promote 1 service").await;
     assert!(!clean.err.contains("Stays behind") && !clean.err.contains("Note"), "{clean:?}");
+
+    shop.commit(&[("apps/units/shop/hotfix/kustomization.yaml", pin)]).await;
+    let noted = shop.promote("olga", "shop --dry-run", 0, "Note: apps/units/shop/hotfix/kustomization.yaml has a version").await;
+    assert!(!noted.err.contains("Stays behind"), "{noted:?}");
 
     shop.commit(&[("apps/units/shop/prod/us/kustomization.yaml", pin)]).await;
     let done = shop.promote("olga", "shop --yes --wait", 0, "Stays behind: apps/units/shop/prod/us/kustomization.yaml").await;

@@ -338,3 +338,41 @@ async fn a_waiting_version_that_the_source_lacks_is_named() {
     shop.send("olga", &format!("set {} image.tag=v2 --create", path("prod/cart"))).await;
     shop.promote("olga", "cart --dry-run", 0, "is v2 in prod, and staging has no such value").await;
 }
+
+#[tokio::test]
+async fn an_override_that_a_person_has_added_is_rolled_back_to_the_value_that_ran() {
+    let shop = Shop::declaring(&[INHERITING[0], INHERITING[1], ("prod/cart", "worker: {imageTag: w1}\n")]).await;
+    shop.set("prod/cart", "worker.imageTag=w2", 0, "").await;
+    shop.set("base/cart", "image.tag=v3", 0, "").await;
+    // The commit also adds an image that production has never had.
+    shop.push("prod/cart", "worker: {imageTag: w2}\nimage: {tag: v5}\ncron: {imageTag: c1}\n").await;
+    shop.set("base/cart", "image.tag=v4", 0, "").await;
+
+    shop.expect("olga", "rollback cart --env prod --yes --wait", 0, "image.tag v5 → v3").await;
+    assert_eq!(shop.text("prod/cart"), "worker: {imageTag: w2}\nimage: {tag: v3}\ncron: {imageTag: c1}");
+}
+
+const OVERLAYS: &str = "- files: ['apps/{service}/base/all.yaml', 'apps/{service}/{environment}/kustomization.yaml']";
+const BASE: (&str, &str) = ("apps/shop/base/all.yaml", "containers:\n  - {name: app, image: 'r/shop:0.1.0'}\nreplicas: 1\n");
+
+#[tokio::test]
+async fn a_rollback_returns_to_a_digest_that_kustomize_had_without_a_tag() {
+    let pinned = "images:\n  - name: r/shop\n    digest: sha256:11";
+    let staging = ("apps/shop/staging/kustomization.yaml", "images: [{name: r/shop, newTag: 2.0.0}]\n");
+    let shop = Shop::with_entries(OVERLAYS, &[BASE, staging, ("apps/shop/prod/kustomization.yaml", &format!("{pinned}\n"))]).await;
+
+    let promoted = shop.promote("olga", "shop --yes --wait", 0, "Promoted 1 service").await;
+    shop.undo(&promoted).await;
+    assert_eq!(shop.journey.file_on_main("apps/shop/prod/kustomization.yaml").expect("a file"), pinned);
+}
+
+#[tokio::test]
+async fn another_name_in_the_base_does_not_pass_a_held_tag_of_kustomize() {
+    let shop =
+        Shop::with_entries(OVERLAYS, &[BASE, ("apps/shop/ENV/kustomization.yaml", "images: [{name: r/shop, newTag: VERSION}]\n")]).await;
+    shop.expect("olga", "set apps/shop/prod/kustomization.yaml images[name=r/shop].newTag=0.9.0 --hold -m bad --wait", 0, "").await;
+
+    let set_image = |image: &str| format!("set {} containers[name=app].image={image} --wait", BASE.0);
+    shop.expect("olga", &set_image("other/shop:7.0.0"), 8, "prod gets a held value").await;
+    shop.expect("olga", &set_image("r/shop:7.0.0"), 0, "").await;
+}

@@ -153,7 +153,7 @@ impl Recorder<'_> {
         Err(outrun(self.moved.project))
     }
 
-    async fn first_values(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<Option<RecordFound>, EffectError> {
+    pub(super) async fn first_values(&mut self, partition: &Partition, paths: &BTreeSet<&str>) -> Result<Option<RecordFound>, EffectError> {
         let store = &self.relay.store;
         let head = self.moved.head;
         let layout = partition.settings.layout();

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use deploys::charts::{dependency_list, has_versions, is_of_dependencies, is_same_lock, new_versions};
+use deploys::charts::{dependency_list, fits, is_of_dependencies, new_versions};
 use deploys::file_names::lock_of;
 use deploys::inheritance::Texts;
 use model::paths::is_generated;
-use model::request::Change;
 use shared::read::partitions::partition;
 
 use super::{Check, Member, texts_after, texts_at};
@@ -45,12 +44,8 @@ impl Check<'_> {
             }
 
             // A team whose lock is outdated already does not rely on it.
-            let is_in_use = !is_generated(&lock, &generated) && text(&before, &lock).is_some_and(|lock| has_versions(lock, old));
-            if !is_in_use {
-                continue;
-            }
-            let may_fit = text(&after, &lock).is_some_and(|lock| has_versions(lock, new));
-            if !may_fit || !self.had_both(change, [chart, &lock], &after).await? {
+            let is_in_use = !is_generated(&lock, &generated) && text(&before, &lock).is_some_and(|lock| fits(lock, old));
+            if is_in_use && !text(&after, &lock).is_some_and(|lock| fits(lock, new)) {
                 return Ok(Some(format!(
                     "{lock} would not fit the dependencies of {chart}, so Helm would refuse the chart; \
                      roll back again, or change both files by a commit"
@@ -58,19 +53,5 @@ impl Check<'_> {
             }
         }
         Ok(None)
-    }
-
-    /// Whether a commit to which the rollback returns had these dependencies with this lock. Only Helm can make another pair.
-    async fn had_both(&self, change: &Change, [chart, lock]: [&String; 2], after: &Texts) -> Result<bool, EffectError> {
-        let paths = BTreeSet::from([chart.clone(), lock.clone()]);
-        let own = change.written_in().iter().filter(|one| paths.contains(&one.path));
-        for commit in own.map(|one| one.earlier_commit()).collect::<BTreeSet<_>>() {
-            let earlier = self.earlier_texts(commit, &paths).await?;
-            let has_dependencies = text(&earlier, chart).map(dependency_list) == text(after, chart).map(dependency_list);
-            if has_dependencies && text(&earlier, lock).zip(text(after, lock)).is_some_and(|(old, new)| is_same_lock(old, new)) {
-                return Ok(true);
-            }
-        }
-        Ok(false)
     }
 }
