@@ -1122,7 +1122,7 @@
 
 - id: R-folder-overlap
   what: "folders of one branch do not overlap"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "!one.settings.closed && !settings.closed"
   replacement: "one.settings.closed && settings.closed"
   killers: [operate::ops::folders::folders_of_one_branch_cannot_overlap]
@@ -1241,35 +1241,35 @@
 
 - id: R-folder-rules-stay
   what: "a partition with rules joins no branch without them"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "own_rules && !branch_rules && moves(now, settings)"
   replacement: "false"
   killers: [operate::ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
 - id: R-join-awaits-rules
   what: "a partition that requires rules is never without them"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "self.awaits_rules(current.as_ref(), &siblings)"
   replacement: "false"
   killers: [operate::ops::rules::a_partition_that_requires_rules_has_empty_ones_until_its_file_comes]
 
 - id: R-join-open-branch
   what: "require_rules is refused on a branch that works without rules"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "self.wish.require_rules && !has_rules"
   replacement: "false"
   killers: [operate::ops::rules::a_partition_on_a_second_branch_is_told_of_missing_rules_and_of_clashes]
 
 - id: R-move-since-read
   what: "the partition still has the project and the branch that were read"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "self.wish.read_location.is_some()"
   replacement: "false"
   killers: [scenarios::stale_reads::actions::a_partition_that_has_moved_meanwhile_keeps_its_new_project]
 
 - id: R-move-waits-for-batch
   what: "only a renamed branch can be left during a batch"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "self.wish.renamed_from.as_ref() == Some(&now.target_branch)"
   replacement: "true"
   killers: [operate::ops::partitions::the_target_branch_cannot_change_during_a_batch]
@@ -2180,7 +2180,7 @@
 
 - id: R-secret-shared
   what: "the partitions of a branch share their patterns"
-  file: shared/src/transactions/operate/set_partition/mod.rs
+  file: shared/src/transactions/operate/set_partition.rs
   text: "one.settings.secrets != *patterns"
   replacement: "one.settings.closed"
   killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
@@ -2194,7 +2194,7 @@
 
 - id: R-values-secret
   what: "the data of a Secret is not kept"
-  file: crates/model/src/decide/values/mod.rs
+  file: crates/model/src/decide/values.rs
   text: "is_secret(&edit.at, &value, file)"
   replacement: "false"
   killers: [values::recording::secrets_and_forgotten_names_are_not_kept]
@@ -2763,14 +2763,14 @@
 
 - id: R-names-own
   what: "operators cannot change their own names"
-  file: shared/src/transactions/access/names/mod.rs
+  file: shared/src/transactions/access/names.rs
   text: "own.contains(&Party::named(name.as_str()))"
   replacement: "own.contains(&Party::named(name.as_str())) && false"
   killers: [access::lockouts::links::an_operator_cannot_change_their_own_names]
 
 - id: R-names-locked
   what: "the links of a person do not change during a lock-out"
-  file: shared/src/transactions/access/names/mod.rs
+  file: shared/src/transactions/access/names.rs
   text: "is_any_locked(tx, &[Party::named(name.as_str())]).await?"
   replacement: "false"
   killers: [access::lockouts::links::offboard_locks_all_names_out_and_ends_their_proposals_and_approvals]
@@ -4813,7 +4813,7 @@
 
 - id: R-end-forgetting-own
   what: "a call ends only its own forgetting"
-  file: shared/src/transactions/access/forget/mod.rs
+  file: shared/src/transactions/access/forget.rs
   text: "pseudonym == self.pseudonym"
   replacement: "!pseudonym.is_empty()"
   killers: [operate::ops::forgetting::only_its_own_pseudonym_ends_a_forgetting]
@@ -5011,14 +5011,14 @@
 
 - id: R-apply-skipped
   what: "only a success applies a request"
-  file: crates/model/src/decide/apply/mod.rs
+  file: crates/model/src/decide/apply.rs
   text: "check.result == CheckResult::Passed"
   replacement: "check.result <= CheckResult::NotRun"
   killers: [values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
 
 - id: R-apply-replaced
   what: "a later success applies only what its commit still has"
-  file: crates/model/src/decide/apply/mod.rs
+  file: crates/model/src/decide/apply.rs
   text: "file.is_in(there)"
   replacement: "file.is_in(there) || true"
   killers: [values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]

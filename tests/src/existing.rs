@@ -44,7 +44,7 @@ fn collect(folder: &Path, module: &str, names: &mut BTreeSet<String>) {
             continue;
         }
         let source = fs::read_to_string(&path).expect("a source can be read");
-        let module = if ["mod", "lib", "main"].contains(&stem.as_str()) { module.to_owned() } else { format!("{module}{stem}::") };
+        let module = if ["lib", "main"].contains(&stem.as_str()) { module.to_owned() } else { format!("{module}{stem}::") };
         let inner = if source.contains("#[cfg(test)]\nmod tests {") { "tests::" } else { "" };
         names.extend(tests_of(&source).into_iter().map(|name| format!("{module}{inner}{name}")));
         // The contract makes a test of each of its rules for each forge.

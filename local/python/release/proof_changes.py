@@ -36,7 +36,7 @@ def commands(since: str) -> Choice:
     names: set[str] = set()
     for file in (CHECKOUT / TRANSACTIONS).rglob("*.rs"):
         path = file.relative_to(CHECKOUT)
-        own = path.parent if path.name == "mod.rs" else path.with_suffix("")
+        own = path.with_suffix("")
         folder = next((shared for shared in SHARED_FOLDERS if path.is_relative_to(shared)), own)
         if any(one == path or one.is_relative_to(folder) for one in changed):
             names.update(re.findall(r"const NAME: &'static str = \"(\w+)\"", file.read_text()))
@@ -72,7 +72,7 @@ CHOICES: dict[str, Callable[[str], Choice]] = {
 
 def catalog() -> dict[str, str]:
     """The name of the transaction of each command."""
-    return dict(re.findall(r'^ +(\w+): "(\w+)",$', (CHECKOUT / "tests/src/catalog/mod.rs").read_text(), re.MULTILINE))
+    return dict(re.findall(r'^ +(\w+): "(\w+)",$', (CHECKOUT / "tests/src/catalog.rs").read_text(), re.MULTILINE))
 
 
 def git(*arguments: str) -> str:

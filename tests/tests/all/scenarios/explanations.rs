@@ -72,7 +72,7 @@ fn codes_in_the_source() -> BTreeSet<String> {
         if path.ends_with("model/src/proposal.rs") {
             codes.extend(text.split("=> Some(\"").skip(1).filter_map(|rest| rest.split('"').next()));
         }
-        if ["decide/order/mod.rs", "decide/settlement.rs", "branch/lost_batches.rs", "branch/rewrites.rs"]
+        if ["decide/order.rs", "decide/settlement.rs", "branch/lost_batches.rs", "branch/rewrites.rs"]
             .iter()
             .any(|file| path.ends_with(file))
         {

@@ -36,7 +36,7 @@ fn is_within(path: &str, module: &str) -> bool {
 
 fn module_of(file: &str) -> String {
     let (_, below) = file.split_once("/src/").expect("a source of a crate");
-    below.trim_end_matches(".rs").trim_end_matches("/mod").replace('/', "::")
+    below.trim_end_matches(".rs").replace('/', "::")
 }
 
 fn layer(path: &str) -> Option<usize> {

@@ -5,18 +5,17 @@ mod forms;
 pub mod limits;
 mod lists;
 
-use apply_checks::wrong_apply_checks;
-use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
-use limits::{Limits, LimitsWish};
-pub use lists::generated_with_accesses;
-use lists::{wrong_generated, wrong_labels, wrong_no_access, wrong_reviewers};
-
 use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
 use crate::input_error::InputError;
 use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
 use crate::portable;
 use crate::secrets::Patterns;
+use apply_checks::wrong_apply_checks;
+use forms::{wrong_branch, wrong_checks, wrong_prefixes, wrong_project, wrong_template};
+use limits::{Limits, LimitsWish};
+pub use lists::generated_with_accesses;
+use lists::{wrong_generated, wrong_labels, wrong_no_access, wrong_reviewers};
 
 /// Settings to be changed. An omitted setting stays as it is. For a new partition `project`, `target_branch` and `allowed_prefixes`
 /// are needed.

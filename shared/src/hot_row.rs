@@ -6,7 +6,7 @@
 //!
 //! [`Counters`] is such a kind: numbers between two bounds. Requests for one target also form groups
 //! ([`crate::transactions::admit::Admissions`]). `docs/HOT_ROW.md` has an example, which is this module's documentation test.
-#![cfg_attr(doctest, doc = include_str!("../../../docs/HOT_ROW.md"))]
+#![cfg_attr(doctest, doc = include_str!("../../docs/HOT_ROW.md"))]
 
 mod counters;
 mod fold;
@@ -16,7 +16,6 @@ mod merger;
 mod rows;
 
 use crate::packet::Statement;
-
 pub use counters::{Addition, CounterRow, Counters};
 pub use fold::{Counter, Verdict};
 pub use groups::{Drawn, Groups, Limits, Unanswered, Work};

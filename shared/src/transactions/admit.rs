@@ -38,7 +38,6 @@ use model::state::{AccessStatus, OperationStatus, ProposalStatus};
 use serde::{Deserialize, Serialize};
 
 use crate::tx::outcomes;
-
 pub use admissions::{Admissions, MemberAnswer, admit_all, admit_one, admit_or_rehearse};
 pub use again::{SendAgain, SendAgainOutcome};
 pub(crate) use approved::Approved;

@@ -11,7 +11,6 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use crate::sample::{SampleForge, secret};
-
 pub use apply_job::ApplyJob;
 
 const MERGES_TAKE_MAX: Duration = Duration::from_secs(300);
@@ -43,12 +42,12 @@ struct Step {
 
 impl Story {
     pub fn read() -> Result<Self> {
-        serde_saphyr::from_str(include_str!("story.yaml")).context("the story of the samples is not valid")
+        serde_saphyr::from_str(include_str!("samples/story.yaml")).context("the story of the samples is not valid")
     }
 
     /// Pushes the files, and makes the calls to the Muster whose API has the root `api`. The last requests still wait when it returns.
     pub async fn play(&self, forge: &SampleForge, api: &str) -> Result<()> {
-        let files: BTreeMap<String, String> = serde_saphyr::from_str(include_str!("files.yaml"))?;
+        let files: BTreeMap<String, String> = serde_saphyr::from_str(include_str!("samples/files.yaml"))?;
         forge.add_checked_files(&files).await?;
         let http = reqwest::Client::builder().no_proxy().build()?;
         for step in &self.steps {

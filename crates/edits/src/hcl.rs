@@ -11,7 +11,6 @@ use crate::rewrite::{Change, Parent, Writer};
 use crate::splice::Written;
 use crate::tree::{Id, Shape};
 use crate::{Cause, Format, brackets};
-
 pub(crate) use align::collapsing_breaks_alignment;
 pub(crate) use read::read;
 

@@ -8,7 +8,6 @@ use crate::layout::{self, Dialect, Line};
 use crate::rewrite::{Change, Parent, Writer};
 use crate::tree::Id;
 use crate::{Cause, Format, brackets};
-
 pub(crate) use read::read;
 
 pub(crate) struct Json;

@@ -13,6 +13,9 @@ pub mod trailer;
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
+use model::moment::Moment;
+use model::settings::Settings;
+
 pub use error::{ForgeError, Symptom};
 pub use facts::{Approvals, Hold, JobFailure, Mergeability, MrFacts, MrState, PipelineState, Rerun};
 pub use files::{Depth, EDITED_BYTES_MAX, ExistingFile, FileAction, FileContent, FileDifference, FolderEntry, PathQuery};
@@ -25,8 +28,6 @@ pub use model::decide::job_output::JobOutput;
 pub use model::decide::render::Kind;
 pub use model::decide::settlement::Target as TargetHealth;
 pub use model::forge_words::ForgeWords;
-use model::moment::Moment;
-use model::settings::Settings;
 
 /// One project and target branch on the forge.
 #[derive(Debug, Clone, PartialEq, Eq)]

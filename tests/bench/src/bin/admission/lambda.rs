@@ -11,6 +11,7 @@ use muster_bench::numbers::{Spread, count};
 use muster_bench::report::{self, Table};
 use muster_bench::server::Servers;
 use muster_bench::settings::{Addresses, Flags};
+
 use sandboxes::{AT_ONCE, Callers, Cell, Sandboxes};
 
 struct Round {

@@ -6,13 +6,13 @@ mod listing;
 use std::borrow::Cow;
 
 use edits::Edit;
-pub use listing::{Form, Listing};
 use places::{Access, Attributes, Places};
 
 use crate::input_error::InputError;
 use crate::paths;
 use crate::request::{FileChange, GrantChange, Request, Writes};
 use crate::rules::FILE as RULES_FILE;
+pub use listing::{Form, Listing};
 
 /// The `path_template` of a partition that keeps no accesses. No file has such a path, and every release refuses to write one.
 pub const NO_ACCESSES: &str = ".git/no-accesses/{target_key}/{subject_id}";

@@ -10,7 +10,6 @@ use crate::models::{New, old_entry};
 use crate::rewrite::{Change, Entry, Parent, Writer};
 use crate::tree::{Id, Kind, Shape};
 use crate::{Cause, Format, brackets};
-
 pub(crate) use read::read;
 
 pub(crate) struct Toml;

@@ -12,9 +12,10 @@ pub(crate) mod reply;
 use std::sync::Arc;
 use std::time::Duration;
 
+use reqwest::header::HeaderValue;
+
 use address::BadForgeOptions;
 use probe::CallProbe;
-use reqwest::header::HeaderValue;
 
 /// Address, token and time limits of a forge.
 pub struct ForgeOptions {

@@ -11,7 +11,6 @@ use crate::layout::{self, Dialect, Line};
 use crate::rewrite::{Change, Parent, Writer};
 use crate::tree::{Id, Kind, Shape};
 use crate::{Cause, Format, brackets};
-
 pub(crate) use read::read;
 
 pub(crate) struct Yaml;

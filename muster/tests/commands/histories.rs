@@ -20,9 +20,10 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Mutex;
 
+use local::environment::variable;
+
 use generator::steps_of;
 use judge::Fault;
-use local::environment::variable;
 use steps::{Kind, Step, read_story, write_story};
 use team::Team;
 

@@ -6,12 +6,11 @@ mod line;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use expected::{Expected, ExpectedFile, FileAt, FilesAt, Passed, expected_of};
-pub use line::Line;
-
 use crate::rules::Pattern;
 use crate::settings::apply_checks::checks_of;
 use crate::state::ApplyStatus;
+pub use expected::{Expected, ExpectedFile, FileAt, FilesAt, Passed, expected_of};
+pub use line::Line;
 
 /// Most checks of a commit that a request names.
 const NAMES_MAX: usize = 20;

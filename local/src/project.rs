@@ -23,7 +23,7 @@ const REQUESTER: &str = "ann@example.com";
 /// The partition `default` must exist.
 pub async fn prepare(stack: &Stack, caller: &Caller) -> Result<()> {
     heading("applications, rules and a proposal for your own commands");
-    stack.own_forge()?.add_checked_files(&serde_saphyr::from_str(include_str!("files.yaml"))?).await?;
+    stack.own_forge()?.add_checked_files(&serde_saphyr::from_str(include_str!("project/files.yaml"))?).await?;
     let apps = json!({
         "action": "set_partition",
         "partition": "apps",

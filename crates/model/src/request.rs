@@ -33,15 +33,14 @@ pub use body::{EDITS_MAX, FILES_MAX, check_reason};
 pub use change::{Change, GrantChange, RevokeChange, ValueChange};
 pub use earlier::Earlier;
 pub use entries::{Implied, is_same_attribute};
+pub use json::exact_json;
+pub use kept_forms::{check_form, check_forms};
+pub use kept_types::keep_types;
 pub use limits::{NESTING_MAX, WRITTEN_BYTES_MAX};
 pub use purpose::{Purpose, Undoing};
 pub use renamed::{Rename, TargetFile};
 pub use replace::{is_same, replace};
 pub use stored::{LAYOUT_FILES, PathRow, place_of};
-
-pub use json::exact_json;
-pub use kept_forms::{check_form, check_forms};
-pub use kept_types::keep_types;
 pub use text::{other_than_json, text_of};
 pub use undo::{can_expire, tells_its_opposite, undo};
 pub use value_checks::{can_never_be_tag, text_mistake};
