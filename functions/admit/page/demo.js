@@ -7,7 +7,7 @@ import { button, problem } from "muster/forms.js";
 import { fill } from "muster/header.js";
 import { SETTINGS } from "muster/sign_in.js";
 
-/** `local/servers/src/samples/files.yaml` has their files. */
+/** `crates/servers/src/samples/files.yaml` has their files. */
 const SERVICES = ["accounts", "catalog", "checkout", "gateway", "shipping"];
 const BROKEN = "checkout";
 /** The deploys to production come while the first batch runs, so that the visitor sees requests that wait. */

@@ -17,7 +17,6 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::places::{RunFolder, free_port};
 use crate::supervised::{LOG, Supervised};
-
 pub use cluster::Cluster;
 pub use own_mysql::program::Brand;
 pub use replicated::{Replicated, start_replicated};
