@@ -37,15 +37,3 @@ pub use tx::{Decision, Guarded, Tx, commit, refuse, rerun};
 /// The result of a large asynchronous function that other crates call. The body of an `async fn` is compiled again in each crate that
 /// awaits it. A plain function that returns this type is compiled once.
 pub type BoxFuture<'a, T> = std::pin::Pin<Box<dyn Future<Output = T> + Send + 'a>>;
-
-// Programs that use this library import these paths.
-#[doc(hidden)]
-pub use {
-    api as answers,
-    model::{codes, forge_words, freeze, ids, layout, moment, paths, portable, request, rules, settings, state},
-};
-#[doc(hidden)]
-pub mod decide {
-    pub use api::waits;
-    pub use model::decide::*;
-}

@@ -1,6 +1,7 @@
 //! Intended effects, recorded in the transaction that causes them.
 
 use model::decide::apply::Verdict;
+use model::ids::LeaseToken;
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, ProposalId, SubjectId};
 use model::request::Request;
 use model::state::{Action, ApplyStatus, BatchStatus, OperationStatus};
@@ -9,8 +10,6 @@ use serde_json::{Value, json};
 use crate::error::StoreError;
 use crate::packet;
 use crate::tx::{Statement, Trip, Tx};
-#[doc(hidden)]
-pub use model::ids::LeaseToken;
 
 /// A branch is kept for five minutes longer than the longest time-out of a function. So a slow runner usually finds its commit, and does not
 /// make the branch again.

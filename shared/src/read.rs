@@ -28,15 +28,3 @@ pub mod spellings;
 pub mod standing;
 pub mod targets;
 pub mod view;
-
-// Programs that use this library import these paths.
-#[doc(hidden)]
-pub use self::{
-    access::{access_list, accesses, reviews},
-    admit::{failed_job, id_parts, offers, proposal_list, proposal_view, request_search, requests, rewritten},
-    claim::{changes, plan, turns, waiting},
-    operate::{audit_log, breaches, doctor, history, hot_rows, landed, ops_show, status, waits, why},
-    settle::{batch, batches, convictions, corrections, events, failed, red_target, rejected, requesters},
-    sweep::{expiry, obsolete_proposals, rules_files},
-    values::apply,
-};

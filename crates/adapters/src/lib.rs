@@ -19,9 +19,5 @@ pub mod secret;
 pub mod standard_webhooks;
 pub mod telemetry;
 
-// Released paths. Our own code names `pipeline`.
-#[doc(hidden)]
-pub use pipeline::{contents, deadline, proposals, relay, rules_file, settlement, side_by_side, survey};
-
 /// An HTTP request with its whole body, as the handlers take it from API Gateway and from `muster serve`.
 pub type Request = http::Request<Vec<u8>>;

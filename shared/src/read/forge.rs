@@ -1,5 +1,6 @@
 //! The known state of each forge, which all processes share.
 
+use api::Budget;
 use model::moment::Moment;
 use model::rows::FromRow;
 use model::state::ForgeState;
@@ -7,8 +8,6 @@ use model::state::ForgeState;
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::store::Store;
-#[doc(hidden)]
-pub use api::Budget;
 pub use api::ForgeView;
 
 /// An older stored budget does not count, in seconds. Otherwise a low one could stop the calls that would replace it.

@@ -3,14 +3,13 @@
 use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
 use model::rules::Clearance;
+use model::rules::stored::RuleSet;
 use mysql_async::Deserialized;
 use serde_json::json;
 
 use crate::error::StoreError;
 use crate::sql::sql;
 use crate::store::Store;
-#[doc(hidden)]
-pub use model::rules::stored::RuleSet;
 
 /// The columns of a [`RuleSet`], from the table `rule_set`.
 /// Releases up to 0.5.0 leave keys out of `content`, and store the whole rules in `full_content`.

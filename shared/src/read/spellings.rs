@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use api::ops::checks::Twins;
 use model::decide::typed_name::meant;
 use model::ids::{SubjectId, TargetKey};
 use serde_json::json;
@@ -11,8 +12,6 @@ use crate::read::persons::{AskedNames, persons};
 use crate::sql::sql;
 pub use crate::sql::{SUBJECT, TARGET};
 use crate::store::Store;
-#[doc(hidden)]
-pub use api::ops::checks::Twins;
 
 const NAMES_A_READ: usize = 1_000;
 

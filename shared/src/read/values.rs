@@ -12,6 +12,7 @@ pub mod rollbacks;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::decide::values::changed::Landed;
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use model::rows::FromRow;
 use mysql_async::Params;
@@ -22,8 +23,6 @@ use crate::read::secrets::AllPatterns;
 use crate::sql::sql;
 use crate::store::Store;
 pub use asked::{Asked, LISTED_MAX, of_requests};
-#[doc(hidden)]
-pub use model::decide::values::changed::Landed;
 
 /// `muster history` and a rollback read this many changes of a file.
 pub const HISTORY_MAX: u32 = 1_000;

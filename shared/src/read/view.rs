@@ -4,11 +4,6 @@ use serde::de::DeserializeOwned;
 
 use crate::error::StoreError;
 
-#[doc(hidden)]
-pub use api::MergeRequestView;
-#[doc(hidden)]
-pub use api::lists::Listed;
-
 /// Most rows that one call reads for a list whose filter no index can answer.
 pub const SCAN_MAX: usize = 5_000;
 
@@ -50,6 +45,8 @@ pub(super) fn from_optional_json<View: DeserializeOwned>(
 #[cfg(test)]
 mod tests {
     use serde::Deserialize;
+
+    use api::lists::Listed;
 
     use super::*;
     use model::columns::by_code;

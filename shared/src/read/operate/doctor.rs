@@ -6,14 +6,13 @@ pub mod fence;
 mod schema;
 mod server;
 
+use api::ops::checks::Check;
+
 use crate::error::StoreError;
 use crate::packet::COUNT_CHANGED;
 use crate::sql::sql;
 use crate::store::Store;
 use crate::tx::{Begin, Decision, Guarded, Outcome, Trip, Tx, refuse};
-#[doc(hidden)]
-pub use api::ops::checks::Check;
-
 pub use server::{ServerFacts, judge as judge_server};
 
 /// All checks that need only the database.

@@ -15,9 +15,6 @@ use crate::read::view::{Page, from_json, from_optional_json};
 use crate::sql::sql;
 use crate::store::Store;
 
-#[doc(hidden)]
-pub type BatchView = BatchAnswer;
-
 /// The database has numbers where the answer has names.
 #[derive(Deserialize)]
 struct StoredBatch {

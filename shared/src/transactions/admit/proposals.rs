@@ -12,8 +12,6 @@ use model::state::Action;
 pub use decide::{Decide, DecideOutcome};
 pub(crate) use end::Closing;
 pub use end::{EndOutcome, EndProposal};
-#[doc(hidden)]
-pub use model::proposal::{Content, Current, Ending};
 pub(crate) use stored::{Heading, proposal_heading_columns};
 
 /// The column `proposal.access_key`. A change has nothing to do with an access of the same subject and target.

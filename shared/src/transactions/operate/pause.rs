@@ -17,8 +17,6 @@ use crate::read::partitions::{self, Partition, partition_from, select_partition,
 use crate::sql::sql;
 use crate::transactions::command::{Change, Command, CommandOutcome, Concerns, REASON_MAX};
 use crate::tx::{Guarded, Tx, TxResult, refuse};
-#[doc(hidden)]
-pub use api::{AUDIT_REASON, reports_fault};
 
 /// Adds the reason of the replaced pause. A long one is left to the log and not cut, because `forget` finds only whole names.
 pub fn with_earlier(reason: &str, earlier: Option<&str>) -> String {

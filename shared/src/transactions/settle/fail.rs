@@ -11,6 +11,7 @@ use model::decide::settlement::{
     TARGET_REWRITTEN, VALUE_REPLACED,
 };
 use model::ids::{BatchId, OperationId};
+use model::state::TARGET_MOVED;
 use model::state::{Action, BatchStatus, FILE_UNREAD, FailCause, MemberOutcome};
 
 use crate::error::StoreError;
@@ -22,8 +23,6 @@ use crate::transactions::settle::members::{self, Member, MemberEnd, OfBatch};
 use crate::transactions::settle::settling::{self, Partition, Settling};
 use crate::transactions::settle::suspects::end_search;
 use crate::tx::{Begin, Guarded, Tx, TxResult, refuse, rerun};
-#[doc(hidden)]
-pub use model::state::TARGET_MOVED;
 
 #[derive(Debug, Clone)]
 pub struct Fail {

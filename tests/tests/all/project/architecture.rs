@@ -7,7 +7,6 @@ mod document;
 mod explore;
 mod layers;
 mod map;
-mod released_paths;
 mod slow;
 mod statements;
 

@@ -49,9 +49,9 @@ fn upward(module: &str, source: &str) -> Vec<String> {
     written_paths(source).iter().filter_map(|path| from_root(module, path)).filter(|path| layer(path) > Some(own)).collect()
 }
 
-/// Comments, tests and the re-exports of released paths do not count.
+/// Comments and tests do not count.
 fn written_paths(source: &str) -> Vec<String> {
-    let product = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or(source).replace("#[doc(hidden)]\npub use", "//");
+    let product = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or(source);
     let code: Vec<&str> = product.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
     let mut paths = Vec::new();
     for statement in code.join(" ").split(';') {
