@@ -2222,7 +2222,7 @@
 
 - id: R-order-rollback-stays
   what: "a repeated job replaces no waiting rollback"
-  file: crates/model/src/decide/order/mark.rs
+  file: crates/model/src/decide/values/order/mark.rs
   text: "runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min)"
   replacement: "self.asked_at"
   killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback, values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person]
@@ -2257,21 +2257,21 @@
 
 - id: R-order-proposal-replaced
   what: "a newer build replaces the proposal of an older one"
-  file: crates/model/src/decide/order/replacing.rs
+  file: crates/model/src/decide/values/order/replacing.rs
   text: "covers(new, &proposal)"
   replacement: "false"
   killers: [values::proposing::a_hold_ends_the_proposals_it_touches_and_a_change_those_it_covers]
 
 - id: R-order-proposal-held
   what: "a hold ends the proposals of its place"
-  file: crates/model/src/decide/order/replacing.rs
+  file: crates/model/src/decide/values/order/replacing.rs
   text: "found.contains(&Ruling::EndsProposal)"
   replacement: "false"
   killers: [values::proposing::a_hold_ends_the_proposals_it_touches_and_a_change_those_it_covers]
 
 - id: R-order-returns
   what: "a replaced value returns"
-  file: crates/model/src/decide/order/replacing.rs
+  file: crates/model/src/decide/values/order/replacing.rs
   text: "older[0].terms.digest != new[0].terms.digest"
   replacement: "false"
   killers: [values::returning::a_replaced_value_lands_if_its_replacement_does_not]
@@ -2285,7 +2285,7 @@
 
 - id: R-order-free-places
   what: "a late job lands on its other places"
-  file: crates/model/src/decide/order/verdict.rs
+  file: crates/model/src/decide/values/order/verdict.rs
   text: "self.free.is_empty()"
   replacement: "true"
   killers: [values::parts::a_late_job_lands_on_the_places_that_have_no_later_value]
@@ -2306,14 +2306,14 @@
 
 - id: R-hold-failed-stays
   what: "a FAILED hold stays in force"
-  file: crates/model/src/decide/order/holds.rs
+  file: crates/model/src/decide/values/order/holds.rs
   text: "self.failed_hold_ended_by(all).is_none()"
   replacement: "false"
   killers: [values::failed_holds::a_failed_hold_stops_jobs_until_a_person_ends_it]
 
 - id: R-hold-failed-kept
   what: "no admission deletes an old FAILED hold"
-  file: crates/model/src/decide/order/retention.rs
+  file: crates/model/src/decide/values/order/retention.rs
   text: "mark.is_hold_in_force(all)"
   replacement: "false"
   killers: [values::failed_holds::a_failed_hold_has_no_time_limit]
@@ -4227,14 +4227,14 @@
 
 - id: R-peer-limit
   what: "the peer limit is half of the batch"
-  file: crates/model/src/decide/bisect.rs
+  file: crates/model/src/decide/settle/bisect.rs
   text: "members.div_ceil(2) as u64"
   replacement: "members as u64"
   killers: [settle::bisect::a_content_failure_of_several_requests_convicts_none]
 
 - id: R-peer-limit-alone
   what: "a request that has failed too often is tried alone"
-  file: crates/model/src/decide/bisect.rs
+  file: crates/model/src/decide/settle/bisect.rs
   text: "attempts >= attempts_max"
   replacement: "false"
   killers: [settle::bisect::a_request_at_its_failure_limit_is_tried_alone]
@@ -4311,7 +4311,7 @@
 
 - id: R-since-outdated
   what: "a batch that no longer fits the branch is made again"
-  file: crates/model/src/decide/settlement.rs
+  file: crates/model/src/decide/settle/settlement.rs
   text: "asked.start != Some(Start::Fits)"
   replacement: "false"
   killers: [scenarios::open_batches::a_person_who_is_added_by_hand_too_gets_one_entry]
@@ -4339,21 +4339,21 @@
 
 - id: R-since-values
   what: "the keys of an open batch are untouched"
-  file: crates/model/src/decide/fit.rs
+  file: crates/model/src/decide/settle/fit.rs
   text: "has_same_values(members, start, head)"
   replacement: "true"
   killers: [contract::reviewers::an_update_of_the_branch_hides_no_commit_to_the_key]
 
 - id: R-since-entries
   what: "the entries of an open batch are untouched"
-  file: crates/model/src/decide/fit.rs
+  file: crates/model/src/decide/settle/fit.rs
   text: "has_same_entries(places, members, start, head)"
   replacement: "true"
   killers: [scenarios::open_batches::another_entry_of_the_person_also_stops_a_grant_with_its_own_change]
 
 - id: R-since-merged-text
   what: "the merged text is valid"
-  file: crates/model/src/decide/fit.rs
+  file: crates/model/src/decide/settle/fit.rs
   text: "survives_merge(file, &again, start, head)"
   replacement: "true"
   killers: [scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice]
@@ -4402,7 +4402,7 @@
 
 - id: R-merged-content
   what: "other content on the target is no success"
-  file: crates/model/src/decide/settlement.rs
+  file: crates/model/src/decide/settle/settlement.rs
   within: "_ => Next::Block { code: MERGED_OTHER_CONTENT }"
   text: "Next::Block { code: MERGED_OTHER_CONTENT }"
   replacement: "Next::Succeed"
@@ -4509,14 +4509,14 @@
 
 - id: R-claim-same-place
   what: "two edits of one place are in no round together"
-  file: crates/model/src/decide/reserved.rs
+  file: crates/model/src/decide/claim/reserved.rs
   text: "edits.iter().any(|edit| places.touches(edit))"
   replacement: "false"
   killers: [e2e::shared_files::edits_of_the_same_position_land_in_separate_batches]
 
 - id: R-render-base-missing
   what: "a file that others wrote is replaced only by who names its content"
-  file: crates/model/src/decide/render/misfit.rs
+  file: crates/model/src/decide/claim/render/misfit.rs
   text: "file.content.is_none() || is_written(file, found)"
   replacement: "true"
   killers: [e2e::shared_files::a_whole_file_without_a_base_does_not_replace_an_existing_file]
@@ -4544,14 +4544,14 @@
 
 - id: R-edits-whole-after
   what: "a whole file is in no round with an earlier edit of it"
-  file: crates/model/src/decide/reserved.rs
+  file: crates/model/src/decide/claim/reserved.rs
   text: "self.whole.touches(&touched.path) || self.edited.touches(&touched.path)"
   replacement: "self.whole.touches(&touched.path)"
   killers: [e2e::shared_files::a_whole_file_and_its_edits_land_in_separate_batches]
 
 - id: R-edits-whole-before
   what: "an edit is in no round with an earlier write of its whole file"
-  file: crates/model/src/decide/reserved.rs
+  file: crates/model/src/decide/claim/reserved.rs
   within: "if self.whole.touches(&touched.path) {"
   text: "self.whole.touches(&touched.path)"
   replacement: "false"
@@ -4559,21 +4559,21 @@
 
 - id: R-edits-landed
   what: "an entry that the merge left out is not taken for done"
-  file: crates/model/src/decide/landed.rs
+  file: crates/model/src/decide/settle/landed.rs
   text: "!outcome.as_ref().is_ok_and(|result| !result.changed)"
   replacement: "false"
   killers: [e2e::shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged]
 
 - id: R-edits-base
   what: "a whole file is written only over the content that its base names"
-  file: crates/model/src/decide/render/misfit.rs
+  file: crates/model/src/decide/claim/render/misfit.rs
   text: "found.sha256.as_ref() == Some(expected)"
   replacement: "true"
   killers: [e2e::shared_files::a_second_whole_file_with_an_outdated_base_is_refused]
 
 - id: R-edits-base-written
   what: "a file goes with its access only as the grant wrote it"
-  file: crates/model/src/decide/render/misfit.rs
+  file: crates/model/src/decide/claim/render/misfit.rs
   text: "found.blob_id == *expected || is_written(file, found)"
   replacement: "true"
   killers: [e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file]
@@ -5011,14 +5011,14 @@
 
 - id: R-apply-skipped
   what: "only a success applies a request"
-  file: crates/model/src/decide/apply.rs
+  file: crates/model/src/decide/values/apply.rs
   text: "check.result == CheckResult::Passed"
   replacement: "check.result <= CheckResult::NotRun"
   killers: [values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
 
 - id: R-apply-replaced
   what: "a later success applies only what its commit still has"
-  file: crates/model/src/decide/apply.rs
+  file: crates/model/src/decide/values/apply.rs
   text: "file.is_in(there)"
   replacement: "file.is_in(there) || true"
   killers: [values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]

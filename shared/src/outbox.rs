@@ -1,6 +1,6 @@
 //! Intended effects, recorded in the transaction that causes them.
 
-use model::decide::apply::Verdict;
+use model::decide::values::apply::Verdict;
 use model::ids::LeaseToken;
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, ProposalId, SubjectId};
 use model::request::Request;

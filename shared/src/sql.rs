@@ -3,7 +3,7 @@
 //! `sql!` replaces the names at compile time, so the server gets a constant text.
 
 use model::batch_step::BatchStep;
-use model::decide::settlement::Overdue;
+use model::decide::settle::settlement::Overdue;
 use model::settings::limits::Limits;
 use model::state::{
     AccessStatus, Action, ApplyStatus, BatchStatus, FailCause, ForgeState, MemberOutcome, MoveState, OperationStatus, OwnerVerdict,

@@ -2,8 +2,8 @@
 //!
 //! A struct update changes single fields: `Admit { key: key("k"), ..admit(grant("alice", "db")) }`.
 
-use model::decide::apply::{Expected, ExpectedFile, Verdict};
-use model::decide::job_output::Findings;
+use model::decide::settle::job_output::Findings;
+use model::decide::values::apply::{Expected, ExpectedFile, Verdict};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal, RequestKey, SubjectId, TargetKey};
 use model::request::Request;
 use model::state::{ApplyStatus, FailCause, Trigger};

@@ -10,7 +10,7 @@ const BINARIES: [&str; 6] =
     ["tests/tests/all", "shared/src", "crates/model/src", "crates/deploys/src", "crates/places/tests/places", "tests/tests/forges"];
 
 /// Names such as `claim::races::one_of_64_simultaneous_triggers_claims_in_each_round` of the integration tests, and
-/// `decide::bisect::tests::…` of `model`.
+/// `decide::settle::bisect::tests::…` of `model`.
 #[derive(Debug)]
 pub struct Existing(BTreeSet<String>);
 

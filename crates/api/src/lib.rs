@@ -37,7 +37,7 @@ use model::state::BatchStatus;
 use serde::{Deserialize, Serialize};
 
 pub use behind::Behind;
-pub use model::decide::job_output::FailedJob;
+pub use model::decide::settle::job_output::FailedJob;
 pub use older::pauses::{AUDIT_REASON, reports_fault};
 pub use pauses::{FailedChange, FailedPipelines, PIPELINE_FAILS, PauseCause, series_in_words};
 pub use why::{PendingEffect, Why, WhyAbout, WhyAnswer, WhyFacts, WhyQuestion};

@@ -3,8 +3,8 @@
 use model::batch_step::BatchStep;
 use model::codes;
 use model::columns::truth;
-use model::decide::order::HELD;
-use model::decide::settlement::{MEMBER_WITHDRAWN, VALUE_REPLACED};
+use model::decide::settle::settlement::{MEMBER_WITHDRAWN, VALUE_REPLACED};
+use model::decide::values::order::HELD;
 use model::forge_words::ForgeWords;
 use model::freeze::Frozen;
 use model::state::FILE_UNREAD;

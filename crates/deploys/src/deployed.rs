@@ -201,7 +201,7 @@ pub(crate) fn is_literal(value: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::decide::order::ChangedPlace;
+    use model::request::ChangedPlace;
 
     #[test]
     fn tags_and_chart_versions_are_found_and_nothing_else() {

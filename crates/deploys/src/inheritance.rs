@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::{ChangedPlace, Mark};
 use model::decide::values::Kept;
+use model::decide::values::order::Mark;
+use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, place_of};
 use model::secrets::Patterns;
 use places::Places;

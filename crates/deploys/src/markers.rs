@@ -1,7 +1,7 @@
 //! The comments by which a team lets Flux's image automation write a value: `tag: 1.0.0 # {"$imagepolicy": "apps:shop:tag"}`.
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
+use model::request::ChangedPlace;
 use serde_json::Value;
 
 use crate::file::File;

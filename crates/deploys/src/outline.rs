@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use edits::images::ImageRef;
 use edits::{Edit, Step};
-use model::decide::order::ChangedPlace;
+use model::request::ChangedPlace;
 use model::secrets::{SecretPlaces, is_secret};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

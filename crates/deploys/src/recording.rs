@@ -2,12 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::is_single;
 use edits::{Action, Edit};
-use model::decide::order::ChangedPlace;
-use model::decide::render::{BaseFiles, Members, Rendered};
+use model::decide::claim::render::{Members, Rendered};
 use model::decide::values::changed::ValueChange;
-use model::decide::values::{Kept, found, is_single};
+use model::decide::values::{Kept, found};
+use model::files::BaseFiles;
 use model::ids::OperationId;
+use model::request::ChangedPlace;
 use model::request::place_of;
 use model::secrets::Patterns;
 use places::Places;

@@ -14,9 +14,9 @@ use std::collections::BTreeMap;
 
 use api::deploys::Meaning;
 use edits::Action;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::{ChangedValue, Landed};
+use model::request::ChangedPlace;
 
 pub use image_names::align;
 pub use inherited::{Inheritance, Returned};

@@ -9,11 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::environments::{self, Row};
 use model::decide::values::stages::{stage, without_region};
+use model::request::ChangedPlace;
 
 use crate::file::{File, Files};
 use crate::file_names::is_chart_lock;

@@ -59,6 +59,11 @@ impl Serialize for AsWritten<'_> {
     }
 }
 
+/// Whether it is neither a list nor a map.
+pub fn is_single(value: &Value) -> bool {
+    written(value).is_some() || !(value.is_array() || value.is_object())
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]

@@ -2,13 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use crate::ids::{SubjectId, TargetKey};
 use crate::invisible::is_refused_in_path;
 use crate::portable::folded;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// Longest path, in bytes: the width of `request_path.path`.
 pub const PATH_BYTES_MAX: usize = 1024;
+
+/// An old and a new path.
+pub type Move = (String, String);
 
 /// RFC 3986's unreserved characters stay as they are; everything else in an id is encoded.
 const ENCODED_IN_PATHS: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');

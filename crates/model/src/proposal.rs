@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::decide::order::{HELD, SUPERSEDED};
+use crate::decide::values::order::{HELD, SUPERSEDED};
 use crate::ids::OperationId;
 use crate::moment::Moment;
 use crate::request::Request;

@@ -16,9 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::decide::route::{NO_TARGET, is_no_target};
 use crate::ids::{SubjectId, TargetKey};
 use crate::moment::Span;
+use crate::no_target::{NO_TARGET, is_no_target};
 use crate::state::Action;
 pub use closed_folders::closed_folders;
 pub use gitea::gitea_warnings;

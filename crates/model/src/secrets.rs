@@ -11,10 +11,10 @@ mod patterns;
 pub mod stored;
 mod text;
 
+use edits::is_single;
 use edits::{Action, Edit, Format, Step};
 use serde_json::{Map, Value};
 
-use crate::decide::values::is_single;
 pub use kubernetes::{Origin, SecretPlaces};
 pub use line::{without_declared, without_secrets};
 use patterns::Declared;

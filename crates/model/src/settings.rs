@@ -5,10 +5,10 @@ mod forms;
 pub mod limits;
 mod lists;
 
-use crate::decide::message;
 use crate::freeze::{Freeze, FreezeWish};
 use crate::input_error::InputError;
 use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
+use crate::message;
 use crate::portable;
 use crate::secrets::Patterns;
 use apply_checks::wrong_apply_checks;

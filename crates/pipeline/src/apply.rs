@@ -10,9 +10,10 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use deploys::recording;
-use model::decide::apply::expected_of;
-use model::decide::render::{BaseFiles, Members, Rendered};
+use model::decide::claim::render::{Members, Rendered};
+use model::decide::values::apply::expected_of;
 use model::decide::values::changed::ValueChange;
+use model::files::BaseFiles;
 use model::ids::OperationId;
 use model::state::{ApplyStatus, Trigger};
 use shared::StoreError;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use deploys::charts::{self, Dependency};
-use model::decide::render::Kind;
+use model::files::Kind;
 use model::paths::{file_name, is_generated};
 
 use crate::contents::{at_paths, file_ids, texts};

@@ -4,12 +4,12 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
-use model::decide::landed::{self, Judged};
-use model::decide::render::{
-    BaseFile, BaseFiles, Kind, Listed, Members, Rendered, attribute_files, explicit_part, folders_written, mismatched, render_with_places,
-    texts_of, unexplained,
+use model::decide::claim::render::{
+    Listed, Members, Rendered, attribute_files, explicit_part, folders_written, mismatched, render_with_places, texts_of, unexplained,
 };
-use model::decide::twins::{Names, folders_of_new_names, twins};
+use model::decide::claim::twins::{Names, folders_of_new_names, twins};
+use model::decide::settle::landed::{self, Judged};
+use model::files::{BaseFile, BaseFiles, Kind};
 use model::paths::folders_above;
 use model::request::{Base, Change, blob_id};
 use model::secrets::Patterns;

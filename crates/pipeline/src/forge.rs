@@ -23,10 +23,10 @@ pub use merging::{
     ArmAnswer, Carried, Comment, CommitAnswer, CommitPlan, Containment, MergeAnswer, MergeRequestPlan, MergeRequestRef, OpenMergeRequest,
     Update,
 };
-pub use model::decide::apply::{BranchCheck, CheckResult};
-pub use model::decide::job_output::JobOutput;
-pub use model::decide::render::Kind;
-pub use model::decide::settlement::Target as TargetHealth;
+pub use model::decide::settle::job_output::JobOutput;
+pub use model::decide::settle::settlement::Target as TargetHealth;
+pub use model::decide::values::apply::{BranchCheck, CheckResult};
+pub use model::files::Kind;
 pub use model::forge_words::ForgeWords;
 
 /// One project and target branch on the forge.

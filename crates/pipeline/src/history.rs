@@ -7,7 +7,7 @@ mod stored;
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action, Edit, Refusal};
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::moment::Moment;
 use model::request::{Change, blob_id};
 use serde_json::{Value, json};

@@ -6,7 +6,7 @@ use deploys::inheritance::Readers;
 use deploys::layout::{MISNAMED_FILE, Part, ServiceLayout, Unusable};
 use deploys::outline::Outline;
 use deploys::table::{Key, Known, Table};
-use model::decide::render::{BaseFiles, Kind};
+use model::files::{BaseFiles, Kind};
 use model::ids::PartitionKey;
 use model::paths::SERVICES_FILE;
 use shared::StoreError;

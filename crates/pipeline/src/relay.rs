@@ -33,7 +33,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use model::decide::job_output::Findings;
+use model::decide::settle::job_output::Findings;
 use model::ids::BatchId;
 use model::state::FailCause;
 use shared::BoxFuture;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use deploys::differing;
 use deploys::rollback::{is_from_history, undoes_only_its_change};
-use model::decide::order::ChangedPlace;
-use model::decide::render::{Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
 use model::decide::values::changed::{Landed, path_at};
 use model::ids::PartitionKey;
+use model::request::ChangedPlace;
 use model::request::{Change, EarlierFile};
 use shared::StoreError;
 use shared::read::partitions::Partition;

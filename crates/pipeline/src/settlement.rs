@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 
 use model::batch_step::BatchStep;
 use model::codes;
-use model::decide::settlement::{
+use model::decide::settle::settlement::{
     FAILED_ALONE, FAILS_EVERYBODY, MergeRequestState, Next, PIPELINE_FAILED, TARGET_CHANGED, TARGET_RED, TARGET_REWRITTEN, VALUE_REPLACED,
 };
 use model::ids::{BatchId, Principal};

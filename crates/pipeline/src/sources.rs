@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::render::{BaseFile, BaseFiles};
+use model::files::{BaseFile, BaseFiles};
 use model::paths::{check_names, folders_above};
 use model::request::Change;
 use places::{Places, Wish};

@@ -7,7 +7,7 @@ mod selection;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use model::decide::likeness::Likeness;
+use model::decide::access::likeness::Likeness;
 use model::ids::TargetKey;
 use model::paths::is_excluded;
 use model::request::{FileChange, GrantChange, Writes};

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::deploys::{ChangedValue, SummaryLine};
 use deploys::summary::summary as summary_of_values;
-use model::decide::route::{NO_TARGET, partition_in};
 use model::invisible::{is_direction_mark, is_invisible};
+use model::no_target::{NO_TARGET, partition_in};
 use serde_json::Value;
 
 use crate::approvals::{self, is_break_glass, is_proposal};

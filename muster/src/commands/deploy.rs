@@ -31,7 +31,7 @@ mod working_tree;
 
 use api::admissions::{Admitted, NewRequest};
 use clap::Args;
-use model::decide::route::{NO_TARGET, is_no_target, partition_in};
+use model::no_target::{NO_TARGET, is_no_target, partition_in};
 use model::request::FileEdit;
 use model::request::subject::shortened;
 use model::state::Action;

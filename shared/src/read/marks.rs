@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::order::{Mark, complete_marks};
+use model::decide::values::order::{Mark, complete_marks};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;

@@ -3,7 +3,7 @@
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::texts;
 use api::{PauseCause, Paused, older};
-use model::decide::outage::Trials;
+use model::decide::claim::outage::Trials;
 use model::freeze::{Freeze, Frozen};
 use model::ids::{PartitionKey, Principal};
 use model::layout::{Form, Layout, NO_ACCESSES};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::route::{Sibling, first_home};
+use model::decide::admit::route::{Sibling, first_home};
 use model::ids::{PartitionKey, TargetKey};
 use model::settings::Settings;
 use serde_json::{Value, json};

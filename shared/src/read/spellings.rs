@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::ops::checks::Twins;
-use model::decide::typed_name::meant;
+use model::decide::access::typed_name::meant;
 use model::ids::{SubjectId, TargetKey};
 use serde_json::json;
 

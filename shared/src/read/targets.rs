@@ -1,8 +1,9 @@
 //! Targets as operators see them.
 
 use api::ops::partitions::TargetView;
-use model::decide::route::{first_home, is_no_target};
+use model::decide::admit::route::first_home;
 use model::ids::{PartitionKey, TargetKey};
+use model::no_target::is_no_target;
 use model::rows::FromRow;
 use serde_json::{Value, json};
 

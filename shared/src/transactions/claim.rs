@@ -7,7 +7,7 @@
 //! Refusals: `Contended`, `UnknownPartition`, `Paused`, `SlotOccupied`, `NothingToClaim`, `HeldBack`, `Preempted`.
 //! Locks, in house order: gate, batch, waiting rows, operations, histories, outbox.
 
-use model::decide::claim_set::{Candidate, Chosen};
+use model::decide::claim::claim_set::{Candidate, Chosen};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, Principal};
 use model::state::{BatchStatus, Trigger};
 use serde_json::json;

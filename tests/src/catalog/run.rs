@@ -4,10 +4,10 @@ use std::future::Future;
 use std::pin::Pin;
 
 use model::batch_step::BatchStep;
-use model::decide::forgotten::Forgotten;
-use model::decide::moves::Pair;
+use model::decide::operate::forgotten::Forgotten;
 use model::decide::values::Kept;
 use model::decide::values::changed::ValueChange;
+use model::decide::values::moves::Pair;
 use model::ids::Principal;
 use model::moment::{Moment, Span};
 use model::proposal::Ending;

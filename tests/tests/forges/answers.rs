@@ -7,7 +7,7 @@ use adapters::forge::{Forge, ForgeKind, MergeAnswer, ProjectRef};
 use axum::Json;
 use axum::extract::Request;
 use axum::http::StatusCode;
-use model::decide::apply::deciding;
+use model::decide::values::apply::deciding;
 use muster_tests::forge::client;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Answer of `log`.
 
-pub use model::decide::words::Content;
+pub use model::decide::claim::words::Content;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

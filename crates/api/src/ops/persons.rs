@@ -1,6 +1,6 @@
 //! Answers of `offboard`, `unlock`, `bind`, `link`, `unlink` and `forget`.
 
-use model::decide::tally::Tally;
+use model::decide::operate::tally::Tally;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

@@ -1,8 +1,8 @@
 //! Finds the other keys that change with a value, because they are YAML aliases of it.
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
 use model::decide::values::values_of;
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 
 use super::Direction;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use edits::images::ImageRef;
 use edits::{Action, Edit};
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::ChangedValue;
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 use serde_json::Value;
 

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Edit;
-use model::decide::order::{ChangedPlace, Mark};
 use model::decide::values::Kept;
+use model::decide::values::order::Mark;
 use model::paths::SERVICES_FILE;
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 
 use super::aliases::{self, FileEdits};

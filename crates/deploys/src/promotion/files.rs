@@ -1,8 +1,8 @@
 //! Reads the values of a promotion from the files at the head of the branch.
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 use serde_json::Value;
 

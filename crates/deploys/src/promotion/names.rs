@@ -2,8 +2,8 @@
 
 use edits::images::KeyKind;
 use edits::{Edit, Step};
-use model::decide::order::ChangedPlace;
 use model::decide::values::stages::stage;
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 
 use super::Direction;

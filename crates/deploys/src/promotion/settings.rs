@@ -1,8 +1,8 @@
 //! Tells which values are no versions to copy, although their keys suggest that.
 
 use edits::images::KeyKind;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
+use model::request::ChangedPlace;
 
 use super::Pair;
 use super::copied::{Copied, is_set};

@@ -1,10 +1,10 @@
 #![allow(clippy::unwrap_used)]
 
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
+use model::request::ChangedPlace;
 use model::secrets::Patterns;
 use model::state::ApplyStatus;
 use places::Places;

@@ -1,8 +1,8 @@
 //! What the open changes would give to the destination, and the conditions under which a plan is still right.
 
 use edits::{Action, Edit};
-use model::decide::order::Mark;
 use model::decide::values::Kept;
+use model::decide::values::order::Mark;
 use model::request::FileEdit;
 
 use super::copied::{Copied, is_same_version};

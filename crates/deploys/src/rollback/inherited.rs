@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use edits::images::{ImageRef, KeyKind};
 use edits::{Action, Edit};
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::{ChangedValue, Landed};
+use model::request::ChangedPlace;
 use model::request::{FileEdit, WrittenIn};
 use serde_json::Value;
 

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::landed::{Judged, missing};
-use model::decide::render::{BaseFile, BaseFiles, Kind, render};
+use model::decide::claim::render::render;
+use model::decide::settle::landed::{Judged, missing};
+use model::files::{BaseFile, BaseFiles, Kind};
 use model::ids::{BatchId, OperationId, PartitionKey, TargetKey};
 use model::moment::Moment;
 use model::request::{Change, EarlierFile, Request};

@@ -1,23 +1,23 @@
 //! The values that Muster keeps of a change, and those that it must not keep.
 
+pub mod apply;
 pub mod changed;
 pub mod environments;
+pub mod moves;
+pub mod order;
 pub mod secrets;
 pub mod stages;
 
-use edits::{Action, Edit};
+use edits::{Action, Edit, is_single};
 use places::Places;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 
-use crate::request::{Writes, place_of};
+use crate::request::{EarlierFile, FileEdit, HASH_DIGITS, Writes, distinct_words, place_of};
 use crate::secrets::{InFile, Origin, Patterns, SecretPlaces, is_secret, shown, shown_entry};
 
 /// A longer value is not kept.
 const VALUE_BYTES_MAX: usize = 1_000;
-/// Hex digits that keep two shortened values apart.
-const HASH_DIGITS: usize = 8;
 /// A stored digest begins so. Release 0.3.0 takes it for an encrypted value, and so for one that is not kept.
 const STORED_DIGEST: &str = "ENC[muster-digest]";
 /// What people read for a key that the file does not have.
@@ -136,18 +136,15 @@ impl Kept {
     }
 }
 
-/// A shortened value ends with a hash of the whole. Otherwise a change of its end would read as "stays", and `--to` would fit both values.
-pub(crate) fn distinct_words(value: &Value) -> String {
-    let words = edits::in_words(value);
-    if !words.ends_with('…') {
-        return words;
+impl EarlierFile {
+    /// The whole value at the place of an edit, also a secret. `None`: it cannot be read.
+    pub fn value(&self, file: &FileEdit) -> Option<Kept> {
+        match self {
+            Self::Unread => None,
+            Self::Absent => Some(Kept::Missing),
+            Self::Text(text) => Some(edits::entries_at(&file.path, text, &[&file.edit]).pop()?.ok()?.map_or(Kept::Missing, Kept::Value)),
+        }
     }
-    format!("{words}~{}", &hex::encode(Sha256::digest(value.to_string()))[..HASH_DIGITS])
-}
-
-/// Whether it is neither a list nor a map.
-pub fn is_single(value: &Value) -> bool {
-    edits::written(value).is_some() || !(value.is_array() || value.is_object())
 }
 
 /// The values that a change asks for in one file, one for each edit. The file has not been read, so it may have a Secret.

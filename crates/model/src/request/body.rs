@@ -13,10 +13,10 @@ use super::text::other_than_json;
 use super::unused::remove_unused;
 use super::writes::{Base, FileChange, FileEdit, Writes};
 use super::{OrderOptions, PRIORITY_MAX, REASON_MAX, WrittenIn};
-use crate::decide::route::{NO_TARGET, no_target_in};
 use crate::ids::PartitionKey;
 use crate::input_error::InputError;
 use crate::moment::Span;
+use crate::no_target::{NO_TARGET, no_target_in};
 use crate::state::Action;
 use crate::{invisible, paths};
 

@@ -6,7 +6,7 @@ use edits::{Advice, Edit, TextMistake};
 use serde_json::Value;
 
 use super::{Change, FileEdit, text_mistake};
-use crate::decide::render::BaseFiles;
+use crate::files::BaseFiles;
 
 impl Change {
     /// The positions of these edits. Empty after [`check_forms`] has accepted them.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use edits::Edit;
 
 use super::{Change, ValueChange};
-use crate::decide::render::BaseFiles;
+use crate::files::BaseFiles;
 
 impl Change {
     /// The positions of these edits. Empty after [`keep_types`].

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use sha2::{Digest, Sha256};
 
 use super::{FileEdit, Request, Writes};
-use crate::decide::order::ChangedPlace;
 use crate::ids::{NAME_MAX, SubjectId};
+use crate::request::ChangedPlace;
 use crate::secrets::{InFile, Origin, Patterns, shown_edit};
 
 /// Hex digits that keep two shortened subjects apart.

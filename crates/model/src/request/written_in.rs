@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Change, FileEdit};
-use crate::decide::order::ChangedPlace;
-use crate::decide::values::Kept;
+use crate::request::ChangedPlace;
 
 const BETWEEN_COMMITS: &str = "..";
 const BEFORE_PATH: char = ':';
@@ -40,17 +39,6 @@ pub enum EarlierFile {
     Unread,
     Absent,
     Text(std::sync::Arc<str>),
-}
-
-impl EarlierFile {
-    /// The whole value at the place of an edit, also a secret. `None`: it cannot be read.
-    pub fn value(&self, file: &FileEdit) -> Option<Kept> {
-        match self {
-            Self::Unread => None,
-            Self::Absent => Some(Kept::Missing),
-            Self::Text(text) => Some(edits::entries_at(&file.path, text, &[&file.edit]).pop()?.ok()?.map_or(Kept::Missing, Kept::Value)),
-        }
-    }
 }
 
 impl WrittenIn {

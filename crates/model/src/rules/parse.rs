@@ -11,9 +11,9 @@ use serde_json::{Map, Value};
 
 use super::groups::PREFIX;
 use super::{Callers, Group, Pattern, Rule, Rules, SELF, distinct, only_self};
-use crate::decide::route::NO_TARGET;
 use crate::ids::SubjectId;
 use crate::moment::Span;
+use crate::no_target::NO_TARGET;
 use crate::state::Action;
 use members::{Members, list, text};
 

@@ -6,8 +6,8 @@ use edits::Step;
 use serde::{Deserialize, Serialize};
 
 use super::{InFile, Origin, enters_text};
-use crate::decide::moves::Move;
 use crate::input_error::InputError;
+use crate::paths::Move;
 use crate::rules::Pattern;
 
 const PATTERNS_MAX: usize = 100;

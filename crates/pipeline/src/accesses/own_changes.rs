@@ -1,8 +1,9 @@
 //! Decides about the accesses whose entries do not show whether their grant holds. It renders these grants again.
 
-use model::decide::forgotten::Forgotten;
-use model::decide::landed::unheld_wishes;
-use model::decide::render::{BaseFiles, Members, render};
+use model::decide::claim::render::{Members, render};
+use model::decide::operate::forgotten::Forgotten;
+use model::decide::settle::landed::unheld_wishes;
+use model::files::BaseFiles;
 use model::request::{Change, GrantChange, Purpose};
 use places::Places;
 use shared::read::access::recorded::Recorded;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use model::decide::apply::{Awaited, CheckResult, FileAt, FilesAt, Line, Seen, Verdict, deciding};
+use model::decide::values::apply::{Awaited, CheckResult, FileAt, FilesAt, Line, Seen, Verdict, deciding};
 use model::settings::Settings;
 use shared::read::values::apply::OpenRow;
 use shared::transactions::values::record_apply::Judged;

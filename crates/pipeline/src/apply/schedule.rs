@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::apply::Line;
+use model::decide::values::apply::Line;
 use model::state::ApplyStatus;
 use rand::seq::SliceRandom;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::ids::OperationId;
 use model::request::Change;
 use places::{Places, Wish};

@@ -12,7 +12,8 @@ mod texts;
 use std::collections::BTreeMap;
 
 use edits::Format;
-use model::decide::moves::{Move, Pair, Unpaired};
+use model::decide::values::moves::{Pair, Unpaired};
+use model::paths::Move;
 use model::paths::is_allowed;
 use model::request::blob_id;
 use model::state::MoveEvidence;

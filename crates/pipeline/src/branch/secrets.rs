@@ -1,7 +1,7 @@
 //! Extends the secret patterns of a branch to the new paths of files, also where a move is doubtful.
 
-use model::decide::moves::Move;
 use model::ids::Principal;
+use model::paths::Move;
 use model::settings::PartitionWish;
 use shared::read::partitions::Partition;
 use shared::transactions::command::{Command, CommandOutcome};

@@ -1,7 +1,7 @@
 //! What the database has about a branch. Nothing here asks the forge.
 
-use model::decide::route::{NO_TARGET, no_target_in};
 use model::ids::TargetKey;
+use model::no_target::{NO_TARGET, no_target_in};
 use places::Places;
 use shared::StoreError;
 use shared::read::partitions::{Partition, partitions};

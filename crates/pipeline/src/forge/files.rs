@@ -1,6 +1,6 @@
 //! Files and folders on a forge.
 
-use model::decide::render::Kind;
+use model::files::Kind;
 
 /// A path to look up at a commit. `hash` also asks for the SHA-256 of its content, which must be read for that.
 #[derive(Debug, Clone, PartialEq, Eq)]

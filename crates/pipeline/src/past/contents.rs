@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::render::{BaseFile, BaseFiles, Kind};
+use model::files::{BaseFile, BaseFiles, Kind};
 
 use crate::contents::{Text, at_paths, texts};
 use crate::forge::{Forge, ForgeResult, ProjectRef};

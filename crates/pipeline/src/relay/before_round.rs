@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use model::batch_step::BatchStep;
-use model::decide::order::verdict::held_by;
-use model::decide::order::{HELD, Mark, Stage};
-use model::decide::settlement::MEMBER_WITHDRAWN;
+use model::decide::settle::settlement::MEMBER_WITHDRAWN;
+use model::decide::values::order::verdict::held_by;
+use model::decide::values::order::{HELD, Mark, Stage};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::state::FailCause;

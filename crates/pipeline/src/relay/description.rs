@@ -6,11 +6,11 @@ mod values;
 
 use api::deploys::SummaryLine;
 use deploys::summary::{services_in_words, summary};
-use model::decide::message::ISSUE_VERBS;
-use model::decide::render::Members;
-use model::decide::route::is_no_target;
+use model::decide::claim::render::Members;
 use model::decide::values::changed::ChangedValue;
 use model::invisible::is_direction_mark;
+use model::message::ISSUE_VERBS;
+use model::no_target::is_no_target;
 use model::request::Change;
 use model::state::Action;
 use shared::read::settle::batch::Batch;

@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 
 use model::codes::OFFBOARDED;
-use model::decide::order::Mark;
-use model::decide::render::{BaseFiles, Expelled, Members, Rendered};
+use model::decide::claim::render::{Expelled, Members, Rendered};
+use model::decide::values::order::Mark;
+use model::files::BaseFiles;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::{check_forms, keep_types};
 use model::secrets::Patterns;

@@ -8,10 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::inheritance::{Restored, Texts, expects_only_own_environment, has_other_source, passed_hold, restored};
 use edits::Action;
-use model::decide::order::{ChangedPlace, HELD, Mark};
-use model::decide::render::{BaseFiles, Expelled, Kind, Members, render};
+use model::decide::claim::render::{Expelled, Members, render};
+use model::decide::values::order::{HELD, Mark};
 use model::decide::values::values_of;
+use model::files::{BaseFiles, Kind};
 use model::ids::OperationId;
+use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, WrittenIn};
 use shared::read::values::Branches;
 use shared::read::{marks, moves};

@@ -1,9 +1,10 @@
 //! Arms, disarms and withdraws merge requests, each only if the database still asks for it.
 
 use model::batch_step::BatchStep;
-use model::decide::render::{BaseFiles, Members};
-use model::decide::settlement::Start;
+use model::decide::claim::render::Members;
+use model::decide::settle::settlement::Start;
 use model::decide::values::secrets::SecretFiles;
+use model::files::BaseFiles;
 use model::secrets::depends_on_file;
 use model::state::BatchStatus;
 use shared::read::settle::batch::Batch;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::message::{Message, Values, message, wrapped};
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
+use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::SecretFiles;
-use model::decide::words::asked_from;
+use model::message::{Message, Values, message, wrapped};
 use model::state::Action;
 use shared::StoreError;
 use shared::read::claim::changes::changes;

@@ -1,8 +1,9 @@
 //! Names the file that a rejected change probably meant. With `create`, a misspelled path would give a merge that deploys nothing.
 
 use edits::{Advice, Cause};
-use model::decide::misspelled::MissingName;
-use model::decide::render::{BaseFiles, Expelled, Members};
+use model::decide::claim::misspelled::MissingName;
+use model::decide::claim::render::{Expelled, Members};
+use model::files::BaseFiles;
 use model::ids::PartitionKey;
 use model::paths::{file_name, is_allowed};
 use shared::StoreError;

@@ -8,11 +8,11 @@ mod taken;
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::Format;
-use model::decide::order::verdict::{held_by, held_in_words};
-use model::decide::order::{CHANGED_BY_OTHERS, HELD, Mark};
-use model::decide::render::{Expelled, Members};
-use model::decide::reserved::Reserved;
-use model::decide::route::route;
+use model::decide::admit::route::route;
+use model::decide::claim::render::{Expelled, Members};
+use model::decide::claim::reserved::Reserved;
+use model::decide::values::order::verdict::{held_by, held_in_words};
+use model::decide::values::order::{CHANGED_BY_OTHERS, HELD, Mark};
 use model::ids::{OperationId, PartitionKey, TargetKey};
 use model::paths::{check_path, is_allowed};
 use model::request::{Change, Touched, place_of};

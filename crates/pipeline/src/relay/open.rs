@@ -4,11 +4,12 @@
 //! of the attempt before it.
 
 use deploys::recording;
-use model::decide::message::Message;
-use model::decide::render::{BaseFiles, Expelled, Members, Rendered, RenderedFile, render_with_places};
+use model::decide::claim::render::{Expelled, Members, Rendered, RenderedFile, render_with_places};
+use model::decide::claim::words::words;
 use model::decide::values::secrets::SecretFiles;
-use model::decide::words::words;
+use model::files::BaseFiles;
 use model::ids::{ClaimToken, OperationId};
+use model::message::Message;
 use model::state::{FILE_UNREAD, FailCause, TARGET_MOVED};
 use shared::read::partitions::partition;
 use shared::read::settle::batch::{self, Batch};

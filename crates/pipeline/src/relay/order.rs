@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::order::verdict::{Split, Verdict, has_skipped, held_by, held_in_words, landed_run};
-use model::decide::order::{CHANGED_BY_OTHERS, ChangedPlace, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
-use model::decide::render::{Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
 use model::decide::values::changed::Landed;
+use model::decide::values::order::verdict::{Split, Verdict, has_skipped, held_by, held_in_words, landed_run};
+use model::decide::values::order::{CHANGED_BY_OTHERS, HELD, LANDED_BEFORE, LATE_SEQUENCE, Mark, PARTLY_LATE, Ruling, Stage};
 use model::ids::{BatchId, OperationId};
+use model::request::ChangedPlace;
 use model::request::{Base, Change, place_of};
 use model::state::Action;
 use shared::read::admit::rewritten::{MERGE_LOST, cure, is_lost};

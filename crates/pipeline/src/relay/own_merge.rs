@@ -1,7 +1,7 @@
 //! Merges a batch on a forge without auto-merge. The database records the attempt before the forge hears of it.
 
 use model::batch_step::BatchStep;
-use model::decide::settlement::{Next, infrastructure};
+use model::decide::settle::settlement::{Next, infrastructure};
 use model::state::FailCause;
 use shared::StoreError;
 use shared::read::settle::batch::Batch;

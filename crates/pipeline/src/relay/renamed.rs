@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use model::decide::order::CHANGED_BY_OTHERS;
-use model::decide::render::{Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
+use model::decide::values::order::CHANGED_BY_OTHERS;
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::Change;

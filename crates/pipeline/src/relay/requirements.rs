@@ -1,6 +1,6 @@
 //! Finds the grants that would add, by `requires`, an access which the rules or the database do not allow.
 
-use model::decide::render::{Expelled, Members, REQUIREMENT_REFUSED};
+use model::decide::claim::render::{Expelled, Members, REQUIREMENT_REFUSED};
 use model::ids::SubjectId;
 use model::rules::Pattern;
 use shared::StoreError;

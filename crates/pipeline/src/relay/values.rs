@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 
 use deploys::recording::in_base;
-use model::decide::order::{ChangedPlace, Mark, Stage};
-use model::decide::render::{BaseFiles, Rendered};
+use model::decide::claim::render::Rendered;
 use model::decide::values::changed::Landed;
 use model::decide::values::changed::ValueChange;
+use model::decide::values::order::{Mark, Stage};
 use model::decide::values::{Kept, asked_over, found};
+use model::files::BaseFiles;
 use model::ids::{OperationId, PartitionKey, ProposalId};
+use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, Writes};
 use model::secrets::Patterns;
 use model::state::Action;

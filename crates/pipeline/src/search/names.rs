@@ -1,7 +1,7 @@
 //! Finds the names of one person in a text, as whole words and in every spelling.
 
 use edits::folded;
-use model::decide::forgotten::{Forgotten, is_word};
+use model::decide::operate::forgotten::{Forgotten, is_word};
 use model::ids::SubjectId;
 use model::paths::encoded;
 

@@ -1,7 +1,7 @@
 //! Reads the facts that the decision asks for, until it can act.
 
-use model::decide::landed::Judged;
-use model::decide::settlement::{
+use model::decide::settle::landed::Judged;
+use model::decide::settle::settlement::{
     FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Start, Target, decide, undecided, unfinished_cause,
 };
 use model::state::{FailCause, TARGET_MOVED};

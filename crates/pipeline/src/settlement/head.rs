@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use model::batch_step::BatchStep;
-use model::decide::fit::is_untouched;
-use model::decide::render::{Members, RenderedFile, render_with_places};
-use model::decide::settlement::Head;
+use model::decide::claim::render::{Members, RenderedFile, render_with_places};
+use model::decide::settle::fit::is_untouched;
+use model::decide::settle::settlement::Head;
 use model::paths::is_generated;
 use model::request::blob_id;
 use shared::StoreError;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::render::{Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
 use model::ids::{OperationId, Principal, RequestKey, SubjectId, TargetKey};
 use model::request::{Change, GrantChange, Request, RevokeChange, undo};
 use model::state::AccessStatus;

@@ -1,6 +1,6 @@
 //! Asks the forge what the failed jobs of a batch have said.
 
-use model::decide::job_output::{Findings, findings};
+use model::decide::settle::job_output::{Findings, findings};
 use model::decide::values::secrets::output_without_declared;
 use model::request::Change;
 use shared::StoreError;

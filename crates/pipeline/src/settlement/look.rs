@@ -1,9 +1,9 @@
 //! Reads what forge and Git say about a batch, in the terms of the decision. Changes nothing.
 
 use model::batch_step::BatchStep;
-use model::decide::landed::Judged;
-use model::decide::render::{Members, expected_blobs};
-use model::decide::settlement::{MergeRequestState, OnTarget, Pipeline, Stuck};
+use model::decide::claim::render::{Members, expected_blobs};
+use model::decide::settle::landed::Judged;
+use model::decide::settle::settlement::{MergeRequestState, OnTarget, Pipeline, Stuck};
 use shared::BoxFuture;
 use shared::StoreError;
 use shared::read::settle::batch::{self, Batch};

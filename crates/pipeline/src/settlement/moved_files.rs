@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::landed::Judged;
-use model::decide::render::{BaseFiles, Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
+use model::decide::settle::landed::Judged;
+use model::files::BaseFiles;
 use model::request::Change;
 use shared::read::moves::FileMove;
 use shared::read::settle::batch::Batch;

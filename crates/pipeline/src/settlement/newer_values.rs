@@ -1,6 +1,6 @@
 //! Puts a newer value in the place of an older one, in a batch that waits for its first approval.
 
-use model::decide::order::replacing;
+use model::decide::values::order::replacing;
 use shared::StoreError;
 use shared::read::marks;
 use shared::read::operate::waits::situation;

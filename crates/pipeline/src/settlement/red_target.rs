@@ -1,9 +1,9 @@
 //! A batch that failed on a red target branch keeps its slot only while there is nothing else to try: any other request may be the repair.
 
 use model::batch_step::BatchStep;
-use model::decide::job_output::Findings;
-use model::decide::order::Stage;
-use model::decide::order::replacing::{self, Marked, by_change, would_replace};
+use model::decide::settle::job_output::Findings;
+use model::decide::values::order::Stage;
+use model::decide::values::order::replacing::{self, Marked, by_change, would_replace};
 use model::ids::{OperationId, Principal};
 use shared::StoreError;
 use shared::read::claim::waiting::put_untried_first;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::render::{BaseFile, BaseFiles};
+use model::files::{BaseFile, BaseFiles};
 use places::Places;
 use shared::read::moves::{self, FileMove};
 use shared::read::settle::batch::Batch;

@@ -3,9 +3,10 @@
 mod paths;
 mod untouched;
 
-use model::decide::fit::{self, has_same_files};
-use model::decide::render::{BaseFiles, Members};
-use model::decide::settlement::Start;
+use model::decide::claim::render::Members;
+use model::decide::settle::fit::{self, has_same_files};
+use model::decide::settle::settlement::Start;
+use model::files::BaseFiles;
 use model::ids::BatchId;
 use places::Places;
 use shared::read::settle::batch::{self, Batch};

@@ -13,10 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::Apply;
 use api::deploys::{HoldOfValue, PresentValue, WaitingValue};
-use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
+use model::decide::values::order::{Mark, Stage};
 use model::ids::OperationId;
+use model::request::ChangedPlace;
 use shared::StoreError;
 use shared::read::marks;
 use shared::read::values::{self as read, Branches, apply};

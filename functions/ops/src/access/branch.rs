@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use api::ops::Refusal;
-use model::decide::likeness::Likeness;
+use model::decide::access::likeness::Likeness;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
 use model::moment::Span;
 use pipeline::accesses::{Difference, Finding, Recorder, compare, compare_own_changes};

@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use api::ops::persons::{ForgottenRows, Pseudonym};
 use api::ops::texts;
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::SubjectId;
 use model::proposal::Ending;
 use pipeline::relay::Relay;

@@ -4,7 +4,7 @@ mod doubt;
 pub mod typed;
 
 use api::ops::persons::{CONFIRM_ONE_PERSON, Linked};
-use model::decide::typed_name::meant;
+use model::decide::access::typed_name::meant;
 use model::ids::SubjectId;
 use model::input_error::InputError;
 use pipeline::accesses::linked;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::waits::Wait;
 use api::{Why, WhyAnswer, WhyFacts};
-use model::decide::settlement::{MERGED_OTHER_CONTENT, OnTarget};
+use model::decide::settle::settlement::{MERGED_OTHER_CONTENT, OnTarget};
 use model::ids::BatchId;
 use pipeline::forge::MrFacts;
 use pipeline::relay::{Relay, project_of};

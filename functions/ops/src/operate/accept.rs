@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use api::ops::batches::BatchState;
-use model::decide::settlement::OnTarget;
+use model::decide::settle::settlement::OnTarget;
 use pipeline::relay::{Relay, signature};
 use pipeline::settlement::{Held, held_now, look};
 use shared::StoreError;

@@ -6,8 +6,8 @@ pub(crate) mod cures;
 use std::time::Instant;
 
 use api::ops::batches::{BatchState, Settlement};
-use model::decide::job_output::Findings;
-use model::decide::settlement::{MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
+use model::decide::settle::job_output::Findings;
+use model::decide::settle::settlement::{MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
 use model::ids::BatchId;
 use model::state::{BatchStatus, FailCause};
 use pipeline::forge::MrState;

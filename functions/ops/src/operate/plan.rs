@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::ops::rounds::{PlanAnswer, PlanView, PlannedChanges, PlannedFiles, PlannedRejection, PlannedRequest};
-use model::decide::claim_set::Candidate;
-use model::decide::render::{Expelled, Members, Rendered};
+use model::decide::claim::claim_set::Candidate;
+use model::decide::claim::render::{Expelled, Members, Rendered};
+use model::decide::claim::words::{asked, words};
 use model::decide::values::secrets::SecretFiles;
-use model::decide::words::{asked, words};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Change;
 use pipeline::forge::ProjectRef;

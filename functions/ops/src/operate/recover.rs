@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use model::decide::landed::Judged;
-use model::decide::render::expected_blobs;
+use model::decide::claim::render::expected_blobs;
+use model::decide::settle::landed::Judged;
 use model::ids::OperationId;
 use model::request::Change;
 use model::state::OperationStatus;

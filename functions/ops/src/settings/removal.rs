@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use api::ops::partitions::Removal;
 use api::ops::{Changed, Outcome};
 use model::codes::PARTITION_REMOVED;
-use model::decide::settlement::OnTarget;
+use model::decide::settle::settlement::OnTarget;
 use model::ids::{OperationId, PartitionKey, ProposalId};
 use model::proposal::Ending;
 use model::state::{FailCause, OperationStatus};

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use api::ops::rules::{RuleSetView, RuleSets, Switched};
 use api::ops::{Refusal, texts};
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::{PartitionKey, SubjectId};
 use model::rules::stored::RuleSet;
 use model::rules::{FILE, Reach, Rule, Rules, closed_folders, unmet};

@@ -1,9 +1,9 @@
 //! The action `get`: reads one value from the target branch.
 
 use api::values::{FoundValue, NoValue};
-use model::decide::render::Kind;
-use model::decide::route::route;
-use model::decide::values::is_single;
+use edits::is_single;
+use model::decide::admit::route::route;
+use model::files::Kind;
 use model::ids::{OperationId, TargetKey};
 use model::input_error::InputError;
 use model::paths;

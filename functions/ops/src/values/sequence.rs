@@ -1,6 +1,6 @@
 //! `reset_sequence`: forgets the numbers of a file's keys.
 
-use model::decide::route::route;
+use model::decide::admit::route::route;
 use model::ids::TargetKey;
 use model::paths::check_path;
 use pipeline::relay::Relay;

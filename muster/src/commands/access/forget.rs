@@ -3,7 +3,7 @@
 use api::ops::persons::{ForgetAnswer, ForgottenRows};
 use api::ops::{Outcome, orders};
 use clap::Args;
-use model::decide::tally::Tally;
+use model::decide::operate::tally::Tally;
 
 use crate::client::failure::Failure;
 use crate::client::{Answer, Client};

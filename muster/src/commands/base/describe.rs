@@ -7,9 +7,9 @@ use api::named::Named;
 use api::requests::RequestAnswer;
 use model::batch_step::BatchStep;
 use model::codes;
-use model::decide::route::is_no_target;
-use model::decide::settlement::{TARGET_RED, VALUE_REPLACED};
+use model::decide::settle::settlement::{TARGET_RED, VALUE_REPLACED};
 use model::forge_words::ForgeWords;
+use model::no_target::is_no_target;
 use model::state::{Action, OperationStatus};
 use serde_json::{Map, Value};
 

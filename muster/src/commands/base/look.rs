@@ -3,7 +3,7 @@
 use api::batches::BatchAnswer;
 use api::named::Named;
 use api::requests::RequestAnswer;
-use model::decide::route::is_no_target;
+use model::no_target::is_no_target;
 use model::state::{Action, OperationStatus};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 

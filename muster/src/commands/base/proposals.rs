@@ -5,7 +5,7 @@ mod show;
 use api::pace::Awaited;
 use api::proposals::ProposalAnswer;
 use api::requests::RequestAnswer;
-use model::decide::order::HELD;
+use model::decide::values::order::HELD;
 use model::rules::{are_enough, group_name};
 use model::state::{OwnerVerdict, ProposalStatus};
 use tokio::time::{Instant, sleep};

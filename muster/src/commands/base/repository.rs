@@ -6,7 +6,7 @@ mod files;
 mod served;
 
 use clap::Args;
-use model::decide::route::is_no_target;
+use model::no_target::is_no_target;
 use serde_json::Value;
 
 use crate::client::failure::{Failure, Kind};

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use api::pace::Awaited;
 use api::requests::RequestAnswer;
-use model::decide::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
+use model::decide::values::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use model::state::{Action, OperationStatus};
 use serde::Serialize;
 use serde_json::{Value, json};

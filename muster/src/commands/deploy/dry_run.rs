@@ -3,9 +3,10 @@
 use std::path::Path;
 
 use api::admissions::NewRequest;
-use model::decide::misspelled::MissingName;
-use model::decide::render::{BaseFile, BaseFiles, Kind as FileKind, render};
-use model::decide::words::{added, left_out};
+use model::decide::claim::misspelled::MissingName;
+use model::decide::claim::render::render;
+use model::decide::claim::words::{added, left_out};
+use model::files::{BaseFile, BaseFiles, Kind as FileKind};
 use model::ids::OperationId;
 use model::paths::folders_above;
 use model::request::{Change, FileEdit, Request, check_form, keep_types};

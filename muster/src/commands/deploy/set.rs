@@ -4,7 +4,7 @@ use std::path::Path;
 
 use clap::Args;
 use edits::{Action, Edit, Format, Step};
-use model::decide::words::asked;
+use model::decide::claim::words::asked;
 use model::invisible;
 use model::request::short_form::{self, WrongBecause};
 use model::request::{Change, FileEdit, ValueChange, Writes, can_never_be_tag, subject};

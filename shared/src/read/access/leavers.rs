@@ -1,6 +1,6 @@
 //! The grants and accesses of persons who are locked out.
 
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::ids::{OperationId, SubjectId, TargetKey, folded};
 use model::request::Change;
 use serde_json::json;

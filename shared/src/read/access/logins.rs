@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::likeness::Likeness;
-use model::decide::typed_name::{is_similar, meant};
+use model::decide::access::likeness::Likeness;
+use model::decide::access::typed_name::{is_similar, meant};
 use model::ids::SubjectId;
 
 use crate::error::StoreError;

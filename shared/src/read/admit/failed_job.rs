@@ -1,7 +1,7 @@
 //! What the pipeline has said about a request that it has failed, for its requester.
 
 use api::FailedJob;
-use model::decide::settlement::PIPELINE_FAILED;
+use model::decide::settle::settlement::PIPELINE_FAILED;
 use model::state::OperationStatus;
 
 use crate::error::StoreError;

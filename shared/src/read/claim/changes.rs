@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use edits::{Action as Edited, Edit, collide};
-use model::decide::order::ChangedPlace;
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::ids::{OperationId, PartitionKey, Principal, SubjectId};
+use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, OFFBOARD_REASON, Purpose, RevokeChange, Touched, Undoing, place_of, undo};
 use model::rows::FromRow;
 use model::state::Action;

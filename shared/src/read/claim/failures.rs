@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::{FailedChange, FailedPipelines};
-use model::decide::settlement::{FAILED_ALONE, FAILS_EVERYBODY, PIPELINE_FAILED};
+use model::decide::settle::settlement::{FAILED_ALONE, FAILS_EVERYBODY, PIPELINE_FAILED};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;

@@ -3,7 +3,7 @@
 //! The claim asks under the lock of the partition's row. The first look of a round, `plan` and `status` ask without a lock.
 
 use api::Paused;
-use model::decide::outage::Trials;
+use model::decide::claim::outage::Trials;
 use model::freeze::Frozen;
 use model::state::Trigger;
 

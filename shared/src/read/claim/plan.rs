@@ -1,6 +1,6 @@
 //! The requests that the next round of a partition would claim, whether or not it may run now.
 
-use model::decide::words;
+use model::decide::claim::words;
 use model::freeze::Frozen;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::state::Trigger;

@@ -1,6 +1,6 @@
 //! Keeps a partition from starving. If merges of its siblings have outdated its batch, they start no batch until it has had its turn.
 
-use model::decide::settlement::SIBLING_MERGED;
+use model::decide::settle::settlement::SIBLING_MERGED;
 use model::ids::PartitionKey;
 use model::rows::FromRow;
 use model::state::{BatchStatus, TARGET_MOVED, Trigger};

@@ -5,8 +5,8 @@ mod trial;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, Turn, choose};
-use model::decide::outage::is_in_doubt;
+use model::decide::claim::claim_set::{Candidate, Chosen, ClaimLimits, Suspect, Turn, choose};
+use model::decide::claim::outage::is_in_doubt;
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::request::Touched;
 use model::rows::FromRow;

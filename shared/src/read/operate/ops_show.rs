@@ -1,6 +1,6 @@
 //! All data about one batch or one request, for an operator.
 
-use model::decide::words::asked;
+use model::decide::claim::words::asked;
 use model::ids::{BatchId, OperationId, branch_name};
 use model::secrets::{Patterns, stored};
 use serde_json::{Value, json};

@@ -3,8 +3,8 @@
 use api::Waits;
 use api::proposals::ProposalAnswer;
 use api::waits::{Situation, Wait, tell_requester};
-use model::decide::order::verdict::{Split, Verdict, held_by};
-use model::decide::order::{Mark, Ruling, Stage};
+use model::decide::values::order::verdict::{Split, Verdict, held_by};
+use model::decide::values::order::{Mark, Ruling, Stage};
 use model::ids::OperationId;
 use model::state::{Action, OperationStatus, ProposalStatus};
 

@@ -1,8 +1,8 @@
 //! A batch as the relay and the settlement read it.
 
 use model::batch_step::BatchStep;
-use model::decide::render::Members;
-use model::decide::settlement::{BatchState, Overdue};
+use model::decide::claim::render::Members;
+use model::decide::settle::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
 use model::layout::Layout;
 use model::request::Rename;

@@ -1,6 +1,6 @@
 //! Earlier failures of requests: convictions that the pipeline may have caused, and drops from a merge train.
 
-use model::decide::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
+use model::decide::settle::settlement::{DROPPED_FROM_TRAIN, PIPELINE_FAILED};
 use model::ids::OperationId;
 
 use crate::error::StoreError;

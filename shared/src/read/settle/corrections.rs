@@ -1,7 +1,7 @@
 //! What Muster must know to make a batch again: whether it has a withdrawn member, and which batch came before it.
 
 use model::batch_step::BatchStep;
-use model::decide::settlement::VALUE_REPLACED;
+use model::decide::settle::settlement::VALUE_REPLACED;
 use model::ids::{BatchId, PartitionKey};
 use model::rows::FromRow;
 use model::state::{BatchStatus, FailCause};

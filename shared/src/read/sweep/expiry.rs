@@ -1,6 +1,6 @@
 //! Requests that have expired or wait to be closed, for the sweep.
 
-use model::decide::outage::NextReturn;
+use model::decide::claim::outage::NextReturn;
 use model::ids::{BatchId, OperationId, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange};

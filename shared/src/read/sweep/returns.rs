@@ -1,6 +1,6 @@
 //! Returns to an earlier role that the pipeline has failed.
 
-use model::decide::outage::{FailedReturns, NextReturn};
+use model::decide::claim::outage::{FailedReturns, NextReturn};
 use model::ids::{OperationId, PartitionKey, SubjectId, TargetKey};
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange};

@@ -5,7 +5,7 @@ mod watched;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::apply::{Apply, NotApplied, UnappliedRevoke};
-use model::decide::apply::{Expected, Verdict};
+use model::decide::values::apply::{Expected, Verdict};
 use model::ids::{OperationId, PartitionKey, SubjectId};
 use model::moment::Moment;
 use model::rows::FromRow;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::deploys::ChangedValue;
 use edits::Edit;
-use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
+use model::decide::values::order::{Mark, Stage};
 use model::rows::FromRow;
 use model::secrets::Patterns;
 use serde_json::json;

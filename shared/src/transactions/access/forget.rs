@@ -19,7 +19,7 @@ mod tables;
 
 use std::fmt;
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::SubjectId;
 use model::state::AccessStatus;
 use serde_json::{Value, json};

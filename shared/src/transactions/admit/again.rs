@@ -6,8 +6,8 @@
 
 use std::sync::atomic::AtomicBool;
 
-use model::decide::order::replacing::{Returns, returns};
-use model::decide::order::{Mark, complete_marks};
+use model::decide::values::order::replacing::{Returns, returns};
+use model::decide::values::order::{Mark, complete_marks};
 use model::ids::{OperationId, RequestKey, SubjectId};
 use model::request::{Change, OrderOptions, Request};
 use model::rows::FromRow;

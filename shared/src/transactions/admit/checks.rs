@@ -4,11 +4,11 @@ mod grant;
 mod revoke;
 mod value;
 
-use model::decide::belongs::others_paths;
-use model::decide::route::{NO_TARGET, partition_in};
-use model::decide::wanted::path_problems;
+use model::decide::access::belongs::others_paths;
+use model::decide::admit::wanted::path_problems;
 use model::ids::PartitionKey;
 use model::input_error::InputError;
+use model::no_target::{NO_TARGET, partition_in};
 use model::request::{Change, PathRow, Request, Writes};
 use model::state::Action;
 

@@ -1,6 +1,6 @@
 //! The parts of the decision about a new request: pure functions of the rows that were read.
 
-use model::decide::order::Mark;
+use model::decide::values::order::Mark;
 use model::ids::{OperationId, PartitionKey, SubjectId};
 use model::moment::Moment;
 use model::request::{Change, GrantChange, PathRow, Request};

@@ -5,8 +5,8 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::typed_name::meant;
-use model::decide::used_name::{fitting, takes_as_typed};
+use model::decide::access::typed_name::meant;
+use model::decide::access::used_name::{fitting, takes_as_typed};
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::Request;
 use model::request::subject::without_secret_items;

@@ -7,11 +7,11 @@ pub(super) mod write;
 
 use std::collections::BTreeSet;
 
-use model::decide::order::replacing::{self, Replaced};
-use model::decide::order::verdict::{Split, Verdict, held_by, held_in_words, landed_run};
-use model::decide::order::{Mark, Ruling, Stage, Terms};
-use model::decide::route::Sibling;
+use model::decide::admit::route::Sibling;
 use model::decide::values;
+use model::decide::values::order::replacing::{self, Replaced};
+use model::decide::values::order::verdict::{Split, Verdict, held_by, held_in_words, landed_run};
+use model::decide::values::order::{Mark, Ruling, Stage, Terms};
 use model::ids::{OperationId, ProposalId};
 use model::moment::Moment;
 use model::request::blob_id;

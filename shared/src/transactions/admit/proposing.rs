@@ -4,9 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::{Mark, Ruling};
-use model::decide::words;
-use model::decide::words::recorded;
+use model::decide::claim::words;
+use model::decide::claim::words::recorded;
+use model::decide::values::order::{Mark, Ruling};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, RequestKey};
 use model::moment::Moment;
 use model::proposal::{Content, Current, Ending};

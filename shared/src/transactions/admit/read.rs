@@ -10,10 +10,10 @@ mod targets;
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-use model::decide::belongs::named_ids;
-use model::decide::order::complete_marks;
-use model::decide::route::{NO_TARGET, partition_in};
+use model::decide::access::belongs::named_ids;
+use model::decide::values::order::complete_marks;
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
+use model::no_target::{NO_TARGET, partition_in};
 use model::rows::FromRow;
 use model::state::{Action, OperationStatus};
 use serde_json::{Value, json};

@@ -6,8 +6,8 @@ mod grants;
 
 use std::collections::BTreeMap;
 
-use model::decide::order::replacing::{self, Marked};
-use model::decide::order::{Mark, complete_marks};
+use model::decide::values::order::replacing::{self, Marked};
+use model::decide::values::order::{Mark, complete_marks};
 use model::ids::{OperationId, Principal};
 use model::state::{Action, OperationStatus};
 use mysql_async::Params;

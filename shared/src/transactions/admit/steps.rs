@@ -17,7 +17,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::Mark;
+use model::decide::values::order::Mark;
 use model::ids::TargetKey;
 
 use super::adopt::{self, TAKE_ADOPTED_SEATS};

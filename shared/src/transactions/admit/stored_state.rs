@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use model::decide::belongs::Neighbours;
-use model::decide::route::{Sibling, route};
+use model::decide::access::belongs::Neighbours;
+use model::decide::admit::route::{Sibling, route};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
 use model::layout::Layout;
 use model::moment::Moment;

@@ -1,6 +1,6 @@
 //! The rows of the admitted requests, table by table.
 
-use model::decide::words::recorded;
+use model::decide::claim::words::recorded;
 use model::moment::Moment;
 use model::request::PathRow;
 use model::state::{Action, OperationStatus};

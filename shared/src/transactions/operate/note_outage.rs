@@ -7,7 +7,7 @@
 //! Locks: gate, waiting rows, outbox, audit.
 
 use api::{PIPELINE_FAILS, PauseCause};
-use model::decide::outage::pause_s;
+use model::decide::claim::outage::pause_s;
 use model::ids::{BatchId, ClaimToken, PartitionKey, Principal};
 use model::moment::Moment;
 use serde_json::{Value, json};

@@ -3,7 +3,7 @@
 //! Guard: the row is in the version read under its exclusive lock, or absent.
 //! Refusals: `UnknownPartition`, `PartitionClosed`, `StillLive`. Locks: target, audit.
 
-use model::decide::route::first_home;
+use model::decide::admit::route::first_home;
 use model::ids::{PartitionKey, TargetKey};
 use serde_json::Value;
 

@@ -3,7 +3,7 @@
 //! Guard: the batch is RUNNING or BLOCKED and it is not failing yet.
 //! Refusals: `Preempted`, `UnknownBatch`. Locks: gate, batch, waiting rows, audit, outbox.
 
-use model::decide::job_output::Findings;
+use model::decide::settle::job_output::Findings;
 use model::ids::{BatchId, OperationId};
 use model::state::FailCause;
 use serde_json::{Value, json};

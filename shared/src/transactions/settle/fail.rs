@@ -4,12 +4,12 @@
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
-use model::decide::bisect::{Members, is_cleared};
-use model::decide::order::HELD;
-use model::decide::settlement::{
+use model::decide::settle::bisect::{Members, is_cleared};
+use model::decide::settle::settlement::{
     FAILED_ALONE, FAILS_EVERYBODY, MEMBER_WITHDRAWN, MERGE_UNCERTAIN_S, PIPELINE_FAILED, SIBLING_MERGED, TARGET_CHANGED, TARGET_RED,
     TARGET_REWRITTEN, VALUE_REPLACED,
 };
+use model::decide::values::order::HELD;
 use model::ids::{BatchId, OperationId};
 use model::state::TARGET_MOVED;
 use model::state::{Action, BatchStatus, FILE_UNREAD, FailCause, MemberOutcome};

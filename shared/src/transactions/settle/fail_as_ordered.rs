@@ -7,7 +7,7 @@
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, waiting rows, operations, bindings, histories, outbox, targets.
 
-use model::decide::settlement::MERGE_UNCERTAIN_S;
+use model::decide::settle::settlement::MERGE_UNCERTAIN_S;
 use model::ids::BatchId;
 use model::state::FailCause;
 

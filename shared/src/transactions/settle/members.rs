@@ -8,9 +8,9 @@ mod bindings;
 
 use std::collections::BTreeSet;
 
-use model::decide::order::HELD;
-use model::decide::render::Idle;
-use model::decide::settlement::{FAILS_EVERYBODY, MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
+use model::decide::claim::render::Idle;
+use model::decide::settle::settlement::{FAILS_EVERYBODY, MEMBER_WITHDRAWN, PIPELINE_FAILED, SIBLING_MERGED, TARGET_RED, VALUE_REPLACED};
+use model::decide::values::order::HELD;
 use model::ids::{BatchId, OperationId, PartitionKey, Principal};
 use model::rows::FromRow;
 use model::state::{AccessStatus, Action, FILE_UNREAD, MemberOutcome, OperationStatus, TARGET_MOVED};

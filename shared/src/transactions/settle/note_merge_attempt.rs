@@ -6,7 +6,7 @@
 //! Guard of `Begins`: the batch is RUNNING, is not failing, and has no uncertain attempt. Guard of `Refused`: the attempt is this one.
 //! Refusal: `NotAllowed`. Lock: batch.
 
-use model::decide::settlement::MERGE_UNCERTAIN_S;
+use model::decide::settle::settlement::MERGE_UNCERTAIN_S;
 use model::ids::{BatchId, LeaseToken};
 
 use crate::sql::sql;

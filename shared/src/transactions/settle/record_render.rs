@@ -4,10 +4,10 @@
 //! Refusals: `Preempted`, `UnknownBatch`.
 //! Locks, in house order: gate, batch, marks, values, waiting rows, operations, bindings, histories, outbox, targets.
 
-use model::decide::order::Mark;
-use model::decide::render::{Idle, Members};
+use model::decide::claim::render::{Idle, Members};
 use model::decide::values::Kept;
 use model::decide::values::changed::ValueChange;
+use model::decide::values::order::Mark;
 use model::ids::{BatchId, OperationId};
 use model::state::{BatchStatus, MemberOutcome};
 use serde_json::json;
@@ -20,7 +20,7 @@ use crate::transactions::outdated_values;
 use crate::transactions::settle::batch_row::lock_and_write;
 use crate::transactions::settle::members::{self, MemberEnd, OfBatch};
 use crate::tx::{Begin, Guarded, Tx, TxResult, outcomes, refuse};
-pub use model::decide::render::Expelled;
+pub use model::decide::claim::render::Expelled;
 
 /// Code of a batch whose members were all expelled.
 pub const EMPTY: &str = "empty";

@@ -1,6 +1,6 @@
 //! What the end of a batch of suspects means for the suspects that wait. `succeed` and `fail` make these writes.
 
-use model::decide::bisect::limit_of_rest;
+use model::decide::settle::bisect::limit_of_rest;
 use model::ids::PartitionKey;
 
 use crate::error::StoreError;

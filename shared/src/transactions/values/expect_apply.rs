@@ -2,7 +2,7 @@
 //!
 //! Guard: the request is in this batch. A later batch of the request replaces the row. Locks: apply states.
 
-use model::decide::apply::Expected;
+use model::decide::values::apply::Expected;
 use model::ids::{BatchId, OperationId};
 use serde_json::json;
 

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::replacing::returns;
-use model::decide::order::{Mark, Stage, complete_marks};
+use model::decide::values::order::replacing::returns;
+use model::decide::values::order::{Mark, Stage, complete_marks};
 use model::ids::{BatchId, OperationId, PartitionKey, Principal, TargetKey};
 use model::paths::is_allowed;
 use model::state::{MoveEvidence, MoveState};

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::order::Mark;
+use model::decide::values::order::Mark;
 use model::ids::OperationId;
 use serde_json::json;
 

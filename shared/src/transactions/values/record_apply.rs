@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::apply::{Expected, Verdict};
+use model::decide::values::apply::{Expected, Verdict};
 use model::ids::{BatchId, OperationId, PartitionKey};
 use model::rows::FromRow;
 use model::state::{Action, ApplyStatus, OperationStatus};

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::ids::{PartitionKey, TargetKey};
 use model::moment::Moment;
+use model::request::ChangedPlace;
 use serde_json::{Value, json};
 
 use super::record_commits::{LOCK_READ_POSITION, RecordCommitsOutcome};

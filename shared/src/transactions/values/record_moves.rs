@@ -3,7 +3,7 @@
 //! Guards: no row of this comparison exists, and no other comparison has used one of the halves.
 //! Refusals: `AlreadyRecorded`, `Preempted`. Locks, in house order: position, moves.
 
-use model::decide::moves::Pair;
+use model::decide::values::moves::Pair;
 use model::state::{MoveEvidence, MoveState};
 use serde_json::{Value, json};
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use api::holds::{Sequence, meets_keys};
-use model::decide::order::{Mark, Stage};
+use model::decide::values::order::{Mark, Stage};
 use model::ids::{OperationId, PartitionKey};
 use serde_json::json;
 

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::bisect::{is_cleared, limit_of_rest, peer_limit};
-use model::decide::claim_set::{Candidate, ClaimLimits, Suspect, Turn, choose};
-use model::decide::job_output::Findings;
-use model::decide::outage::is_in_doubt;
+use model::decide::claim::claim_set::{Candidate, ClaimLimits, Suspect, Turn, choose};
+use model::decide::claim::outage::is_in_doubt;
+use model::decide::settle::bisect::{is_cleared, limit_of_rest, peer_limit};
+use model::decide::settle::job_output::Findings;
 use model::ids::{ClaimToken, OperationId};
 use model::state::FailCause;
 use muster_tests::reviewed::reviewed;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::settlement::{
+use model::decide::settle::settlement::{
     FAILS_EVERYBODY, FetchedFacts, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Start, Target, decide, unfinished_cause,
 };
 use model::ids::{BatchId, ClaimToken, OperationId};

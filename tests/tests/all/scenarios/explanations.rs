@@ -32,8 +32,11 @@ const BEFORE_A_CODE: [&str; 14] = [
     "return Ok(Some((",
 ];
 /// In these files, every literal with an underscore that looks like a code is one.
-const ONLY_CODES: [&str; 3] =
-    ["crates/model/src/decide/render", "crates/model/src/decide/settlement/facts.rs", "crates/model/src/decide/settlement/unfinished.rs"];
+const ONLY_CODES: [&str; 3] = [
+    "crates/model/src/decide/claim/render",
+    "crates/model/src/decide/settle/settlement/facts.rs",
+    "crates/model/src/decide/settle/settlement/unfinished.rs",
+];
 
 fn sources(folder: &Path, found: &mut Vec<(PathBuf, String)>) {
     for path in std::fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path()) {
@@ -72,7 +75,7 @@ fn codes_in_the_source() -> BTreeSet<String> {
         if path.ends_with("model/src/proposal.rs") {
             codes.extend(text.split("=> Some(\"").skip(1).filter_map(|rest| rest.split('"').next()));
         }
-        if ["decide/order.rs", "decide/settlement.rs", "branch/lost_batches.rs", "branch/rewrites.rs"]
+        if ["decide/values/order.rs", "decide/settle/settlement.rs", "branch/lost_batches.rs", "branch/rewrites.rs"]
             .iter()
             .any(|file| path.ends_with(file))
         {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::job_output::Findings;
+use model::decide::settle::job_output::Findings;
 use model::ids::{BatchId, ClaimToken, OperationId};
 use model::state::{FailCause, Trigger};
 use muster_tests::*;

@@ -1,6 +1,6 @@
 //! What the database refuses while a merge by Muster is uncertain.
 
-use model::decide::settlement::MERGE_UNCERTAIN_S;
+use model::decide::settle::settlement::MERGE_UNCERTAIN_S;
 use model::ids::{BatchId, LeaseToken};
 use model::state::{BatchStatus, FailCause};
 use muster_tests::*;

@@ -1,6 +1,6 @@
 //! The guards of an outage of the pipeline.
 
-use model::decide::settlement::FAILS_EVERYBODY;
+use model::decide::settle::settlement::FAILS_EVERYBODY;
 use model::ids::BatchId;
 use model::state::{FailCause, Trigger};
 use muster_tests::*;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use model::decide::settlement::{
+use model::decide::settle::settlement::{
     BatchState, FetchedFacts, Head, Jobs, MergeRequestState, Next, OnTarget, Overdue, Pipeline, Start, Stuck, Target, decide,
 };
 use model::state::BatchStatus;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use model::decide::order::{Facts, Kind, Order, Ruling, Stage, judge};
+use model::decide::values::order::{Facts, Kind, Order, Ruling, Stage, judge};
 use muster_tests::reviewed::{assert_reviewed, with_section};
 
 const KINDS: [Kind; 3] = [Kind::Change, Kind::Hold, Kind::Proposal];

@@ -1,6 +1,6 @@
 //! The newest good value lands: a replaced value returns if its replacement does not land. A failed change does not.
 
-use model::decide::order::retention::UNLANDED_MAX;
+use model::decide::values::order::retention::UNLANDED_MAX;
 use model::ids::OperationId;
 use model::request::Request;
 use model::state::{FailCause, OperationStatus};

@@ -2,7 +2,7 @@
 
 use adapters::forge::{ArmAnswer, CheckResult, JobFailure, PipelineState, Rerun, TargetHealth};
 use local::github::Check;
-use model::decide::apply::deciding;
+use model::decide::values::apply::deciding;
 
 use super::as_user;
 

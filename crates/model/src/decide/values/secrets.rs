@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use edits::{Action, Cause, Edit, Refusal, Step};
 use serde_json::Value;
 
-use crate::decide::order::ChangedPlace;
-use crate::decide::render::{BaseFiles, Members, RenderedFile};
+use crate::decide::claim::render::{Members, RenderedFile};
 use crate::decide::values::changed::ChangedValue;
+use crate::files::BaseFiles;
+use crate::request::ChangedPlace;
 use crate::request::{Change, FileEdit};
 use crate::secrets::{InFile, NOT_SHOWN, Origin, Patterns, SecretPlaces, depends_on_file, is_secret, shown_edit, without_declared};
 

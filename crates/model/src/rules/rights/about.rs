@@ -1,6 +1,5 @@
 //! The object of an act.
 
-use crate::decide::order::Mark;
 use crate::ids::{PartitionKey, SubjectId, TargetKey};
 use crate::state::Action;
 
@@ -44,10 +43,6 @@ impl<'o> About<'o> {
 
     pub fn file(partition: &'o PartitionKey, target: &'o TargetKey, path: &'o str) -> Self {
         Self::target(partition.as_str(), target).in_file(path)
-    }
-
-    pub fn hold(one: &'o Mark) -> Self {
-        Self { subject: Some(&one.subject_id), ..Self::file(&one.partition_key, &one.target_key, &one.path) }
     }
 
     /// One file of this change.

@@ -1,6 +1,6 @@
 //! Notes a person's edit of an entry whose request has not ended. The access belongs to that request, but the lists must show the edit.
 
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::layout::attributes::attributes;
 use model::state::{Action, HandChange};
 use places::Places;

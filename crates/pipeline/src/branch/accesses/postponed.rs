@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::ids::{BatchId, OperationId, Principal, TargetKey};
 use model::state::{Action, OperationStatus};
 use places::Places;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::{SubjectId, TargetKey};
 use model::paths::is_excluded;
 use places::{Entry, Places};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::moves::{Pair, Unpaired};
+use model::decide::values::moves::{Pair, Unpaired};
 use model::state::MoveEvidence;
 use shared::read::moves::{self as stored, FileMove};
 use shared::transactions::values::record_moves::NewMove;

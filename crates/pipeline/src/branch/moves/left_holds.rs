@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::{Mark, Stage};
+use model::decide::values::order::{Mark, Stage};
 use model::state::MoveState;
 use shared::StoreError;
 use shared::read::claim::changes::changes;

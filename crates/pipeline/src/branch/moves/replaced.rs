@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::moves::{Outline, Pair, Unpaired};
+use model::decide::values::moves::{Outline, Pair, Unpaired};
 use model::state::MoveEvidence;
 use shared::transactions::values::record_moves::NewMove;
 

@@ -2,8 +2,8 @@
 //!
 //! It needs the texts of the changed files. So Muster looks only at those with a hold or a secret pattern.
 
-use model::decide::moves::{Outline, Pair};
-use model::decide::order::Mark;
+use model::decide::values::moves::{Outline, Pair};
+use model::decide::values::order::Mark;
 use model::state::MoveEvidence;
 use shared::StoreError;
 use shared::read::marks;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::moves::{Member, Outline, Outlines, Pair, is_same_service, lines_beside_entries, members_of};
+use model::decide::values::moves::{Member, Outline, Outlines, Pair, is_same_service, lines_beside_entries, members_of};
 use model::state::MoveEvidence;
 use places::Places;
 use shared::read::moves::FileMove;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use deploys::recording::in_base;
-use model::decide::order::ChangedPlace;
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::ids::BatchId;
+use model::request::ChangedPlace;
 use model::secrets::Patterns;
 use places::Places;
 use shared::read::values::current::CurrentRow;

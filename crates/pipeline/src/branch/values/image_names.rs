@@ -1,10 +1,10 @@
 //! Reads from Git whether a commit has changed the name of an image with its tag. The history usually has only the tag.
 
 use edits::Edit;
-use model::decide::order::ChangedPlace;
 use model::decide::values::changed::{Landed, path_at};
 use model::decide::values::{Kept, found};
 use model::request::Change;
+use model::request::ChangedPlace;
 use shared::read::partitions::Partition;
 use shared::read::values::rollbacks;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use deploys::inheritance::{Readers, Texts};
-use model::decide::order::ChangedPlace;
 use model::decide::values::{Kept, found};
+use model::request::ChangedPlace;
 use shared::read::partitions::Partition;
 use shared::transactions::values::record_commits::RecordCommitsOutcome;
 

@@ -3,15 +3,15 @@
 use deploys::layout::ServiceLayout;
 use deploys::summary::summary;
 use edits::{Action, in_words};
-use model::decide::order::ChangedPlace;
-use model::decide::render::BaseFiles;
 use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
+use model::files::BaseFiles;
 use model::ids::{SubjectId, TargetKey};
 use model::layout::Layout;
 use model::layout::attributes::attributes;
 use model::moment::Moment;
+use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, Request};
 use model::secrets::{shown, shown_edit};
 use serde_json::Value;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::order::verdict::{held_by, held_in_words};
-use model::decide::order::{HELD, Mark};
-use model::decide::render::{Expelled, Members};
+use model::decide::claim::render::{Expelled, Members};
+use model::decide::values::order::verdict::{held_by, held_in_words};
+use model::decide::values::order::{HELD, Mark};
 use shared::read::marks;
 
 use crate::branch::moves::{LeftHold, Needed, carry_left_holds};

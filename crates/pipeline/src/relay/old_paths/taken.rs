@@ -1,7 +1,7 @@
 //! Rejects the changes that were sent for a file whose path has another file now.
 
-use model::decide::order::{CHANGED_BY_OTHERS, Mark};
-use model::decide::render::Expelled;
+use model::decide::claim::render::Expelled;
+use model::decide::values::order::{CHANGED_BY_OTHERS, Mark};
 use shared::read::moves::{self, FileMove};
 
 use super::stopped_by;

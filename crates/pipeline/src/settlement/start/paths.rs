@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::render::{BaseFiles, Kind, Members};
+use model::decide::claim::render::Members;
+use model::files::{BaseFiles, Kind};
 use model::paths::folders_above;
 use places::Places;
 

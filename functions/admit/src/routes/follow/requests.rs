@@ -8,8 +8,8 @@ use api::lists::Listed;
 use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
 use deploys::summary::summary;
 use http::StatusCode;
+use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::origin_by_values;
-use model::decide::words::asked_from;
 use model::ids::{IdPart, OperationId, PartitionKey};
 use model::layout::attributes::attributes;
 use model::request::Change;
@@ -201,8 +201,8 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
         && request.action == Action::Change
         && request.status == OperationStatus::Merged
     {
-        details.added = model::decide::words::added(change);
-        details.left_out = model::decide::words::left_out(change, patterns);
+        details.added = model::decide::claim::words::added(change);
+        details.left_out = model::decide::claim::words::left_out(change, patterns);
         details.skipped = skipped(&state.store, operation, change).await.map_err(problems::store)?;
     }
     let granted = change.as_ref().and_then(Change::as_grant);

@@ -2,9 +2,10 @@
 
 use adapters::Request;
 use api::repositories::{Repositories, RepositoryPart, TargetHome};
-use model::decide::route::{NO_TARGET, first_home, no_target_in};
+use model::decide::admit::route::first_home;
 use model::ids::TargetKey;
 use model::layout::NO_ACCESSES;
+use model::no_target::{NO_TARGET, no_target_in};
 use shared::StoreError;
 use shared::read::admit::offers;
 use shared::read::partitions::{Partition, with_removed};

@@ -2,9 +2,10 @@
 
 use adapters::problem::Problem;
 use api::deploys::MovedFile;
-use model::decide::route::{NO_TARGET, route};
+use model::decide::admit::route::route;
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;
+use model::no_target::NO_TARGET;
 use shared::StoreError;
 use shared::read::moves::{self, FileMove};
 use shared::read::partitions::partition;

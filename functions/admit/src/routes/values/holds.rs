@@ -5,7 +5,7 @@ use adapters::problem::Problem;
 use api::holds::{Hold, Holds};
 use deploys::summary::name_of_keys;
 use http::{Response, StatusCode};
-use model::decide::order::Mark;
+use model::decide::values::order::Mark;
 use model::request::check_reason;
 use pipeline::layouts::Layouts;
 use shared::read::marks;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::likeness::Likeness;
+use model::decide::access::likeness::Likeness;
 use model::ids::SubjectId;
 use shared::StoreError;
 use shared::read::access::accesses::unended;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::typed_name::{is_mention, meant};
+use model::decide::access::typed_name::{is_mention, meant};
 use model::ids::SubjectId;
 use shared::StoreError;
 use shared::read::access::logins::typed_links;

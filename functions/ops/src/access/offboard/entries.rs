@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use api::ops::persons::ProbableEntry;
-use model::decide::render::Members;
+use model::decide::claim::render::Members;
 use model::ids::{OperationId, SubjectId, TargetKey};
 use model::request::{Change, Purpose, RevokeChange, Undoing};
 use pipeline::contents::first_rendering;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use api::ops::checks::Check;
-use model::decide::order::{Mark, Stage};
 use model::decide::values::Kept;
+use model::decide::values::order::{Mark, Stage};
 use model::paths::is_allowed;
 use pipeline::forge::{PathQuery, ProjectRef};
 use pipeline::relay::{EffectError, Relay};

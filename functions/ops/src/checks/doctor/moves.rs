@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use api::ops::checks::Check;
-use model::decide::order::Mark;
+use model::decide::values::order::Mark;
 use model::ids::TargetKey;
 use model::state::{MoveEvidence, MoveState};
 use pipeline::branch::moves::has_returned;

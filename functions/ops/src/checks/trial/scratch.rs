@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use api::ops::checks::Check;
-use model::decide::message::{Message, Values, message};
 use model::ids::ClaimToken;
+use model::message::{Message, Values, message};
 use pipeline::forge::trailer::TRAILER;
 use pipeline::forge::{CommitAnswer, CommitPlan, FileAction, Forge, ForgeError, ForgeResult, MrState, ProjectRef};
 use shared::read::partitions::Partition;

@@ -2,9 +2,9 @@
 
 use api::waits::{Situation, Wait, budget_reason, freeze_reason, unread_reason};
 use api::{PIPELINE_FAILS, Paused, Why, WhyFacts, series_in_words};
-use model::decide::claim_set::Candidate;
-use model::decide::reserved::Reserved;
-use model::decide::settlement::PIPELINE_FAILED;
+use model::decide::claim::claim_set::Candidate;
+use model::decide::claim::reserved::Reserved;
+use model::decide::settle::settlement::PIPELINE_FAILED;
 use model::ids::{OperationId, PartitionKey};
 use model::state::{Action, OperationStatus};
 use pipeline::relay::Relay;

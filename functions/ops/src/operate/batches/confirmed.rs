@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use model::decide::settlement::{MergeRequestState, OnTarget};
+use model::decide::settle::settlement::{MergeRequestState, OnTarget};
 use model::ids::BatchId;
 use pipeline::forge::ForgeError;
 use pipeline::relay::Relay;

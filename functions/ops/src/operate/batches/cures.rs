@@ -1,6 +1,6 @@
 //! The orders that end a batch which the forge has merged, or is merging. `unblock` and a plain `requeue` or `abort` cannot end it.
 
-use model::decide::settlement::{LOCKED_PAST_DEADLINE, MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
+use model::decide::settle::settlement::{LOCKED_PAST_DEADLINE, MERGED_NOT_ON_TARGET, MERGED_OTHER_CONTENT};
 use shared::read::settle::batch::Batch;
 
 /// One line for each choice of the operator. `None`: a batch that is BLOCKED with this code takes the usual orders.

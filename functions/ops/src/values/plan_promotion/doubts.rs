@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use api::promotions::State;
 use deploys::promotion::{self, Copied, Direction, History, Plan};
-use model::decide::order::{ChangedPlace, Mark, Stage};
 use model::decide::values::changed::Landed;
+use model::decide::values::order::{Mark, Stage};
+use model::request::ChangedPlace;
 use model::request::FileEdit;
 use model::settings::apply_checks::checks_of;
 use shared::StoreError;

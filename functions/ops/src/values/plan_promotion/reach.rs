@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use deploys::table::{Key, Known};
 use deploys::versions::is_version;
-use model::decide::route::{Sibling, route};
+use model::decide::admit::route::{Sibling, route};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;

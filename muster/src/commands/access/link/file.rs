@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::typed_name::{meant, possible_logins};
+use model::decide::access::typed_name::{meant, possible_logins};
 use model::ids::SubjectId;
 
 use crate::commands::access::headings::{Chosen, Column, is_same, plain};

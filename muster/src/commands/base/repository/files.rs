@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::repositories::RepositoryPart;
 use clap::Args;
-use model::decide::route::{NO_TARGET, is_no_target};
+use model::no_target::{NO_TARGET, is_no_target};
 use model::paths::is_allowed;
 
 use super::checkout::Presence;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use api::StatusView;
 use api::ops::orders::ListPartitions;
 use api::repositories::{Repositories, RepositoryPart, TargetHome};
-use model::decide::route::NO_TARGET;
 use model::ids::TargetKey;
+use model::no_target::NO_TARGET;
 use serde_json::Value;
 
 use super::{DEFAULT_PARTITION, Label, wrong};

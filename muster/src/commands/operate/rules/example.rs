@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use clap::{ArgGroup, Args};
-use model::decide::route::NO_TARGET;
 use model::ids::{Principal, SubjectId, TargetKey};
 use model::moment::Moment;
+use model::no_target::NO_TARGET;
 use model::request::{Change, FileChange, Request, Writes};
 use model::rules::{Identity, Kind};
 use model::state::Action;

@@ -1,6 +1,6 @@
 //! Finds valid rules that do not have the effect that their author expects.
 
-use model::decide::route::NO_TARGET;
+use model::no_target::NO_TARGET;
 use model::rules::{Reach, Rule, Rules, SELF, gitea_warnings, unmet};
 use model::state::Action;
 

@@ -3,7 +3,7 @@
 use api::ops::branch::AdoptAnswer;
 use api::ops::orders::{Adopt, ListPartitions, ListTargets, SetPartition};
 use api::ops::partitions::{PartitionView, SetPartitionAnswer};
-use model::decide::route::is_no_target;
+use model::no_target::is_no_target;
 use places::Places;
 use serde_json::{Map, Value, json};
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::claim_set::{Candidate, Chosen, ClaimLimits, unblocked};
-use model::decide::order::replacing::{by_change, may_go_before};
-use model::decide::order::{Stage, complete_marks};
-use model::decide::outage::{ForTrial, Kind, Trials, choose_trial};
+use model::decide::claim::claim_set::{Candidate, Chosen, ClaimLimits, unblocked};
+use model::decide::claim::outage::{ForTrial, Kind, Trials, choose_trial};
+use model::decide::values::order::replacing::{by_change, may_go_before};
+use model::decide::values::order::{Stage, complete_marks};
 use model::ids::{OperationId, PartitionKey};
 use model::moment::Moment;
 use model::rows::FromRow;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::pair_key;
 use serde_json::json;
 

@@ -2,7 +2,7 @@
 //! purge would do later. Otherwise the content stays, because an access in force needs it for its revoke, and because Git contains the same
 //! text. The answer names the requests of these contents.
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::OperationId;
 use model::rows::FromRow;
 use serde_json::json;

@@ -1,8 +1,8 @@
 //! Replaces the name in idempotency keys of the person, and of requests for the person. The requester of such a request changes in the same
 //! transaction, because the audit compares the two.
 
-use model::decide::forgotten::Forgotten;
-use model::decide::tally::Tally;
+use model::decide::operate::forgotten::Forgotten;
+use model::decide::operate::tally::Tally;
 use model::rows::FromRow;
 use mysql_async::Value;
 

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use model::ids::ProposalId;
 use model::rows::FromRow;
 use serde_json::json;

@@ -8,8 +8,8 @@
 
 use std::sync::Arc;
 
-use model::decide::forgotten::Forgotten;
-use model::decide::tally::Tally;
+use model::decide::operate::forgotten::Forgotten;
+use model::decide::operate::tally::Tally;
 use model::ids::{OperationId, ProposalId};
 
 use super::tables::TABLES;

@@ -1,7 +1,7 @@
 //! Tables with columns that may contain the name. One window of keys at a time, the rows are found by their text. Each row has its own
 //! write.
 
-use model::decide::forgotten::Forgotten;
+use model::decide::operate::forgotten::Forgotten;
 use mysql_async::{Params, Row, Value};
 
 use super::rows::Rewrites;

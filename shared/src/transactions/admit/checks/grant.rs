@@ -1,6 +1,6 @@
 //! Checks a grant, and finds its change.
 
-use model::decide::wanted::base_on_own_files;
+use model::decide::admit::wanted::base_on_own_files;
 use model::ids::Principal;
 use model::input_error::InputError;
 use model::request::{Change, Earlier, GrantChange, can_expire, is_same, replace};

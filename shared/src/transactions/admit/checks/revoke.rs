@@ -1,6 +1,6 @@
 //! Checks a revoke, and finds its change. A closed target accepts it.
 
-use model::decide::wanted::{base_on_own_files, removing, undoing};
+use model::decide::admit::wanted::{base_on_own_files, removing, undoing};
 use model::ids::OperationId;
 use model::request::{Change, RevokeChange, undo};
 

@@ -1,6 +1,6 @@
 //! Checks a request with the action `change`.
 
-use model::decide::belongs::access_paths;
+use model::decide::access::belongs::access_paths;
 use model::request::{Change, ValueChange};
 
 use super::{Routed, refused};

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::decide::order::Mark;
-use model::decide::order::retention::is_obsolete;
+use model::decide::values::order::Mark;
+use model::decide::values::order::retention::is_obsolete;
 use mysql_async::Params;
 use serde_json::{Value, json};
 

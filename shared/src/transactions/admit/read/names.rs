@@ -1,7 +1,7 @@
 //! The names under which the rows of a request may be stored.
 
-use model::decide::route::partition_in;
 use model::ids::{PartitionKey, SubjectId, TargetKey};
+use model::no_target::partition_in;
 use model::request::Request;
 
 use crate::error::StoreError;

@@ -1,6 +1,6 @@
 //! The members' targets, and their partitions.
 
-use model::decide::route::first_home;
+use model::decide::admit::route::first_home;
 use model::ids::{PartitionKey, TargetKey};
 use model::layout::Layout;
 use model::moment::Moment;

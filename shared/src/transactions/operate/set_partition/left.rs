@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use model::decide::order::replacing::returns;
-use model::decide::order::{Stage, complete_marks};
+use model::decide::values::order::replacing::returns;
+use model::decide::values::order::{Stage, complete_marks};
 use model::ids::{OperationId, PartitionKey};
 use model::paths::is_allowed;
 use model::settings::Settings;

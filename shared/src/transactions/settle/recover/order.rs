@@ -4,9 +4,9 @@
 //! keeps it waiting until this transaction has ended.
 
 use edits::Action as Edited;
-use model::decide::order::retention::is_obsolete;
-use model::decide::order::{Mark, Stage, complete_marks, verdict};
-use model::decide::reserved::Reserved;
+use model::decide::claim::reserved::Reserved;
+use model::decide::values::order::retention::is_obsolete;
+use model::decide::values::order::{Mark, Stage, complete_marks, verdict};
 use model::ids::OperationId;
 use model::request::{LAYOUT_FILES, Touched};
 use model::state::{Action, OperationStatus};

@@ -1,4 +1,4 @@
-//! No module of `shared` or of the commands depends on one above it. Between crates, the compiler checks that.
+//! No module of `shared`, of `model` or of the commands depends on one above it. Between crates, the compiler checks that.
 
 use muster_tests::statements::{sources, sources_in};
 
@@ -148,4 +148,17 @@ fn each_forbidden_import_among_the_commands_is_found() {
     ] {
         assert_eq!(forbidden(module, source, &commands).len(), 1, "{module}: {source}");
     }
+}
+
+#[test]
+fn the_requests_rules_secrets_and_settings_of_model_import_no_decision() {
+    let mut found = Vec::new();
+    for (file, source) in sources_in("crates/model/src") {
+        let module = module_of(&file);
+        if ["request", "rules", "secrets", "settings"].iter().any(|lower| is_within(&module, lower)) {
+            let paths = written_paths(&source).into_iter().filter_map(|path| from_root(&module, &path));
+            found.extend(paths.filter(|path| is_within(path, "decide")).map(|path| format!("{file}: {path}")));
+        }
+    }
+    assert!(found.is_empty(), "{found:#?}");
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use model::decide::landed::{Judged, missing};
-use model::decide::render::{BaseFile, BaseFiles, Kind, Members, render};
+use model::decide::claim::render::{Members, render};
+use model::decide::settle::landed::{Judged, missing};
+use model::files::{BaseFile, BaseFiles, Kind};
 use model::ids::BatchId;
 use model::request::blob_id;
 use serde_json::{Value, json};

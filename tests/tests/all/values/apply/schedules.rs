@@ -3,7 +3,7 @@
 use adapters::forge::CheckResult::{Failed, Passed};
 use adapters::forge::ForgeKind;
 use local::gitlab::{Fault, FaultEffect};
-use model::decide::apply::deciding;
+use model::decide::values::apply::deciding;
 use muster_tests::forge::TestForge;
 use serde_json::json;
 

@@ -1,7 +1,7 @@
 //! A moved file takes its holds, its numbers and its history along.
 
 use local::gitlab::Fault;
-use model::decide::moves::Pair;
+use model::decide::values::moves::Pair;
 use model::request::Request;
 use model::state::MoveEvidence;
 use muster_tests::probes::{At, Pause};

@@ -1,7 +1,7 @@
 //! A branch that must be up to date: the merge of a sibling is no failure, and no partition starves.
 
 use local::gitlab::MergeMethod;
-use model::decide::settlement::{Next, SIBLING_MERGED, infrastructure};
+use model::decide::settle::settlement::{Next, SIBLING_MERGED, infrastructure};
 use model::ids::BatchId;
 use model::state::{FailCause, TARGET_MOVED};
 use muster_tests::*;

@@ -1,6 +1,7 @@
 //! Decides whether a hold is in force.
 
 use super::{Mark, Stage};
+use crate::rules::rights::About;
 
 impl Mark {
     /// A hold is in force from its admission until it is released. It also ends if its request is rejected, withdrawn or closed.
@@ -35,5 +36,11 @@ impl Mark {
             }
         };
         all.iter().filter(|other| other.stage() == Stage::Landed).filter(ends_it).min_by_key(|landed| landed.batch_id)
+    }
+}
+
+impl<'o> About<'o> {
+    pub fn hold(one: &'o Mark) -> Self {
+        Self { subject: Some(&one.subject_id), ..Self::file(&one.partition_key, &one.target_key, &one.path) }
     }
 }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use places::{Outcome, Places, Wish};
 
 use super::{Listed, Outcomes, by_hand};
-use crate::decide::render::{BaseFiles, Members};
+use crate::decide::claim::render::Members;
+use crate::files::BaseFiles;
 use crate::ids::{OperationId, SubjectId, TargetKey};
 use crate::request::{Change, Earlier, GrantChange, Implied, RevokeChange};
 

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::Edit;
 
 use crate::decide::values::secrets::without_secret;
+use crate::files::{BaseFile, BaseFiles, Kind};
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, RevokeChange, ValueChange, blob_id, tells_its_opposite};
@@ -22,52 +23,6 @@ pub use misfit::{OBSTRUCTED, mismatched, unexplained};
 
 /// Members of a batch, in their order, each with its change.
 pub type Members = Vec<(OperationId, Change)>;
-
-/// The kind of object at a path.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Kind {
-    #[default]
-    File,
-    Folder,
-    /// A symbolic link.
-    Link,
-    Submodule,
-}
-
-impl Kind {
-    /// From the entry's mode in Git, in octal digits.
-    pub fn of_mode(mode: &str) -> Self {
-        match mode.trim_start_matches('0') {
-            "40000" => Self::Folder,
-            "120000" => Self::Link,
-            "160000" => Self::Submodule,
-            _ => Self::File,
-        }
-    }
-
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::File => "a file",
-            Self::Folder => "a folder",
-            Self::Link => "a symbolic link",
-            Self::Submodule => "a submodule",
-        }
-    }
-}
-
-/// A file at the start commit, or another object at its path.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct BaseFile {
-    pub kind: Kind,
-    pub blob_id: String,
-    /// Known only if a member's `base` needs it, or a refusal names it.
-    pub sha256: Option<String>,
-    /// Known only if a member edits the file, or names a `base` that differs. An error says why the file cannot be edited.
-    pub text: Option<Result<String, String>>,
-}
-
-/// Files at one commit, by path.
-pub type BaseFiles = BTreeMap<String, BaseFile>;
 
 /// One file to be written or deleted.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -165,7 +120,7 @@ fn left_out(asked: &[FileEdit], undo: &[FileEdit]) -> Vec<usize> {
 }
 
 /// The object at this path, unless it is a folder.
-pub(super) fn at<'b>(base: &'b BaseFiles, path: &str) -> Option<&'b BaseFile> {
+pub(crate) fn at<'b>(base: &'b BaseFiles, path: &str) -> Option<&'b BaseFile> {
     base.get(path).filter(|found| found.kind != Kind::Folder)
 }
 

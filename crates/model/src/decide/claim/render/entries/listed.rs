@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use places::{Access, Entry, Files, Places};
 
-use crate::decide::render::{BaseFile, BaseFiles, Kind};
+use crate::files::{BaseFile, BaseFiles, Kind};
 use crate::layout::folded;
 use crate::request::FileEdit;
 

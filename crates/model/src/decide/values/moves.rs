@@ -6,8 +6,9 @@ mod teams;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::values::environments::{Location, locate};
-use super::values::stages::stage;
+use crate::decide::values::environments::{Location, locate};
+use crate::decide::values::stages::stage;
+use crate::paths::Move;
 use crate::request::blob_id;
 use crate::state::MoveEvidence;
 pub use outline::Outline;
@@ -15,9 +16,6 @@ pub use teams::{Member, lines_beside_entries, members_of};
 
 /// A deleted file has at most so many possible new paths.
 const CANDIDATES_MAX: usize = 300;
-
-/// An old and a new path.
-pub type Move = (String, String);
 
 /// The outlines of files, by the ids of their contents.
 pub type Outlines = BTreeMap<String, Outline>;

@@ -7,9 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use edits::Edit;
 use places::{Places, Wish};
 
-use crate::decide::render::{BaseFile, BaseFiles, Expelled, texts_of};
+use crate::decide::claim::render::{Expelled, texts_of};
 use crate::decide::values::Kept;
 use crate::decide::values::values_of;
+use crate::files::{BaseFile, BaseFiles};
 use crate::ids::OperationId;
 use crate::request::{Change, FileChange, FileEdit, GrantChange, blob_id};
 
@@ -155,7 +156,7 @@ fn unheld_edits<'m>(members: &'m [(OperationId, Change)], now: &BaseFiles) -> BT
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::decide::render::Kind;
+    use crate::files::Kind;
     use serde_json::{Value, json};
 
     fn files(files: &[(&str, &str)]) -> BaseFiles {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::decide::reserved::Reserved;
+use crate::decide::claim::reserved::Reserved;
 use crate::ids::OperationId;
 use crate::request::Touched;
 

@@ -6,11 +6,12 @@ use edits::Action;
 use places::{Files, Outcome, Places, Wish};
 
 use super::{Listed, Outcomes, overlay};
-use crate::decide::order::CHANGED_BY_OTHERS;
-use crate::decide::render::encrypted::encrypted;
-use crate::decide::render::rollback::restored;
-use crate::decide::render::{BaseFiles, Expelled, Kind, Members, OBSTRUCTED, at, render};
-use crate::decide::typed_name::meant;
+use crate::decide::access::typed_name::meant;
+use crate::decide::claim::render::encrypted::encrypted;
+use crate::decide::claim::render::rollback::restored;
+use crate::decide::claim::render::{Expelled, Members, OBSTRUCTED, at, render};
+use crate::decide::values::order::CHANGED_BY_OTHERS;
+use crate::files::{BaseFiles, Kind};
 use crate::ids::OperationId;
 use crate::paths;
 use crate::request::{Base, Change, GrantChange, Purpose, RevokeChange, Undoing, is_same_attribute};

@@ -1,10 +1,10 @@
 //! Checks the conditions of a change on keys that it does not set.
 
 use super::{BaseFiles, RenderedFile, at};
-use crate::decide::order::ChangedPlace;
 use crate::decide::values::values_of;
 use crate::decide::values::{Kept, kept_at};
 use crate::ids::OperationId;
+use crate::request::ChangedPlace;
 use crate::request::{Change, FileEdit};
 use crate::secrets::Patterns;
 

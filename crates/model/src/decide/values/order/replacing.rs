@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::places::PlaceTerms;
-use super::{ChangedPlace, Mark, Order, Ruling, Stage};
+use super::{Mark, Order, Ruling, Stage};
 use crate::ids::OperationId;
+use crate::request::ChangedPlace;
 use crate::state::OperationStatus;
 
 /// The marks of one change, as far as they were read. It is never empty.

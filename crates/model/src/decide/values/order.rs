@@ -21,7 +21,7 @@ pub mod verdict;
 
 pub use last_release::complete_marks;
 pub use mark::{Mark, Meeting};
-pub use places::{ChangedPlace, Terms};
+pub use places::Terms;
 
 /// Code of a change whose place is held, and of a batch that is withdrawn for a hold.
 pub const HELD: &str = "held";

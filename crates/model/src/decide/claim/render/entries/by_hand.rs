@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::slice::from_ref;
 
 use super::Listed;
-use crate::decide::render::{BaseFiles, at, is_written};
+use crate::decide::claim::render::{at, is_written};
+use crate::files::BaseFiles;
 use crate::moment::Moment;
 use crate::request::{Earlier, FileChange, FileEdit, GrantChange, Purpose, Writes, tells_its_opposite};
 

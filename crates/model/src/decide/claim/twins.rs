@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::decide::render::Expelled;
-use crate::decide::render::{BaseFiles, Members};
+use crate::decide::claim::render::Expelled;
+use crate::decide::claim::render::Members;
+use crate::files::BaseFiles;
 use crate::paths::folders_above;
 use crate::portable::folded;
 use crate::request::{Base, Change};
@@ -67,7 +68,7 @@ fn new_parts<'p>(path: &'p str, base: &'p BaseFiles) -> impl Iterator<Item = &'p
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use crate::decide::render::{BaseFile, Kind};
+    use crate::files::{BaseFile, Kind};
     use crate::ids::OperationId;
     use serde_json::{Value, json};
 

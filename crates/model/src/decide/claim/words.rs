@@ -6,10 +6,10 @@ use edits::Edit;
 use places::Wish;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::order::ChangedPlace;
-use crate::decide::render::RenderedFile;
+use crate::decide::claim::render::RenderedFile;
 use crate::decide::values::secrets::{SecretFiles, origin_by_values};
 use crate::moment::Moment;
+use crate::request::ChangedPlace;
 use crate::request::{Change, FileEdit, Request};
 use crate::secrets::{Origin, Patterns, shown_edit};
 use crate::state::Action;

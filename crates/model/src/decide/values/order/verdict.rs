@@ -1,6 +1,7 @@
 //! Whether a whole change may land, from the rulings on each of its places. Admission, rendering and `recover` ask this.
 
-use super::{ChangedPlace, Mark, Meeting, Order, Ruling, Stage};
+use super::{Mark, Meeting, Order, Ruling, Stage};
+use crate::request::ChangedPlace;
 
 /// A place of a change that has a later value, or will have one.
 #[derive(Debug, Clone, Copy)]

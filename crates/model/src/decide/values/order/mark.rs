@@ -5,10 +5,11 @@ use std::cmp::Ordering;
 use edits::{Edit, folded};
 
 use super::places::PlaceTerms;
-use super::{ChangedPlace, Facts, Kind, Order, Ruling, Stage, Terms, judge};
+use super::{Facts, Kind, Order, Ruling, Stage, Terms, judge};
 use crate::decide::values::Kept;
 use crate::ids::{BatchId, OperationId, PartitionKey, Principal, SubjectId, TargetKey};
 use crate::moment::Moment;
+use crate::request::ChangedPlace;
 use crate::rows::FromRow;
 use crate::state::OperationStatus;
 

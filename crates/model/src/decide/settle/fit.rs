@@ -9,8 +9,9 @@ use places::{Access, Places};
 use serde_json::Value;
 use similar::TextMerge;
 
-use crate::decide::render::{self, BaseFiles, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
-use crate::decide::settlement::Start;
+use crate::decide::claim::render::{self, Listed, Members, Rendered, RenderedFile, render_with_places, texts_of};
+use crate::decide::settle::settlement::Start;
+use crate::files::BaseFiles;
 use crate::secrets::Patterns;
 
 /// The batch fits if it [is untouched](is_untouched), and a merge of the lines gives what a new batch would write.

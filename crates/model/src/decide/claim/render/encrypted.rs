@@ -71,7 +71,7 @@ fn encrypts(filter: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::render::{BaseFile, Kind};
+    use crate::files::{BaseFile, Kind};
 
     #[test]
     fn the_last_line_of_the_nearest_file_decides() {

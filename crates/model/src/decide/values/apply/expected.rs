@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edits::is_single;
 use edits::{Action, Edit};
 use places::{Access, Places};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::decide::render::{BaseFiles, Listed, Members, Rendered, texts_of};
-use crate::decide::values::is_single;
+use crate::decide::claim::render::{Listed, Members, Rendered, texts_of};
+use crate::files::BaseFiles;
 use crate::ids::OperationId;
 use crate::request::{Change, blob_id, canonical, place_of};
 use crate::secrets::{InFile, Origin, Patterns, is_secret, shown_edit};

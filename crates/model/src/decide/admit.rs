@@ -1,0 +1,4 @@
+//! What admission decides about a request.
+
+pub mod route;
+pub mod wanted;

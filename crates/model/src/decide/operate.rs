@@ -1,0 +1,4 @@
+//! What the actions of operators decide.
+
+pub mod forgotten;
+pub mod tally;
