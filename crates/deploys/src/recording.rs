@@ -52,7 +52,7 @@ fn is_part_of(part: &ValueChange, whole: &ValueChange) -> bool {
 }
 
 /// The changes of the members that `rendered` has not expelled. Each file is read once.
-pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered, patterns: &Patterns) -> Vec<ValueChange> {
+pub fn of_batch(places: &Places, members: &Members, base: &BaseFiles, rendered: &Rendered, patterns: &Patterns) -> Vec<ValueChange> {
     let expelled: BTreeSet<&OperationId> = rendered.expelled.iter().map(|gone| &gone.operation).collect();
     let mut changes = Vec::new();
     let mut edited = BTreeMap::<&str, Vec<(&OperationId, &Edit)>>::new();
@@ -66,8 +66,8 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
     let rollbacks: BTreeSet<&OperationId> = members.iter().filter(|(_, change)| change.is_rollback()).map(|(id, _)| id).collect();
     for (path, edits) in edited {
         let keys: Vec<&Edit> = edits.iter().map(|(_, edit)| *edit).collect();
-        let mut old = in_base(layout, base, path, &keys, patterns);
-        let new = written.get(path).map_or_else(|| old.clone(), |text| found(layout, path, *text, &keys, patterns));
+        let mut old = in_base(places, base, path, &keys, patterns);
+        let new = written.get(path).map_or_else(|| old.clone(), |text| found(places, path, *text, &keys, patterns));
         if written.contains_key(path) {
             let alike = (0..keys.len())
                 .filter(|at| matches!(old[*at], Kept::Value(_)) && old[*at] == new[*at] && !rollbacks.contains(edits[*at].0));
@@ -85,7 +85,7 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
             // The place of an item contains the item, which may be a secret. A rollback has its places from the history.
             let is_new_item = matches!(edit.action, Action::Add { .. } | Action::Remove { .. }) && !rollbacks.contains(operation);
             if is_new_item && (!(old.is_known() && new.is_known()) || is_moved(&edits, number)) {
-                unnamed.extend((!layout.touches_access(path, Some(edit))).then_some((changes.len(), number)));
+                unnamed.extend((!places.touches_access(path, Some(edit))).then_some((changes.len(), number)));
                 changes.push(unknown(operation, path, ChangedPlace(Some(edit)).key()));
             } else {
                 changes.push(of_edit(operation, path, edit, old, new));
@@ -94,7 +94,7 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
         let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
         if let Some(before) = before.filter(|_| written.contains_key(path)) {
             for own in edits.chunk_by(|a, b| a.0 == b.0) {
-                changes.extend(of_aliases(layout, path, before, own, patterns));
+                changes.extend(of_aliases(places, path, before, own, patterns));
             }
         }
         if unnamed.is_empty() {
@@ -102,9 +102,9 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
         }
         let after = written.get(path).copied().unwrap_or(before);
         let items = Items::read(path, &Vec::from_iter(before.into_iter().chain(after)), &edits, patterns);
-        let (rows, places): (Vec<usize>, Vec<Edit>) = unnamed.into_iter().filter_map(|(row, at)| Some((row, items.place(at)?))).unzip();
-        let [old, new] = [before, after].map(|text| found(layout, path, text, &Vec::from_iter(&places), patterns));
-        for ((row, place), (old, new)) in rows.into_iter().zip(&places).zip(old.into_iter().zip(new)) {
+        let (rows, of_items): (Vec<usize>, Vec<Edit>) = unnamed.into_iter().filter_map(|(row, at)| Some((row, items.place(at)?))).unzip();
+        let [old, new] = [before, after].map(|text| found(places, path, text, &Vec::from_iter(&of_items), patterns));
+        for ((row, place), (old, new)) in rows.into_iter().zip(&of_items).zip(old.into_iter().zip(new)) {
             changes[row] = of_edit(&changes[row].operation, path, place, old, new);
         }
     }
@@ -116,7 +116,7 @@ pub fn of_batch(layout: &Places, members: &Members, base: &BaseFiles, rendered: 
 }
 
 /// The versions that change with the edits of one request, because they are YAML aliases of its keys.
-fn of_aliases(layout: &Places, path: &str, before: &str, own: &[(&OperationId, &Edit)], patterns: &Patterns) -> Vec<ValueChange> {
+fn of_aliases(places: &Places, path: &str, before: &str, own: &[(&OperationId, &Edit)], patterns: &Patterns) -> Vec<ValueChange> {
     if !own.iter().any(|(_, edit)| edit.anchors) {
         return Vec::new();
     }
@@ -126,7 +126,7 @@ fn of_aliases(layout: &Places, path: &str, before: &str, own: &[(&OperationId, &
     let declared = Declared { versions: Vec::new(), format: own[0].1.format };
     let mut keys: Vec<Edit> = [before, &after].into_iter().flat_map(|text| deployed::keys_with(path, text, Some(&declared))).collect();
     keys.retain(|key| !own.iter().any(|(_, edit)| edits::collide(edit, key)));
-    let [old, new] = [before, &after].map(|text| found(layout, path, Some(text), &Vec::from_iter(&keys), patterns));
+    let [old, new] = [before, &after].map(|text| found(places, path, Some(text), &Vec::from_iter(&keys), patterns));
 
     let changed = keys.iter().zip(old.into_iter().zip(new)).filter(|(_, (old, new))| old != new && old.is_known() && new.is_known());
     changed.map(|(key, (old, new))| of_edit(own[0].0, path, key, old, new)).collect()
@@ -141,10 +141,10 @@ fn changing(base: &BaseFiles, path: &str, edits: &[&Edit], positions: Vec<usize>
 }
 
 /// The values of these keys in one of the files that were read.
-pub fn in_base(layout: &Places, base: &BaseFiles, path: &str, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
+pub fn in_base(places: &Places, base: &BaseFiles, path: &str, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
     match base.get(path).map(|file| &file.text) {
-        None => found(layout, path, None, keys, patterns),
-        Some(Some(Ok(text))) => found(layout, path, Some(text), keys, patterns),
+        None => found(places, path, None, keys, patterns),
+        Some(Some(Ok(text))) => found(places, path, Some(text), keys, patterns),
         Some(None | Some(Err(_))) => vec![Kept::Unknown; keys.len()],
     }
 }

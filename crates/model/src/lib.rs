@@ -5,6 +5,7 @@
 // The code of `derive(FromRow)` names this crate, also inside it.
 extern crate self as model;
 
+pub mod access_layout;
 pub mod batch_step;
 pub mod codes;
 pub mod columns;
@@ -15,7 +16,6 @@ pub mod freeze;
 pub mod ids;
 pub mod input_error;
 pub mod invisible;
-pub mod layout;
 pub mod message;
 pub mod moment;
 pub mod no_target;

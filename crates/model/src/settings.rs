@@ -5,9 +5,9 @@ mod forms;
 pub mod limits;
 mod lists;
 
+use crate::access_layout::{AccessLayout, Form, Listing, NO_ACCESSES};
 use crate::freeze::{Freeze, FreezeWish};
 use crate::input_error::InputError;
-use crate::layout::{Form, Layout, Listing, NO_ACCESSES};
 use crate::message;
 use crate::portable;
 use crate::secrets::Patterns;
@@ -94,8 +94,8 @@ impl Settings {
         (self.project.clone(), self.target_branch.clone())
     }
 
-    pub fn layout(&self) -> Layout {
-        Layout { path_template: self.path_template.clone(), listing: self.listing.clone() }
+    pub fn access_layout(&self) -> AccessLayout {
+        AccessLayout { path_template: self.path_template.clone(), listing: self.listing.clone() }
     }
 }
 
@@ -156,7 +156,7 @@ impl PartitionWish {
         if !generated_paths.is_empty() {
             problems.extend(InputError::each(
                 "generated_paths",
-                wrong_generated(&generated_paths, &Layout { path_template: path_template.clone(), listing: listing.clone() }),
+                wrong_generated(&generated_paths, &AccessLayout { path_template: path_template.clone(), listing: listing.clone() }),
             ));
         }
         let freeze = self.freeze.over(current.map(|now| &now.freeze), &mut problems);

@@ -24,7 +24,7 @@ const OPAQUE: [(&str, &str); 3] = [
 
 /// What the partitions of one branch say about its files.
 #[derive(Debug, Default)]
-pub struct Layouts {
+pub struct AccessLayouts {
     pub places: Vec<Places>,
     /// Folders, with a final slash, and files. They are not searched.
     pub no_access: Vec<String>,
@@ -33,7 +33,7 @@ pub struct Layouts {
 /// The files of a branch at one commit.
 pub struct Search<'s> {
     at: At<'s>,
-    layouts: &'s Layouts,
+    layouts: &'s AccessLayouts,
     names: &'s Names,
     /// Sorted by path.
     files: Vec<FolderEntry>,
@@ -59,7 +59,7 @@ impl Part {
     }
 }
 
-impl Layouts {
+impl AccessLayouts {
     fn leaves_out(&self, path: &str) -> bool {
         self.no_access.iter().any(|prefix| if prefix.ends_with('/') { path.starts_with(prefix) } else { path == prefix })
     }
@@ -76,7 +76,7 @@ impl Layouts {
 
 impl<'s> Search<'s> {
     /// Lists the files. It avoids the folders that give no access, because a forge may be unable to list a very large one in time.
-    pub async fn begin(at: At<'s>, layouts: &'s Layouts, names: &'s Names) -> ForgeResult<Self> {
+    pub async fn begin(at: At<'s>, layouts: &'s AccessLayouts, names: &'s Names) -> ForgeResult<Self> {
         let mut files = Vec::new();
         let mut folders = vec![String::new()];
         while let Some(folder) = folders.pop() {

@@ -3,10 +3,10 @@
 use api::ops::partitions::{PartitionView, PauseView};
 use api::ops::texts;
 use api::{PauseCause, Paused, older};
+use model::access_layout::{AccessLayout, Form, NO_ACCESSES};
 use model::decide::claim::outage::Trials;
 use model::freeze::{Freeze, Frozen};
 use model::ids::{PartitionKey, Principal};
-use model::layout::{Form, Layout, NO_ACCESSES};
 use model::moment::Moment;
 use model::rows::FromRow;
 use model::secrets::Patterns;
@@ -204,7 +204,7 @@ pub async fn with_removed(store: &Store) -> Result<Vec<Partition>, StoreError> {
 pub(crate) fn partition_from(row: Row) -> Result<Partition, StoreError> {
     let corrupt =
         |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of the partition {}: {why}", row.partition_key));
-    let layout = Layout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+    let layout = AccessLayout::stored(&row.path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
     let required_checks =
         row.required_checks.as_deref().map(serde_json::from_str).transpose().map_err(|why| corrupt("required checks", &why))?;
     Ok(Partition {

@@ -176,10 +176,10 @@ fn asked_from<'f>(writes: &Writes, path: &str, places: &[Edit], file_of: impl Fn
 }
 
 /// The values of these keys in a file. `text` is `None` if the file does not exist.
-pub fn found(layout: &Places, path: &str, text: Option<&str>, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
+pub fn found(places: &Places, path: &str, text: Option<&str>, keys: &[&Edit], patterns: &Patterns) -> Vec<Kept> {
     let Some(text) = text else { return vec![Kept::Missing; keys.len()] };
     let mut reader = Reader::default();
-    keys.iter().map(|key| reader.value(layout, path, text, key, patterns)).collect()
+    keys.iter().map(|key| reader.value(places, path, text, key, patterns)).collect()
 }
 
 /// Reads many keys of one file, which it parses once. Each call must give the same file.
@@ -191,9 +191,9 @@ pub struct Reader {
 
 impl Reader {
     /// As [`found`], for one key.
-    pub fn value(&mut self, layout: &Places, path: &str, text: &str, key: &Edit, patterns: &Patterns) -> Kept {
+    pub fn value(&mut self, places: &Places, path: &str, text: &str, key: &Edit, patterns: &Patterns) -> Kept {
         let secrets = self.secrets.get_or_insert_with(|| SecretPlaces::of(path, [text], key.format, patterns));
-        if layout.touches_access(path, Some(key)) {
+        if places.touches_access(path, Some(key)) {
             return Kept::Unknown;
         }
         let file = patterns.in_file(path, secrets.origin(key));

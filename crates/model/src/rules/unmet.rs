@@ -3,8 +3,8 @@
 use places::{Demands, Places};
 
 use super::{Callers, FILE, Pattern, Rule, Rules, SELF};
+use crate::access_layout::NO_ACCESSES;
 use crate::ids::SubjectId;
-use crate::layout::NO_ACCESSES;
 use crate::paths;
 use crate::settings::Settings;
 use crate::state::Action;
@@ -20,7 +20,7 @@ pub struct Reach {
 impl Reach {
     pub fn of(settings: &Settings) -> Self {
         let keeps_accesses = settings.listing.is_some() || settings.path_template != NO_ACCESSES;
-        let places = keeps_accesses.then(|| settings.layout().places().into_owned());
+        let places = keeps_accesses.then(|| settings.access_layout().places().into_owned());
         Self { places, allowed_prefixes: settings.allowed_prefixes.clone() }
     }
 }

@@ -1,7 +1,7 @@
 //! Checks the settings `labels`, `reviewers`, `generated_paths` and `no_access`. Every problem is one sentence.
 
 use super::forms::cut;
-use crate::layout::Layout;
+use crate::access_layout::AccessLayout;
 use crate::paths;
 use crate::portable::folded;
 
@@ -44,7 +44,7 @@ pub(super) fn wrong_reviewers(reviewers: &[String]) -> Vec<String> {
     wrong.chain(too_many("reviewers", reviewers, REVIEWERS_MAX)).collect()
 }
 
-pub(super) fn wrong_generated(prefixes: &[String], layout: &Layout) -> Vec<String> {
+pub(super) fn wrong_generated(prefixes: &[String], layout: &AccessLayout) -> Vec<String> {
     let wrong = prefixes.iter().filter_map(|prefix| match prefix.contains('*') {
         true => Some(format!("{:?} is a pattern; give a folder with / at its end, or one file", cut(prefix))),
         false => paths::check_generated(prefix.strip_suffix('/').unwrap_or(prefix)).err(),
@@ -71,7 +71,7 @@ pub(super) fn wrong_no_access(prefixes: &[String]) -> Vec<String> {
 }
 
 /// A generated path that can contain a file of the layout. For a folder, only the fixed start of each place's path counts.
-pub fn generated_with_accesses<'p>(prefixes: &'p [String], layout: &Layout) -> Option<&'p str> {
+pub fn generated_with_accesses<'p>(prefixes: &'p [String], layout: &AccessLayout) -> Option<&'p str> {
     let places = layout.places();
     let starts: Vec<String> = places.fixed_starts().iter().map(|start| folded(start)).collect();
     prefixes.iter().map(String::as_str).find(|prefix| {
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn a_generated_path_is_no_file_of_the_ci_the_rules_or_the_accesses() {
-        let layout = Layout { path_template: "org/access/{target_key}/{subject_id}.json".into(), listing: None };
+        let layout = AccessLayout { path_template: "org/access/{target_key}/{subject_id}.json".into(), listing: None };
         let control =
             ["", "/", "../x/", ".github/", ".github/workflows/x.yml", "ci/Jenkinsfile", "muster-rules.yaml", "muster-places.yaml"];
         for bad in control.into_iter().chain(["org/", "Org/Access/", "org/access/db/", "org/access/db/ann.json", "rendered/*"]) {

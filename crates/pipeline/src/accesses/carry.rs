@@ -1,7 +1,7 @@
 //! Decides what an entry by hand keeps of an earlier access: its expiry, the role that returns then, and its approvals.
 
+use model::access_layout::attributes::attributes;
 use model::ids::OperationId;
-use model::layout::attributes::attributes;
 use model::moment::Moment;
 use model::request::{Earlier, GrantChange, is_same_attribute};
 use model::state::{AccessStatus, HandChange};

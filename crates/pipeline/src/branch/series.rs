@@ -14,8 +14,8 @@ use super::next::{PART_FILES, is_final, is_unlisted};
 use super::reader::{Compared, Reader};
 use super::{Moved, accesses, own, partitions_of, read, rewrites, values};
 use crate::forge::{FileDifference, ForgeError, ForgeResult};
-use crate::layouts;
 use crate::relay::EffectError;
+use crate::service_layouts;
 
 /// A longer series is halved. A shorter one is divided into its commits.
 const SHORT_SERIES: usize = 4;
@@ -63,7 +63,7 @@ impl Reader<'_> {
         };
 
         // A new layout can name other files and other versions.
-        if files.iter().any(|file| layouts::PATHS.contains(&file.path.as_str())) {
+        if files.iter().any(|file| service_layouts::PATHS.contains(&file.path.as_str())) {
             next.push(Work { kind: WorkKind::AllFiles, files: None, ..work.clone() });
         }
         Ok(next)

@@ -21,7 +21,7 @@ use shared::read::{marks, moves};
 use super::{DraftScope, EffectError, Relay};
 use crate::contents::{at_paths, base, read_texts};
 use crate::forge::{At, ForgeError, ForgeResult};
-use crate::layouts::{Layouts, StoredLayout};
+use crate::service_layouts::{ServiceLayouts, StoredLayout};
 
 const SET_IT_YOURSELF: &str = r#"send the value that you want as a change with "hold": true"#;
 
@@ -48,7 +48,7 @@ impl Relay {
         if changes.is_empty() {
             return Ok(Vec::new());
         }
-        let layouts = Layouts::read(&self.store).await?;
+        let layouts = ServiceLayouts::read(&self.store).await?;
         let check =
             Check { relay: self, scope, head: scope.project.at(&*self.forge, head), layout: layouts.stored(scope.partition.as_str()) };
 

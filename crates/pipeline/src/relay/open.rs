@@ -27,7 +27,7 @@ use crate::branch::{self, Followed};
 use crate::contents::base;
 use crate::forge::trailer::TRAILER;
 use crate::forge::{CommitAnswer, CommitPlan, FileAction, ForgeError, MergeRequestPlan, ProjectRef};
-use crate::layouts::Layouts;
+use crate::service_layouts::ServiceLayouts;
 
 /// A commit of at most this many files is rarely slow because of its size, so it is tried a second time.
 const SMALL_COMMIT_FILES: usize = 50;
@@ -119,7 +119,7 @@ impl Relay {
             Some(now) if !now.status.is_active() => return Box::pin(self.delete_branch(now)).await,
             _ => return Ok(Performed::Done),
         }
-        let layouts = Layouts::read(&self.store).await?;
+        let layouts = ServiceLayouts::read(&self.store).await?;
         let values = Values::new(&batch.layout, &base, &secrets, layouts.of(batch.partition.as_str()));
         let description = description(&batch, &requested, &members, values, &changes, self.forge.features().description_bytes_max);
         // A template also decides the title, because a project can check it.

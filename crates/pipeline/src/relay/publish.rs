@@ -38,7 +38,7 @@ pub(super) async fn publish(
     let of_expiry: Vec<OperationId> = of_expiry.map(|(id, _)| id.clone()).collect();
     let expired = expired_grants(store, of_expiry).await?;
     let approvals = Approvals::read(store, &events).await?;
-    let values = crate::layouts::asked_values(store, &events.iter().filter_map(change_of).collect()).await?;
+    let values = crate::service_layouts::asked_values(store, &events.iter().filter_map(change_of).collect()).await?;
     let mentions = mentions::read(store, &events, &approvals).await?;
     let repositories = events::repositories(store).await?;
     let has_several = repositories.values().map(|name| name.to_lowercase()).collect::<BTreeSet<_>>().len() > 1;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
+use model::access_layout::folded;
 use model::ids::{SubjectId, TargetKey};
-use model::layout::folded;
 use model::request::GrantChange;
 use places::{Access, Entry, Places};
 

@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use api::ops::partitions::{Advice, PartitionList};
+use model::access_layout::Listing;
 use model::freeze::FreezeWish;
 use model::ids::{PartitionKey, branch_prefix};
 use model::input_error::InputError;
-use model::layout::Listing;
 use model::settings::apply_checks::{never_used, unreliable};
 use model::settings::limits::{Limits, LimitsWish};
 use model::settings::{PartitionWish, Settings};
@@ -142,7 +142,7 @@ pub async fn set(relay: &Relay, mut fields: Fields, stop_at: Instant) -> Answere
 
 /// Whether the new settings can find other targets on the branch than the present ones.
 fn has_other_targets(now: &Settings, new: &Settings) -> bool {
-    now.closed || moves(now, new) || now.layout() != new.layout() || now.allowed_prefixes != new.allowed_prefixes
+    now.closed || moves(now, new) || now.access_layout() != new.access_layout() || now.allowed_prefixes != new.allowed_prefixes
 }
 
 /// Names the open partitions among `others` that lack a freeze window of these settings.

@@ -153,7 +153,7 @@ async fn usable_file(relay: &Relay, partition: &Partition, wish: Wish) -> Result
     }
     let keys = siblings::keys(&relay.store, &partition.key).await?;
     let all = partitions(&relay.store).await?;
-    let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.layout().conflict_with_rules()?));
+    let conflict = |one: &Partition| Some(format!("in the partition {}, {}", one.key, one.settings.access_layout().conflict_with_rules()?));
     let mut obstacles: Vec<String> = all.iter().filter(|one| keys.contains(&one.key)).filter_map(conflict).collect();
     if !is_fenced(&relay.store).await? {
         obstacles.push(format!("the database has no fence, so an older version of Muster could ignore the rules: {ADD_FENCE}"));

@@ -22,8 +22,8 @@ use model::request::subject;
 use model::rules::Identity;
 use pipeline::contents::{Text, at_paths, texts};
 use pipeline::forge::{At, ForgeResult, ProjectRef};
-use pipeline::layouts::{self, LayoutFile};
 use pipeline::relay::{EffectError, Relay};
+use pipeline::service_layouts::{self, LayoutFile};
 use serde_json::{Value, json};
 use shared::read::marks;
 use shared::store::Store;
@@ -237,7 +237,7 @@ struct Read {
 }
 
 async fn read_files(at: At<'_>, paths: &BTreeSet<String>) -> ForgeResult<Read> {
-    let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain(layouts::PATHS))).await?;
+    let mut found = at_paths(at, &Vec::from_iter(paths.iter().map(String::as_str).chain(service_layouts::PATHS))).await?;
     let layout_blob_id = LayoutFile::take(&mut found).map(|file| file.blob_id);
 
     let mut read = BTreeMap::new();
@@ -272,7 +272,7 @@ fn plans(
     read: &BTreeMap<String, Text>,
     open: &[&Mark],
 ) -> Result<Planned, UnclearName> {
-    let layouts: BTreeMap<_, _> = reach.partitions.iter().map(|partition| (&partition.key, partition.settings.layout())).collect();
+    let layouts: BTreeMap<_, _> = reach.partitions.iter().map(|partition| (&partition.key, partition.settings.access_layout())).collect();
     let places: BTreeMap<_, _> = layouts.iter().map(|(key, layout)| (*key, layout.places())).collect();
 
     let mut files = Files::new();

@@ -18,8 +18,8 @@ use pipeline::branch::values::earlier::{self, Wanted};
 use pipeline::branch::values::image_names::{self, ImageNames};
 use pipeline::contents::first_rendering;
 use pipeline::forge::{ForgeError, ProjectRef};
-use pipeline::layouts::Layouts;
 use pipeline::relay::{DraftScope, EffectError, Relay};
+use pipeline::service_layouts::ServiceLayouts;
 use serde_json::json;
 use shared::read::partitions::{self, Partition};
 use shared::read::rules::rule_sets;
@@ -86,7 +86,7 @@ async fn trial(
     let locks = change.as_ref().map(|change| locks_of(change, partition)).unwrap_or_default();
     paths.extend(locks.iter().cloned());
     // The plan of a rollback takes an inherited value from the history of its file.
-    if let Some(layout) = Layouts::read(&relay.store).await?.stored(partition.key.as_str()) {
+    if let Some(layout) = ServiceLayouts::read(&relay.store).await?.stored(partition.key.as_str()) {
         let readers = layout.readers(&relay.store, &paths.iter().map(String::as_str).collect()).await?;
         let others = readers.map(|readers| readers.paths).unwrap_or_default();
         paths.extend(others);
@@ -120,7 +120,7 @@ async fn trial(
     let mut refused = pipeline::rollback::prepare(relay, &partition.key, &project, &mut members).await?;
     let mut warnings = Vec::new();
     if refused.is_empty() {
-        let layout = partition.settings.layout();
+        let layout = partition.settings.access_layout();
         let at = project.at(&*relay.forge, &head);
         let settings = &partition.settings;
         let (files, rendered) = first_rendering(at, &layout.places(), &members, &settings.allowed_prefixes, &settings.secrets).await?;

@@ -34,7 +34,7 @@ use crate::remote::Remote;
 use crate::screen::{Output, Screen};
 use crate::serve::{Installed, Purpose, forge_kind};
 use crate::{home, input, typed};
-use partition::{Layout, Plan};
+use partition::{AccessLayout, Plan};
 
 const NEW_FILE: &str = "# Settings of `muster serve`. Without a webhook, it finds the end of a pipeline by a sweep.\nsweep_every_s = 10\n";
 const DRY_RUN: &str = "This is a dry run, so nothing was done.";
@@ -248,7 +248,7 @@ fn first_commands(plan: Option<&Plan>, grant_arguments: Option<String>) -> Vec<S
     if let Some((file, key)) = plan.and_then(|plan| plan.example.as_ref()) {
         commands.push(format!("muster set {} {key}=NEW_VALUE --wait", quoted(file)));
     }
-    let takes_new_targets = plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_)));
+    let takes_new_targets = plan.is_some_and(|plan| matches!(plan.layout, AccessLayout::FileForEach(_)));
     if let Some(arguments) = grant_arguments.or_else(|| takes_new_targets.then(|| "TARGET".to_owned())) {
         commands.push(format!("muster grant PERSON {arguments} --wait"));
     }

@@ -1,10 +1,10 @@
 //! A batch as the relay and the settlement read it.
 
+use model::access_layout::AccessLayout;
 use model::batch_step::BatchStep;
 use model::decide::claim::render::Members;
 use model::decide::settle::settlement::{BatchState, Overdue};
 use model::ids::{BatchId, ClaimToken, OperationId, PartitionKey, branch_name};
-use model::layout::Layout;
 use model::request::Rename;
 use model::rows::FromRow;
 use model::secrets::Patterns;
@@ -52,7 +52,7 @@ pub struct Batch {
     #[mysql(json)]
     pub allowed_prefixes: Vec<String>,
     #[mysql(json)]
-    pub layout: Layout,
+    pub layout: AccessLayout,
     #[mysql(json)]
     pub secrets: Patterns,
     pub members: usize,

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use model::access_layout::AccessLayout;
 use model::decide::access::belongs::Neighbours;
 use model::decide::admit::route::{Sibling, route};
 use model::ids::{OperationId, PartitionKey, Principal, ProposalId, SubjectId, TargetKey};
-use model::layout::Layout;
 use model::moment::Moment;
 use model::request::{Change, GrantChange, Request};
 use model::rules::Persons;
@@ -144,7 +144,7 @@ pub(super) struct Partition {
     /// Its slot is free, it is not paused, and no request has asked for a round yet.
     pub is_idle: bool,
     pub has_rules: bool,
-    pub layout: Layout,
+    pub layout: AccessLayout,
     pub allowed_prefixes: Vec<String>,
     pub secrets: Patterns,
     /// Limit for callers who are not operators.

@@ -15,9 +15,9 @@ mod unread;
 
 use std::collections::BTreeSet;
 
+use model::access_layout::Listing;
 use model::ids::{BatchId, PartitionKey};
 use model::input_error::InputError;
-use model::layout::Listing;
 use model::paths::overlap;
 use model::secrets::Patterns;
 use model::settings::{PartitionWish, Settings, generated_with_accesses};
@@ -247,8 +247,8 @@ impl SetPartition {
                     other.allowed_prefixes
                 ))));
             }
-            let own = generated_with_accesses(&settings.generated_paths, &other.layout());
-            if let Some(part) = own.or_else(|| generated_with_accesses(&other.generated_paths, &settings.layout())) {
+            let own = generated_with_accesses(&settings.generated_paths, &other.access_layout());
+            if let Some(part) = own.or_else(|| generated_with_accesses(&other.generated_paths, &settings.access_layout())) {
                 return Ok(Some(PartitionRefusal::Sibling(format!(
                     "this partition shares its branch with {key}, and {part:?} in the generated_paths of one can contain accesses of the other"
                 ))));
@@ -261,8 +261,8 @@ impl SetPartition {
             let why = "require_rules: this branch already works without rules; `muster rules on` turns them on";
             return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid("require_rules", why))));
         }
-        if has_rules && let Some(conflict) = settings.layout().conflict_with_rules() {
-            return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid(settings.layout().setting(), conflict))));
+        if has_rules && let Some(conflict) = settings.access_layout().conflict_with_rules() {
+            return Ok(Some(PartitionRefusal::UnfitSetting(InputError::invalid(settings.access_layout().setting(), conflict))));
         }
         let Some(now) = current.map(|now| &now.settings) else { return Ok(None) };
         if own_rules && !branch_rules && moves(now, settings) {
@@ -345,7 +345,7 @@ async fn write(
         (&settings.project).into(),
         (&settings.target_branch).into(),
         settings.project_id.into(),
-        settings.layout().path_template.into(),
+        settings.access_layout().path_template.into(),
         settings.listing.as_ref().map(Listing::column).into(),
         json!(settings.no_access).to_string().into(),
         json!(settings.allowed_prefixes).to_string().into(),

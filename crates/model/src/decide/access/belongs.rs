@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use percent_encoding::percent_decode_str;
 use places::{Access, Places};
 
+use crate::access_layout::{AccessLayout, folded};
 use crate::ids::{SubjectId, TargetKey};
-use crate::layout::{Layout, folded};
 use crate::paths::{self, folders_above};
 use crate::request::{Base, FileChange, Request, Writes};
 use crate::state::Action;
@@ -57,7 +57,7 @@ impl Doing {
 }
 
 /// One sentence for each path in which a request with the action `change` may add, alter or remove an access of the layout.
-pub fn access_paths(writes: &Writes, layout: &Layout) -> Vec<String> {
+pub fn access_paths(writes: &Writes, layout: &AccessLayout) -> Vec<String> {
     let places = layout.places();
     let whole = writes.files.iter().map(|file| (file.path.as_str(), None));
     let edited = writes.edits.iter().map(|file| (file.path.as_str(), Some(&file.edit)));
@@ -69,7 +69,7 @@ pub fn access_paths(writes: &Writes, layout: &Layout) -> Vec<String> {
 }
 
 /// One sentence for each path of the change that belongs to another access.
-pub fn others_paths(request: &Request, writes: &Writes, layout: &Layout, neighbours: &Neighbours) -> Vec<String> {
+pub fn others_paths(request: &Request, writes: &Writes, layout: &AccessLayout, neighbours: &Neighbours) -> Vec<String> {
     let files = writes.files.iter().map(|file| (file.path.as_str(), Doing::of(file)));
     let edited = writes.edits_by_path().into_keys().map(|path| (path, Doing::Knowing));
     let mut problems: Vec<String> = files
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    fn problems(layout: &Layout, change: &Value, neighbours: &Neighbours) -> Vec<String> {
+    fn problems(layout: &AccessLayout, change: &Value, neighbours: &Neighbours) -> Vec<String> {
         let body = json!({ "subject_id": "ann", "target_key": "db", "action": "grant", "change": change });
         let request = Request::parse(body.to_string().as_bytes()).unwrap();
         others_paths(&request, request.change.as_ref().unwrap().writes(), layout, neighbours)
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn the_layout_determines_which_access_owns_a_file() {
-        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
+        let layout = AccessLayout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
         let known = Neighbours { targets: BTreeSet::from(["vic".to_owned()]), ..Neighbours::default() };
         for (path, content, said) in [
             ("access/db/ann.json", Some("x"), None),
@@ -179,7 +179,8 @@ mod tests {
     #[test]
     fn a_request_cannot_change_the_entry_of_another_person() {
         let entry = json!({ "path": "teams/{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
-        let layout = Layout { path_template: String::new(), listing: Some(crate::layout::Listing::of_entry_template(entry).unwrap()) };
+        let layout =
+            AccessLayout { path_template: String::new(), listing: Some(crate::access_layout::Listing::of_entry_template(entry).unwrap()) };
         let edit = |path: &str, edit: Value| {
             let mut edit = edit;
             edit["path"] = path.into();
@@ -196,7 +197,7 @@ mod tests {
 
     #[test]
     fn a_file_belongs_to_the_access_that_created_it() {
-        let layout = Layout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
+        let layout = AccessLayout { path_template: "access/{target_key}/{subject_id}.json".into(), listing: None };
         let made_by = |subject: &str, target: &str| Neighbours {
             creators: BTreeMap::from([(
                 "access/team".to_owned(),

@@ -1,13 +1,13 @@
 //! Finds the change of a request, and checks whether it is allowed. Admission applies these rules.
 
-use crate::layout::Layout;
+use crate::access_layout::AccessLayout;
 use crate::request::{Base, GrantChange, Request, RevokeChange, Writes, blob_id, undo};
 use crate::{paths, portable};
 
 /// The change that undoes a grant. The error says what to send instead, one sentence for each part.
 ///
 /// It undoes what the grant wrote, also outside the present layout. The round removes all entries that the layout finds.
-pub fn undoing(granted: &GrantChange, layout: &Layout) -> Result<RevokeChange, Vec<String>> {
+pub fn undoing(granted: &GrantChange, layout: &AccessLayout) -> Result<RevokeChange, Vec<String>> {
     if granted.is_empty() {
         let problem = "the changes of the grant are not stored any more; send \"change\" with the changes that remove the access";
         return Err(vec![problem.into()]);
@@ -16,7 +16,7 @@ pub fn undoing(granted: &GrantChange, layout: &Layout) -> Result<RevokeChange, V
 }
 
 /// Marks a revoke that changes entries, so that a version of Muster which would leave them in the files refuses it.
-pub fn removing(revoke: RevokeChange, layout: &Layout) -> RevokeChange {
+pub fn removing(revoke: RevokeChange, layout: &AccessLayout) -> RevokeChange {
     RevokeChange { removes_entries: revoke.removes_entries || layout.listing.is_some(), ..revoke }
 }
 

@@ -1,7 +1,7 @@
 //! Notes a person's edit of an entry whose request has not ended. The access belongs to that request, but the lists must show the edit.
 
+use model::access_layout::attributes::attributes;
 use model::decide::claim::render::Members;
-use model::layout::attributes::attributes;
 use model::state::{Action, HandChange};
 use places::Places;
 use shared::StoreError;

@@ -15,18 +15,18 @@ use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 use super::{Recorder, outrun};
 use crate::contents::{at_paths, texts};
 use crate::forge::{At, ProjectRef};
-use crate::layouts::{self, LayoutFile, Layouts, StoredLayout};
 use crate::relay::EffectError;
+use crate::service_layouts::{self, LayoutFile, ServiceLayouts, StoredLayout};
 
 pub(in crate::branch) async fn stored(store: &Store, project: &ProjectRef) -> Result<Option<StoredLayout>, StoreError> {
-    Ok(Layouts::read(store).await?.of_branch(&project.path, &project.target_branch).cloned())
+    Ok(ServiceLayouts::read(store).await?.of_branch(&project.path, &project.target_branch).cloned())
 }
 
 /// `head` is the position. A broken file stops nothing: its problem is stored, and the last valid layout stays.
 pub(in crate::branch) async fn refresh(store: &Store, head: At<'_>) -> Result<(), EffectError> {
     let earlier = stored(store, head.project).await?;
     let read_blob_id = earlier.as_ref().map(|earlier| earlier.blob_id.clone());
-    let file = LayoutFile::take(&mut at_paths(head, &layouts::PATHS).await?);
+    let file = LayoutFile::take(&mut at_paths(head, &service_layouts::PATHS).await?);
     let blob_id = file.as_ref().map(|file| file.blob_id.clone());
     let stored_result = earlier.as_ref().map(|earlier| (earlier.layout.clone(), earlier.problem.clone()));
 
@@ -79,7 +79,7 @@ impl Recorder<'_> {
             own.iter().filter(|path| layout.is_some_and(|layout| layout.declared(path).is_some())).map(ToString::to_string).collect();
         self.contents.read_texts(head, &declared).await?;
 
-        let accesses = partition.settings.layout();
+        let accesses = partition.settings.access_layout();
         let places = accesses.places();
         let mut outlines: BTreeMap<String, Option<Outline>> = own.iter().map(|path| ((*path).to_owned(), None)).collect();
         for path in declared.into_iter().filter(|path| self.contents.has(head, path)) {
@@ -90,7 +90,7 @@ impl Recorder<'_> {
             outlines.insert(path, Some(outline));
         }
 
-        let earlier = layouts::outlines(store, &project.path, &project.target_branch).await?;
+        let earlier = service_layouts::outlines(store, &project.path, &project.target_branch).await?;
         outlines.retain(|path, outline| earlier.get(path) != outline.as_ref());
         if outlines.is_empty() {
             return Ok(());

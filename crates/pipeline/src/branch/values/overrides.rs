@@ -22,7 +22,7 @@ impl Recorder<'_> {
         let declared = paths.iter().copied().filter(|path| stored.layout.as_ref().is_some_and(|layout| layout.declared(path).is_some()));
         let Some(mut new) = self.first_values(partition, &declared.collect()).await? else { return Ok(()) };
 
-        let accesses = partition.settings.layout();
+        let accesses = partition.settings.access_layout();
         let places = accesses.places();
         let secrets = &partition.settings.secrets;
         self.contents.read_texts(from, &new.commits.iter().map(|file| file.path.clone()).collect::<Vec<_>>()).await?;

@@ -3,13 +3,13 @@
 use deploys::layout::ServiceLayout;
 use deploys::summary::summary;
 use edits::{Action, in_words};
+use model::access_layout::AccessLayout;
+use model::access_layout::attributes::attributes;
 use model::decide::values::NO_VALUE;
 use model::decide::values::changed::ChangedValue;
 use model::decide::values::secrets::SecretFiles;
 use model::files::BaseFiles;
 use model::ids::{SubjectId, TargetKey};
-use model::layout::Layout;
-use model::layout::attributes::attributes;
 use model::moment::Moment;
 use model::request::ChangedPlace;
 use model::request::{Change, FileEdit, GrantChange, Request};
@@ -40,7 +40,7 @@ impl Described {
 }
 
 pub(in crate::relay) struct Values<'b> {
-    layout: &'b Layout,
+    layout: &'b AccessLayout,
     /// The files at the batch's start commit.
     base: &'b BaseFiles,
     secrets: &'b SecretFiles,
@@ -49,7 +49,7 @@ pub(in crate::relay) struct Values<'b> {
 }
 
 impl<'b> Values<'b> {
-    pub fn new(layout: &'b Layout, base: &'b BaseFiles, secrets: &'b SecretFiles, services: Option<&'b ServiceLayout>) -> Self {
+    pub fn new(layout: &'b AccessLayout, base: &'b BaseFiles, secrets: &'b SecretFiles, services: Option<&'b ServiceLayout>) -> Self {
         Self { layout, base, secrets, services, read_bytes: 0 }
     }
 

@@ -106,7 +106,7 @@ async fn add_default_roles(state: &AdmitState, accesses: &mut [AccessView]) -> R
     }
 
     for partition in partitions(&state.store).await.map_err(problems::store)? {
-        let layout = partition.settings.layout();
+        let layout = partition.settings.access_layout();
         for access in accesses.iter_mut().filter(|access| access.partition == partition.key.as_str() && is_default(access)) {
             if let Some(role) = layout.default_role(access.subject_id.as_str(), access.target_key.as_str()) {
                 access.attributes.get_or_insert_default().insert("role".to_owned(), role.into());

@@ -105,7 +105,7 @@ impl Asking<'_> {
             may_revoke,
             may_revoke_others,
             rules,
-            roles: if self.is_for_one_target { settings.layout().roles(subject, target.as_str()) } else { Vec::new() },
+            roles: if self.is_for_one_target { settings.access_layout().roles(subject, target.as_str()) } else { Vec::new() },
             owners: self.is_for_review.then(owners),
             access_count: None,
         })

@@ -53,7 +53,7 @@ async fn with_values(state: &AdmitState, sight: &Sight<'_>, proposals: Vec<Propo
         proposal.row.operation_id.as_ref().map_or(proposal.row.proposal_id.as_str(), |operation| operation.as_str())
     }
     let changes = proposals.iter().filter(|one| one.row.action == Action::Change).map(id).collect();
-    let mut found = pipeline::layouts::asked_values(&state.store, &changes).await.map_err(problems::store)?;
+    let mut found = pipeline::service_layouts::asked_values(&state.store, &changes).await.map_err(problems::store)?;
     let all = AllPatterns::for_rows(&state.store, &proposals).await.map_err(problems::store)?;
     let answer = |proposal: ProposalView| {
         let patterns = all.of(&proposal.row.partition);
@@ -115,7 +115,7 @@ async fn default_role(state: &AdmitState, proposal: &ProposalAnswer) -> Result<O
     }
     let Ok(key) = PartitionKey::parse(proposal.partition.as_str()) else { return Ok(None) };
     let found = partition(&state.store, &key).await?;
-    Ok(found.and_then(|found| found.settings.layout().default_role(&proposal.subject_id, &proposal.target_key)))
+    Ok(found.and_then(|found| found.settings.access_layout().default_role(&proposal.subject_id, &proposal.target_key)))
 }
 
 pub(crate) async fn withdraw(state: &AdmitState, caller: &Caller, id: &str) -> Answered {

@@ -51,7 +51,7 @@ async fn with_summaries(
     members: Vec<MemberView>,
 ) -> Result<Vec<Member>, StoreError> {
     let changes = members.iter().filter(|member| member.action == Action::Change).map(|member| member.operation_id.as_str()).collect();
-    let mut found = pipeline::layouts::asked_values(store, &changes).await?;
+    let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
 
     let mut shown = Vec::new();
     for member in members {

@@ -113,7 +113,7 @@ async fn with_text(store: &Store, sight: &Sight<'_>, rows: &[Scanned], text: &st
     let mut found = Vec::new();
     for part in rows.chunks(VALUES_AT_ONCE) {
         let changes = part.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-        let values = pipeline::layouts::asked_values(store, &changes).await?;
+        let values = pipeline::service_layouts::asked_values(store, &changes).await?;
         for one in part {
             let mut names = vec![one.subject_id.as_str(), one.target_key.as_str(), one.requester.as_deref().unwrap_or(&one.requested_by)];
             for value in values.get(one.operation_id.as_str()).into_iter().flat_map(|asked| &asked.values) {

@@ -8,10 +8,10 @@ use api::lists::Listed;
 use api::requests::{Details, RequestAnswer, RequestPage, Withdrawn};
 use deploys::summary::summary;
 use http::StatusCode;
+use model::access_layout::attributes::attributes;
 use model::decide::claim::words::asked_from;
 use model::decide::values::secrets::origin_by_values;
 use model::ids::{IdPart, OperationId, PartitionKey};
-use model::layout::attributes::attributes;
 use model::request::Change;
 use model::secrets::depends_on_file;
 use model::state::{Action, OperationStatus};
@@ -58,7 +58,7 @@ pub(crate) async fn listed(store: &Store, sight: &Sight<'_>, items: Vec<RequestV
 
 async fn add_values(store: &Store, sight: &Sight<'_>, requests: &mut [RequestAnswer]) -> Result<(), StoreError> {
     let changes = requests.iter().filter(|one| one.action == Action::Change).map(|one| one.operation_id.as_str()).collect();
-    let mut found = pipeline::layouts::asked_values(store, &changes).await?;
+    let mut found = pipeline::service_layouts::asked_values(store, &changes).await?;
     let rollbacks = rollbacks_among(store, &found).await?;
     for request in requests {
         request.values = found.remove(&request.operation_id).unwrap_or_default().values;
@@ -189,7 +189,7 @@ async fn details(state: &AdmitState, sight: &Sight<'_>, request: &RequestView) -
     let change = changes(&state.store, &[operation]).await.map_err(problems::store)?.pop().map(|(_, change)| change);
     let mut kept = Vec::new();
     if change.iter().flat_map(Change::edits).any(|file| depends_on_file(&file.edit)) {
-        let found = pipeline::layouts::asked_values(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
+        let found = pipeline::service_layouts::asked_values(&state.store, &[operation.as_str()].into()).await.map_err(problems::store)?;
         kept.extend(found.into_values().flat_map(|asked| asked.values));
     }
     let edits: Vec<_> = change.iter().flat_map(Change::all_edits).collect();

@@ -2,9 +2,9 @@
 
 use adapters::Request;
 use api::repositories::{Repositories, RepositoryPart, TargetHome};
+use model::access_layout::NO_ACCESSES;
 use model::decide::admit::route::first_home;
 use model::ids::TargetKey;
-use model::layout::NO_ACCESSES;
 use model::no_target::{NO_TARGET, no_target_in};
 use shared::StoreError;
 use shared::read::admit::offers;

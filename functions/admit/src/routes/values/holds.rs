@@ -7,7 +7,7 @@ use deploys::summary::name_of_keys;
 use http::{Response, StatusCode};
 use model::decide::values::order::Mark;
 use model::request::check_reason;
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::read::marks;
 use shared::store::Store;
 use shared::transactions::values::release_hold::ReleaseHold;
@@ -26,7 +26,7 @@ pub(crate) fn may_release(sight: &Sight<'_>, hold: &Mark, all: &[Mark]) -> bool 
 }
 
 async fn listed(store: &Store, sight: &Sight<'_>, holds: &[Mark]) -> Result<Vec<Hold>, Problem> {
-    let layouts = Layouts::read(store).await.map_err(problems::store)?;
+    let layouts = ServiceLayouts::read(store).await.map_err(problems::store)?;
     let shown = |hold: &Mark| Hold {
         operation_id: hold.operation_id.to_string(),
         partition: hold.partition_key.to_string(),

@@ -8,7 +8,7 @@ use deploys::table::{Known, Table};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::order::{Mark, Stage};
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::StoreError;
 use shared::read::claim::changes::changes;
 use shared::read::sweep::branches::commits_after;
@@ -20,7 +20,7 @@ use crate::caller::sight::Sight;
 /// `changes` are those from which the rollback is planned.
 pub(super) async fn read(store: &Store, changes: &[Landed]) -> Result<Inheritance, StoreError> {
     let mut inheritance = Inheritance { table: Table::new(Known::default()), history: Vec::new(), commits: [].into() };
-    let layouts = Layouts::read(store).await?;
+    let layouts = ServiceLayouts::read(store).await?;
     let Some(layout) = changes.first().and_then(|change| layouts.stored(change.partition_key.as_str())) else { return Ok(inheritance) };
     let paths: BTreeSet<&str> = changes.iter().map(|change| change.path.as_str()).collect();
     let Some(readers) = layout.readers(store, &paths).await? else { return Ok(inheritance) };

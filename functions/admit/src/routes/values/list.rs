@@ -8,7 +8,7 @@ use api::deploys::{Environment, FileKey, PresentValue, ROWS_MAX, ValuePage, Valu
 use deploys::table::{Cell, Line};
 use model::decide::values::stages::without_region;
 use model::rules::rights::{About, Act};
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::StoreError;
 use shared::read::values::{self as read, Branches, KnownKey, Present};
 use shared::store::Store;
@@ -56,7 +56,7 @@ struct Section {
 
 /// Files that stand side by side can be far apart in the index. So this reads the names of keys in large sections, until the page is full.
 async fn page(store: &Store, sight: &Sight<'_>, search: &Search, skipped: usize, limit: usize) -> Result<ValuePage, StoreError> {
-    let layouts = Layouts::read(store).await?;
+    let layouts = ServiceLayouts::read(store).await?;
     let end = skipped + limit;
     let mut all = Section::default();
     let mut after = String::new();
@@ -127,7 +127,7 @@ impl<'d> Draft<'d> {
 async fn section(
     store: &Store,
     sight: &Sight<'_>,
-    layouts: &Layouts,
+    layouts: &ServiceLayouts,
     known: &[KnownKey],
     search: &Search,
     wanted: Range<usize>,
@@ -177,7 +177,7 @@ async fn section(
 }
 
 /// A broken file can be the reason for which a branch has no table. So a caller who may read all values sees its problem without one.
-fn layout_problems(sight: &Sight<'_>, layouts: &Layouts, branches: &Branches, tables: &[BranchTable<'_>]) -> Vec<String> {
+fn layout_problems(sight: &Sight<'_>, layouts: &ServiceLayouts, branches: &Branches, tables: &[BranchTable<'_>]) -> Vec<String> {
     let mut problems = BTreeMap::new();
     for stored in layouts.iter() {
         let branch = branches.of(&stored.partition_key);

@@ -5,7 +5,7 @@ use deploys::services::UnclearName;
 use model::decide::values::changed::Landed;
 use model::ids::TargetKey;
 use model::input_error::InputError;
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::StoreError;
 use shared::read::values::{self as read, Branches, KnownKey};
 use shared::read::{spellings, targets};
@@ -31,7 +31,7 @@ impl NamedService {
     /// The history of each file in which the environment has a key of the service, and these keys.
     pub async fn history(&self, store: &Store, sight: &Sight<'_>, branches: &Branches) -> Result<(Vec<Vec<Landed>>, OwnKeys), Problem> {
         let known = self.keys_of_branch(store, branches).await.map_err(problems::store)?;
-        let layouts = Layouts::read(store).await.map_err(problems::store)?;
+        let layouts = ServiceLayouts::read(store).await.map_err(problems::store)?;
         let table = tables::read(store, sight, branches, &layouts, &known).await.map_err(problems::store)?.pop();
 
         let unknown = || UnclearName::unknown("service", &self.service, &[].into());

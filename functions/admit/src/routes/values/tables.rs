@@ -7,7 +7,7 @@ use deploys::table::{Cell, Key, Known, Line, Table};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
 use model::decide::values::stages::is_in;
-use pipeline::layouts::{self, Layouts};
+use pipeline::service_layouts::{self, ServiceLayouts};
 use shared::StoreError;
 use shared::read::values::{Branches, KnownKey, Present};
 use shared::store::Store;
@@ -26,7 +26,7 @@ pub(super) async fn read<'k>(
     store: &Store,
     sight: &Sight<'_>,
     branches: &'k Branches,
-    layouts: &Layouts,
+    layouts: &ServiceLayouts,
     known: &'k [KnownKey],
 ) -> Result<Vec<BranchTable<'k>>, StoreError> {
     // Several targets and partitions can change one key. A caller who reads it by one of them gets all, or it would see an outdated value.
@@ -56,7 +56,7 @@ pub(super) async fn read<'k>(
         };
 
         let present = Present::of_keys(store, branches, &keys.keys().copied().collect()).await?.on_branch(branch);
-        let mut outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
+        let mut outlines = service_layouts::outlines(store, &stored.project, &stored.target_branch).await?;
         let ways: BTreeSet<_> = keys.values().map(|key| (&key.partition_key, &key.target_key)).collect();
         let files = outlines.len();
         outlines.retain(|path, _| ways.iter().any(|(partition, target)| sight.reads_values(partition, target, path)));

@@ -6,7 +6,7 @@ use api::ops::persons::Mention;
 use model::ids::{PartitionKey, SubjectId};
 use pipeline::forge::{ForgeError, ForgeResult, ProjectRef};
 use pipeline::relay::Relay;
-use pipeline::search::{self, Layouts, Names, Search};
+use pipeline::search::{self, AccessLayouts, Names, Search};
 use serde::{Deserialize, Serialize};
 use shared::StoreError;
 use shared::read::partitions::Partition;
@@ -76,8 +76,8 @@ pub(super) async fn all_branches(
         if sharing[0].key != *key || report.unread.contains(key) {
             continue;
         }
-        let layouts = Layouts {
-            places: sharing.iter().map(|one| one.settings.layout().places().into_owned()).collect(),
+        let layouts = AccessLayouts {
+            places: sharing.iter().map(|one| one.settings.access_layout().places().into_owned()).collect(),
             no_access: sharing.iter().flat_map(|one| one.settings.no_access.clone()).collect(),
         };
         let cursor = if key.as_str() == first { resumed.take() } else { None };
@@ -100,7 +100,7 @@ pub(super) async fn all_branches(
 /// The search of one branch in one order.
 struct Pass<'p> {
     partition: &'p Partition,
-    layouts: Layouts,
+    layouts: AccessLayouts,
     cursor: Cursor,
     stop_at: Instant,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Instant;
 
 use api::ops::checks::Check;
-use model::layout::Form;
+use model::access_layout::Form;
 use model::moment::Moment;
 use model::paths::PLACES_FILE;
 use model::state::HandChange;

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use api::ops::checks::Check;
 use model::paths::SERVICES_FILE;
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::StoreError;
 use shared::store::Store;
 
 pub(super) async fn examine(store: &Store) -> Result<Vec<Check>, StoreError> {
     let mut checks = Vec::new();
     let mut branches = BTreeSet::new();
-    let layouts = Layouts::read(store).await?;
+    let layouts = ServiceLayouts::read(store).await?;
     for stored in layouts.iter() {
         if !branches.insert((&stored.project, &stored.target_branch)) {
             continue;

@@ -12,7 +12,7 @@ use model::paths::is_allowed;
 use model::rules::Identity;
 use model::rules::rights::{About, Act, Rights};
 use model::state::Action;
-use pipeline::layouts::{self, Layouts};
+use pipeline::service_layouts::{self, ServiceLayouts};
 use shared::StoreError;
 use shared::read::partitions::{Partition, partition};
 use shared::read::rules::rule_sets;
@@ -127,12 +127,12 @@ impl<'c> Reach<'c> {
         let present = Present::read(store, &branches, &keys).await?.on_branch(branches.of(&self.home.key));
         let mut known = Known { keys: present.iter().map(Key::of).collect(), ..Known::default() };
 
-        let all = Layouts::read(store).await?;
+        let all = ServiceLayouts::read(store).await?;
         let Some(stored) = all.stored(self.home.key.as_str()) else {
             return Ok(Recorded { known, present, layout_blob_id: None, layout_problem: None });
         };
         known.layout.clone_from(&stored.layout);
-        known.outlines = layouts::outlines(store, &stored.project, &stored.target_branch).await?;
+        known.outlines = service_layouts::outlines(store, &stored.project, &stored.target_branch).await?;
         // A deleted file still has its keys.
         let mut versions = Present::read(store, &branches, &Vec::from_iter(&self.hidden)).await?.on_branch(branches.of(&self.home.key));
         versions.retain(|newest| matches!(newest.new, Kept::Value(_)) && is_version(&newest.path, &newest.key));

@@ -7,7 +7,7 @@ use model::no_target::is_no_target;
 use places::Places;
 use serde_json::{Map, Value, json};
 
-use super::partition::{Layout, Plan};
+use super::partition::{AccessLayout, Plan};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
 use crate::commands::base::adoption::{adopt_all, adoption_verdict, show_unadopted};
@@ -51,9 +51,9 @@ pub async fn rehearse(client: &Client, plan: &Plan) -> Result<SetPartitionAnswer
 /// It also removes the settings that an earlier plan has set, and this one lacks.
 fn wish(plan: &Plan) -> SetPartition {
     let (places, path_template) = match &plan.layout {
-        Layout::Places(places) => (json!(places), Value::Null),
-        Layout::FileForEach(template) => (Value::Null, json!(template)),
-        Layout::None => (Value::Null, Value::Null),
+        AccessLayout::Places(places) => (json!(places), Value::Null),
+        AccessLayout::FileForEach(template) => (Value::Null, json!(template)),
+        AccessLayout::None => (Value::Null, Value::Null),
     };
     let settings = [
         ("places", places),
@@ -75,7 +75,7 @@ fn wish(plan: &Plan) -> SetPartition {
 }
 
 pub async fn adopt(client: &Client, plan: &Plan, screen: &Screen) -> Result<(), Failure> {
-    if matches!(plan.layout, Layout::None) {
+    if matches!(plan.layout, AccessLayout::None) {
         return adopt_values(client, &plan.partition, &signed(), screen).await.map(drop);
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::layout::Listing;
+use model::access_layout::Listing;
 use serde_json::{Value, json};
 
 use super::wrong;

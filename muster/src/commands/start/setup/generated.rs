@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use model::layout::Layout;
+use model::access_layout::AccessLayout;
 use model::paths::{folders_above, is_generated};
 use model::settings::generated_with_accesses;
 use places::without_comments;
@@ -16,7 +16,7 @@ const HEADER_LINES: usize = 10;
 const PATHS_MAX: usize = 30;
 
 /// The files that say that they are generated. A folder stands for its files if it has no others.
-pub fn paths(root: &Path, ci_files: &BTreeSet<String>, layout: &Layout) -> Vec<String> {
+pub fn paths(root: &Path, ci_files: &BTreeSet<String>, layout: &AccessLayout) -> Vec<String> {
     let can_be = |prefix: &String| generated_with_accesses(std::slice::from_ref(prefix), layout).is_none();
     let mut files = tracked(root, &["grep", "-zIli", "generated"], DEPLOY_FILES);
     files.retain(|path| !ci_files.contains(path) && !path.contains('*') && is_generated(path, std::slice::from_ref(path)) && can_be(path));

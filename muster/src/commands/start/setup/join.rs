@@ -11,7 +11,7 @@ use model::rules::FILE;
 use serde_json::json;
 
 use super::forge::ChosenForge;
-use super::partition::{self, Layout, Plan};
+use super::partition::{self, AccessLayout, Plan};
 use super::{DRY_RUN, Setup, asking, calls, confirm, first_commands, known};
 use crate::client::Client;
 use crate::client::failure::{Failure, Kind};
@@ -101,12 +101,12 @@ impl Join<'_> {
         let mut advice = self.rehearse(&plan).await?;
         if let Some(target) = advice.clashes.first()
             && let Some(choice) = &mut plan.choice
-            && matches!(plan.layout, Layout::Places(_))
+            && matches!(plan.layout, AccessLayout::Places(_))
         {
             screen.say(&format!("  targets: all get the prefix {name}-, such as {name}-{target}, because another repository has {target}"));
             screen.say("    The examples above do not have this prefix yet. Requests and rules need it.");
             choice.add_prefix(&format!("{name}-"));
-            plan.layout = Layout::Places(choice.taken().iter().map(|place| json!(place)).collect());
+            plan.layout = AccessLayout::Places(choice.taken().iter().map(|place| json!(place)).collect());
             advice = self.rehearse(&plan).await?;
         }
         if !advice.clashes.is_empty() {
@@ -160,7 +160,7 @@ impl Join<'_> {
         let mut commands = self.start.clone();
         let grant_arguments = calls::grant_arguments(self.client, name).await?;
         // A grant creates an unknown target only in the partition `default`.
-        if grant_arguments.is_none() && plan.is_some_and(|plan| matches!(plan.layout, Layout::FileForEach(_))) {
+        if grant_arguments.is_none() && plan.is_some_and(|plan| matches!(plan.layout, AccessLayout::FileForEach(_))) {
             commands.push(format!("muster target set TARGET --partition {name} -m REASON"));
         }
         commands.extend(first_commands(plan, grant_arguments));

@@ -63,7 +63,7 @@ impl Options {
 }
 
 /// Where the partition keeps accesses.
-pub enum Layout {
+pub enum AccessLayout {
     Places(Vec<Value>),
     FileForEach(&'static str),
     None,
@@ -75,7 +75,7 @@ pub struct Plan {
     pub requires_rules: bool,
     pub project: ProjectRef,
     pub allowed: Vec<String>,
-    pub layout: Layout,
+    pub layout: AccessLayout,
     pub no_access: Vec<String>,
     pub generated: Vec<String>,
     pub message_template: Option<&'static str>,
@@ -203,7 +203,7 @@ pub fn propose(options: &Options, remote: &Remote, examined: Examined<'_>, askin
 /// A path that `--allow` names is for requests.
 fn generated_paths(options: &Options, remote: &Remote, checkout: &Checkout<'_>, places: &[Value], asking: Asking<'_>) -> Vec<String> {
     let listing = exclusions::listing_of(places);
-    let layout = model::layout::Layout { path_template: FILE_FOR_EACH_ACCESS.to_owned(), listing };
+    let layout = model::access_layout::AccessLayout { path_template: FILE_FOR_EACH_ACCESS.to_owned(), listing };
     let mut found = generated::paths(&remote.root, &checkout.ci_files, &layout);
     found.retain(|prefix| !typed_prefixes(options, remote).iter().any(|typed| contains(prefix, typed)));
     if !found.is_empty() && asking.is_some_and(|ask| !ask(&format!("Let a bot update the generated files in {}", found.join(", ")))) {
@@ -268,20 +268,20 @@ fn places(
 }
 
 /// The layout with its description. It adds the folders of the accesses to `allowed`.
-fn layout(options: &Options, remote: &Remote, places: Vec<Value>, allowed: &mut BTreeSet<String>) -> (Layout, String) {
+fn layout(options: &Options, remote: &Remote, places: Vec<Value>, allowed: &mut BTreeSet<String>) -> (AccessLayout, String) {
     if !places.is_empty() {
         if options.places.is_none() {
             allowed.extend(survey::prefixes(&places));
         }
         let file = options.places.as_ref().map_or_else(|| PLACES_FILE.to_owned(), |file| file.display().to_string());
         let words = format!("in {} of {file}; Muster records the existing ones", counted(places.len(), "place"));
-        return (Layout::Places(places), words);
+        return (AccessLayout::Places(places), words);
     }
     if allowed.is_empty() || remote.root.join("access").is_dir() {
         allowed.insert("access/".to_owned());
-        return (Layout::FileForEach(FILE_FOR_EACH_ACCESS), format!("one file for each, {FILE_FOR_EACH_ACCESS}"));
+        return (AccessLayout::FileForEach(FILE_FOR_EACH_ACCESS), format!("one file for each, {FILE_FOR_EACH_ACCESS}"));
     }
-    (Layout::None, "none found, so Muster takes only `muster set` and `muster submit`".to_owned())
+    (AccessLayout::None, "none found, so Muster takes only `muster set` and `muster submit`".to_owned())
 }
 
 fn in_words(allowed: &[String]) -> String {

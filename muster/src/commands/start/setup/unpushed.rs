@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::layout::Listing;
+use model::access_layout::Listing;
 
 use crate::commands::base::folders::tracked;
 use crate::remote::{Remote, git};

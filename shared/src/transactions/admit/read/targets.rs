@@ -1,8 +1,8 @@
 //! The members' targets, and their partitions.
 
+use model::access_layout::AccessLayout;
 use model::decide::admit::route::first_home;
 use model::ids::{PartitionKey, TargetKey};
-use model::layout::Layout;
 use model::moment::Moment;
 use model::rows::FromRow;
 
@@ -47,7 +47,8 @@ pub(super) fn add(rows: Vec<TargetRow>, state: &mut StoredState) -> Result<(), S
         {
             let corrupt = |what: &str, why: &dyn std::fmt::Display| StoreError::corrupt(format!("{what} of {key}: {why}"));
             let allowed_prefixes = serde_json::from_str(&prefixes).map_err(|why| corrupt("allowed prefixes", &why))?;
-            let layout = Layout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
+            let layout =
+                AccessLayout::stored(&path_template, row.entry_template.as_deref()).map_err(|why| corrupt("entry template", &why))?;
             let secrets = serde_json::from_str(row.secret_patterns.as_deref().unwrap_or("{}")).map_err(|why| corrupt("patterns", &why))?;
             let is_closed = row.partition_is_closed;
             let is_idle = row.is_idle;

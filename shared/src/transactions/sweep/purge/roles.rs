@@ -1,6 +1,6 @@
 //! Keeps the role of a merged grant whose content is deleted. Other attributes may be personal data, so they go with the content.
 
-use model::layout::attributes::attributes;
+use model::access_layout::attributes::attributes;
 use model::request::GrantChange;
 use serde::Serialize;
 use serde_json::json;

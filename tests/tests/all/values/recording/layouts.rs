@@ -3,7 +3,7 @@
 use model::paths::SERVICES_FILE;
 use muster_tests::journey::Journey;
 use pipeline::branch::{follow, followed};
-use pipeline::layouts::Layouts;
+use pipeline::service_layouts::ServiceLayouts;
 use shared::transactions::values::record_layout::{FoundLayout, RecordLayout};
 
 #[tokio::test]
@@ -26,7 +26,7 @@ async fn a_slow_reader_does_not_replace_a_later_layout() {
             found: FoundLayout::File { blob_id: None, layout: None, problem: None },
         };
         store.run(&removal).await.expect("an outcome");
-        Layouts::read(store).await.expect("the layouts").of("default").is_some()
+        ServiceLayouts::read(store).await.expect("the layouts").of("default").is_some()
     };
 
     let file = format!("main:{SERVICES_FILE}");

@@ -32,8 +32,8 @@ fn expel(operation: &OperationId, (code, reason): Misfit) -> Expelled {
 /// Checks that need only the start commit.
 pub(super) fn before(places: &Places, members: &Members, start: &Listed, base: &BaseFiles) -> Vec<Expelled> {
     let linked = members.iter().filter_map(|(_, change)| change.purpose()).flat_map(Purpose::linked);
-    let revoked: BTreeSet<_> = linked.map(|access| crate::layout::folded(&access)).collect();
-    let is_revoked = |purpose: &Purpose| revoked.contains(&crate::layout::folded(&purpose.access));
+    let revoked: BTreeSet<_> = linked.map(|access| crate::access_layout::folded(&access)).collect();
+    let is_revoked = |purpose: &Purpose| revoked.contains(&crate::access_layout::folded(&purpose.access));
     let misfit = |member @ (_, change): &(OperationId, Change)| match change {
         Change::Grant(grant) if grant.purpose.as_ref().is_some_and(is_revoked) => {
             Some(("contradicted", "the same batch revokes this access under a linked name; send it again if you still want it".to_owned()))
@@ -210,10 +210,9 @@ pub(super) fn contradicted(
     for ((operation, wish), held) in operations.iter().zip(wishes).zip(places.holds(files, wishes)) {
         let Err(why) = held else { continue };
         let adds_it = |(_, (_, outcome)): &(&&OperationId, &(&Wish, Outcome))| {
-            outcome
-                .implied
-                .iter()
-                .any(|other| other.attributes.is_some() && crate::layout::folded(&other.access) == crate::layout::folded(&wish.access))
+            outcome.implied.iter().any(|other| {
+                other.attributes.is_some() && crate::access_layout::folded(&other.access) == crate::access_layout::folded(&wish.access)
+            })
         };
         let is_revoke = wish.attributes.is_none();
         let loser = if is_revoke { outcomes.iter().find(adds_it).map_or(operation, |(grant, _)| grant) } else { operation };

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use places::{Access, Entry, Files, Places};
 
+use crate::access_layout::folded;
 use crate::files::{BaseFile, BaseFiles, Kind};
-use crate::layout::folded;
 use crate::request::FileEdit;
 
 #[derive(Debug, Default)]

@@ -19,13 +19,13 @@ pub const NO_ACCESSES: &str = ".git/no-accesses/{target_key}/{subject_id}";
 
 #[derive(Debug, Clone, PartialEq, Eq, serde::Deserialize)]
 #[serde(try_from = "(String, Option<String>)")]
-pub struct Layout {
+pub struct AccessLayout {
     /// Template for the path of each access's own file. Not used if there is a listing.
     pub path_template: String,
     pub listing: Option<Listing>,
 }
 
-impl TryFrom<(String, Option<String>)> for Layout {
+impl TryFrom<(String, Option<String>)> for AccessLayout {
     type Error = String;
 
     fn try_from((path_template, entry_template): (String, Option<String>)) -> Result<Self, String> {
@@ -33,7 +33,7 @@ impl TryFrom<(String, Option<String>)> for Layout {
     }
 }
 
-impl Layout {
+impl AccessLayout {
     /// From the columns of a partition. The error says what is wrong with them.
     pub fn stored(path_template: &str, entry_template: Option<&str>) -> Result<Self, String> {
         let listing = entry_template.map(Listing::stored).transpose()?;
@@ -136,9 +136,9 @@ mod tests {
     #[test]
     fn a_path_template_is_read_with_and_without_its_released_prefix() {
         let listing = Listing::of_entry_template(json!({ "path": "teams/{target_key}.yaml", "value": "{subject_id}" })).unwrap();
-        let layout = Layout { path_template: "access/{target_key}/{subject_id}".into(), listing: Some(listing.clone()) };
+        let layout = AccessLayout { path_template: "access/{target_key}/{subject_id}".into(), listing: Some(listing.clone()) };
         for column in ["access/{target_key}/{subject_id}", "/access/{target_key}/{subject_id}"] {
-            assert_eq!(Layout::stored(column, Some(&listing.column())).unwrap(), layout);
+            assert_eq!(AccessLayout::stored(column, Some(&listing.column())).unwrap(), layout);
         }
     }
 
@@ -146,7 +146,7 @@ mod tests {
     fn a_stored_edit_of_an_entry_template_gives_its_attributes() {
         let template =
             json!({ "path": "{target_key}.yaml", "at": ["members"], "value": { "user": "{subject_id}", "role": "{attributes.role}" } });
-        let layout = Layout { path_template: String::new(), listing: Some(Listing::of_entry_template(template).unwrap()) };
+        let layout = AccessLayout { path_template: String::new(), listing: Some(Listing::of_entry_template(template).unwrap()) };
         let edit = json!({ "path": "db.yaml", "at": ["members"], "add": { "user": "ann", "role": "admin" }, "by": "user" });
         let granted: GrantChange = serde_json::from_value(json!({ "edits": [edit] })).unwrap();
         let request = Request::parse(br#"{"subject_id": "Ann", "target_key": "db", "action": "grant"}"#).unwrap();

@@ -89,9 +89,9 @@ impl StoredLayout {
 
 /// One for each partition whose branch has the file.
 #[derive(Debug, Default)]
-pub struct Layouts(Vec<StoredLayout>);
+pub struct ServiceLayouts(Vec<StoredLayout>);
 
-impl Layouts {
+impl ServiceLayouts {
     pub async fn read(store: &Store) -> Result<Self, StoreError> {
         let mut all = Vec::new();
         for LayoutRow { partition_key, project, target_branch, blob_id, layout, problem } in layouts::all(store).await? {
@@ -137,7 +137,7 @@ pub async fn asked_values(store: &Store, ids: &BTreeSet<&str>) -> Result<BTreeMa
         return Ok(found);
     }
 
-    let layouts = Layouts::read(store).await?;
+    let layouts = ServiceLayouts::read(store).await?;
     for asked in found.values_mut() {
         let Some(layout) = layouts.of(&asked.partition_key) else { continue };
         for value in &mut asked.values {
