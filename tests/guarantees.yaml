@@ -49,7 +49,7 @@
     - says: "I6. A write fails if the state on which it rests has changed."
       how: "the WHERE names the expected state, and the number of changed rows shows whether it still held"
       by: [succeed, begin_fail, fail, block, unblock, withdraw, recover, close_failed, reconcile_late_merge]
-      tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked"]
+      tests: ["scenarios::stale_writes::a_command_follows_the_state_machine_or_changes_nothing", "scenarios::stale_writes::one_of_32_simultaneous_settlements_settles_the_batch", "scenarios::stale_reads::costly::expiry::a_role_that_returns_during_a_sweep_is_not_revoked"]
       mutants: [S-succeed-active, S-fail-active, S-begin-fail-active, S-block-running, S-unblock-blocked, S-late-failed, S-recover-version, S-end-version, R-stale-admission, R-stale-expiry]
     - says: "I7. A batch has at most one open merge request. A process that wakes up after its batch has ended merges none, and closes one that it has opened."
       how: "the batch's token gives the name of the branch; the number of the merge request is stored once; the relay reads the batch again before it orders a merge"
@@ -200,12 +200,12 @@
     - says: "`adopt` ends an access only if the branch has lost it, and no request has changed it since."
       how: "the access is ACTIVE by the grant that was compared, no change of it is under way, and its version is as read"
       by: [end_absent]
-      tests: ["access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "access::absent::an_access_that_changes_during_the_transaction_does_not_end", "access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
+      tests: ["access::costly::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends", "access::costly::absent::an_access_that_changes_during_the_transaction_does_not_end", "access::costly::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have"]
       mutants: [S-absent-active, S-absent-same-grant, S-absent-no-change, S-absent-as-read, R-absent-unreadable, R-absent-limit]
     - says: "A renamed file takes the accesses and the requests of its target along, also those that are admitted during the rename."
       how: "each access has the version that was read, and both targets have the settings and the number of accesses that were read"
       by: [rename_target]
-      tests: ["places::renamed_files::a_revoke_and_a_grant_follow_their_file", "places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along"]
+      tests: ["places::costly::renamed_files::a_revoke_and_a_grant_follow_their_file", "places::costly::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along"]
       mutants: [S-rename-access-version, S-rename-no-new-access, S-rename-read-capacity, R-rename-taken]
 
 - about: "Across tables"
@@ -237,7 +237,7 @@
     - says: "One bad member is found among many, and the others land."
       how: "the next batch takes at most half of the suspects; a request is FAILED only after it has failed alone"
       by: [fail, claim]
-      tests: ["scenarios::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::bisect_properties::one_bad_request_at_any_position_needs_at_most_8_pipelines", "settle::bisect::one_bad_request_among_32_is_found_in_at_most_8_pipelines"]
+      tests: ["scenarios::costly::bisect_properties::all_bad_requests_are_convicted_and_all_others_land", "scenarios::costly::bisect_properties::one_bad_request_at_any_position_needs_at_most_8_pipelines", "settle::bisect::one_bad_request_among_32_is_found_in_at_most_8_pipelines"]
       mutants: [R-peer-limit, R-peer-limit-alone, R-convict-alone, S-requeue-suspects-limit, S-requeue-suspects-count]
 
 - about: "Concurrent commands"
@@ -379,12 +379,12 @@
     - says: "A person with linked names counts once, and never for their own request."
       how: "a change of a link takes an exclusive lock on the lock-out gate; admissions and decisions check their links under that gate"
       by: [link, unlink, decide, admit]
-      tests: ["access::lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read", "access::lockouts::links::two_earlier_approvals_of_one_person_count_once"]
+      tests: ["access::lockouts::costly::links::races::a_decision_sees_a_link_that_changes_after_its_read", "access::lockouts::costly::links::two_earlier_approvals_of_one_person_count_once"]
       mutants: [S-names-gate, S-names-as-read, S-names-count-once, S-names-unlink-approvals, R-names-admission]
     - says: "A name belongs to one person. `offboard` and `forget` cover all names of the person."
       how: "the name is the primary key; a link is refused for the operator's own names, and during `forget`; a lock-out covers a new name"
       by: [link, unlink, set_lockout]
-      tests: ["access::lockouts::links::races::of_two_links_of_one_name_the_first_wins", "access::lockouts::links::races::a_lockout_covers_a_new_name"]
+      tests: ["access::lockouts::costly::links::races::of_two_links_of_one_name_the_first_wins", "access::lockouts::costly::links::races::a_lockout_covers_a_new_name"]
       mutants: [R-names-main, R-names-own, R-names-locked, R-names-lockout-extends, R-names-claim, S-names-forgetting]
     - says: "An approval admits the request that was shown, before its deadline, in the same transaction."
       how: "a guarded UPDATE names hash and deadline; a CHECK allows APPROVED only with a request and enough approvals"
@@ -411,12 +411,12 @@
     - says: "Other people's edits of the same file stay, and stop no request. A change that is not on the branch is not MERGED."
       how: "after the merge, a change counts as landed if applying it again would change nothing; after a conflict, the batch is rendered again on the new head"
       by: [succeed, fail]
-      tests: ["e2e::shared_files::others::a_manual_edit_of_another_line_affects_no_request", "e2e::shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict", "e2e::shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged"]
+      tests: ["e2e::shared_files::others::quick::a_manual_edit_of_another_line_affects_no_request", "e2e::shared_files::others::a_manually_removed_entry_stays_removed_after_a_conflict", "e2e::shared_files::accepting::a_manual_merge_without_the_entry_does_not_count_as_merged"]
       mutants: [R-edits-landed, R-landed-missing, R-conflict-at-once]
     - says: "A revoke undoes its grant and nothing else. If it cannot, its refusal says which request to send."
       how: "Muster derives the revoke from the grant's edits and the content that they found; it deletes a file only if it still has the grant's content"
       by: [admit, record_render]
-      tests: ["e2e::shared_files::undoing::a_revoke_removes_only_its_own_entry", "e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value", "e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file"]
+      tests: ["e2e::shared_files::undoing::quick::a_revoke_removes_only_its_own_entry", "e2e::shared_files::undoing::a_revoke_does_not_overwrite_a_manually_set_value", "e2e::shared_files::undoing::an_expired_access_does_not_delete_a_changed_file"]
       mutants: [R-undo-as-written, R-edits-base-written, R-edits-undo-was, R-edits-undo-create]
     - says: "One commit changes an access, so the person keeps access all the time. Until that commit merges, the access stays as it was."
       how: "the access stays ACTIVE; the request includes the edits that undo the earlier grant; a revoke goes before it"
@@ -428,24 +428,24 @@
     - says: "A request is applied only if its checks have passed on a commit that has its change."
       how: "a round stores its files before the commit; the sweep compares them with the commit of a later success"
       by: [expect_apply, record_apply]
-      tests: ["values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge"]
+      tests: ["values::apply::costly::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application", "values::apply::costly::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied", "values::apply::guards::only_the_present_batch_stores_files_and_they_count_after_the_merge"]
       mutants: [S-apply-in-batch, S-apply-own-batch, S-apply-merged, R-apply-skipped, R-apply-replaced]
     - says: "Each result of a check is stored and announced once, and a late revoke raises an alarm."
       how: "the write is guarded by the version of the row; the alarm needs only the database's clock"
       by: [record_apply]
-      tests: ["values::apply::guards::a_result_that_arrives_after_the_read_stays", "values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it", "values::apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps"]
+      tests: ["values::apply::guards::a_result_that_arrives_after_the_read_stays", "values::apply::costly::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it", "values::apply::costly::values::a_broken_job_costs_few_calls_however_often_muster_sweeps"]
       mutants: [S-apply-version, S-apply-delete-version, S-apply-overdue-revoke, R-apply-pause]
 - about: "The order of values"
   rows:
     - says: "An older change never replaces a later value."
       how: "each change takes the next position of its files in `place_mark`; a round judges it again, and compares the branch with the head of its first run"
       by: [admit, note_head]
-      tests: ["values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
+      tests: ["values::costly::incidents::quick::a_job_that_runs_again_does_not_replace_a_fix_by_a_person", "values::proposing::an_approved_change_is_as_old_as_its_proposal", "values::holding::a_number_or_a_hold_that_arrives_after_the_read_refuses_the_job"]
       mutants: [S-order-last-mark, R-order-rollback-stays, R-order-proposal-age, R-order-hotfix, R-order-late-in-round, R-since-each-commit, R-since-recorded]
     - says: "An open batch is made again if a commit touches the place of a member, or a revoke overtakes its grant."
       how: "Muster compares the batch with each new head of the target branch, and directly before its own merge"
       by: [note_look, begin_fail]
-      tests: ["scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice", "scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch"]
+      tests: ["scenarios::costly::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice", "scenarios::costly::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch"]
       mutants: [R-since-outdated, R-since-values, R-since-entries, R-since-merged-text, R-since-own-merge, R-since-shared-files, R-since-shared-came-back, R-since-shared-head, S-since-start, S-since-revoke]
     - says: "The history has only merged values and no secrets, and a second rollback goes further back."
       how: "a row of `value_change` counts only if its batch has merged its request"
@@ -455,22 +455,22 @@
     - says: "If a restored database lacks merged batches, Muster pauses and says so."
       how: "each token ends with bytes of its installation; the reader of the branch lists the new commits, and pauses for an unknown token"
       by: [advance_branch, pause]
-      tests: ["operate::restores::no_older_build_lands_after_a_restore_until_an_operator_resumes", "operate::restores::two_installations_share_a_branch_without_an_alarm"]
+      tests: ["operate::costly::restores::quick::no_older_build_lands_after_a_restore_until_an_operator_resumes", "operate::costly::restores::two_installations_share_a_branch_without_an_alarm"]
       mutants: [R-restore-round, R-restore-own-tokens, S-branch-read-position]
     - says: "If a force-push removes a merged revoke, Muster pauses and raises an alarm."
       how: "the position of a branch moves only after the reader has looked for the merges that the new head may lack"
       by: [advance_branch, pause]
-      tests: ["sweep::branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes", "sweep::branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it"]
+      tests: ["sweep::branches::costly::rewrites::quick::a_lost_revoke_raises_its_alarm_until_an_operator_resumes", "sweep::branches::costly::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it"]
       mutants: [R-branch-rewritten, R-branch-unseen-merge]
     - says: "The newest good value lands."
       how: "if a replacement fails, a guarded UPDATE links the replaced request to the one request that sends its value again"
       by: [admit, send_again]
-      tests: ["values::returning::a_replaced_value_lands_if_its_replacement_does_not", "values::returning::a_value_that_is_withdrawn_after_the_read_does_not_return", "values::proposing::a_newer_build_replaces_the_proposal_of_an_older_one"]
+      tests: ["values::costly::returning::quick::a_replaced_value_lands_if_its_replacement_does_not", "values::costly::returning::a_value_that_is_withdrawn_after_the_read_does_not_return", "values::proposing::a_newer_build_replaces_the_proposal_of_an_older_one"]
       mutants: [R-order-returns, S-order-return-version, R-order-proposal-replaced]
     - says: "The result that a job has reported stays true."
       how: "each place is judged alone, and only an operator lets a FAILED change wait again"
       by: [admit, record_render]
-      tests: ["values::parts::a_late_job_lands_on_the_places_that_have_no_later_value", "values::returning::no_sweep_tries_a_failed_change_or_hold_again"]
+      tests: ["values::costly::parts::a_late_job_lands_on_the_places_that_have_no_later_value", "values::costly::returning::no_sweep_tries_a_failed_change_or_hold_again"]
       mutants: [R-order-free-places, S-order-no-retry, R-order-no-retry-after-pause]
     - says: "A FAILED hold stays until a person releases, withdraws or replaces it."
       how: "its mark stays in force, follows its file, and is not deleted"
@@ -485,5 +485,5 @@
     - says: "A hold lands before other changes."
       how: "its admission ends the proposals of its place; Muster withdraws a running batch, and a claim takes holds first"
       by: [admit, claim]
-      tests: ["values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame", "values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule"]
+      tests: ["values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame", "values::costly::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule"]
       mutants: [R-order-proposal-held, R-order-hold-first, R-order-hold-slot, R-order-freeze-reason]

@@ -613,7 +613,7 @@
   file: shared/src/transactions/admit/revoke_keys.rs
   text: "!terms.doubts_stored_names"
   replacement: "true"
-  killers: [places::by_hand::a_revoke_of_a_removed_entry_stores_its_key_only_after_the_branch_was_read]
+  killers: [places::costly::by_hand::a_revoke_of_a_removed_entry_stores_its_key_only_after_the_branch_was_read]
 
 - id: S-admit-reset-state
   what: "the access is in the state read"
@@ -732,56 +732,56 @@
   statement: end_absent.read_unchanged_accesses
   text: "binding.status = 2 AND "
   replacement: ""
-  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::costly::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-same-grant
   what: "the access has the grant that was compared with the branch"
   statement: end_absent.read_unchanged_accesses
   text: " AND binding.granted_by_operation_id = asked.granted_by"
   replacement: ""
-  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::costly::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-no-change
   what: "no change of the access is under way"
   statement: end_absent.read_unchanged_accesses
   text: "newest.status NOT IN (1, 2)"
   replacement: "newest.status > 0"
-  killers: [access::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
+  killers: [access::costly::absent::only_an_active_access_with_the_compared_grant_and_no_change_ends]
 
 - id: S-absent-as-read
   what: "the access is as it was read"
   statement: end_absent.close_read_binding
   text: " AND version = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [access::absent::an_access_that_changes_during_the_transaction_does_not_end]
+  killers: [access::costly::absent::an_access_that_changes_during_the_transaction_does_not_end]
 
 - id: R-absent-unreadable
   what: "a file that cannot be read ends no access"
   file: crates/pipeline/src/accesses/compare.rs
   text: "part.unreadable_paths.iter().any(may_hide)"
   replacement: "part.unreadable_paths.iter().any(may_hide) && false"
-  killers: [access::absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
+  killers: [access::costly::absent::adopt_keeps_an_access_that_may_have_moved_into_a_broken_file]
 
 - id: R-equal-landed
   what: "only a value that has landed proves a move"
   file: crates/pipeline/src/branch/moves/equal.rs
   text: "row.counts || unsettled.contains(&row.batch_id)"
   replacement: "true || row.counts || unsettled.contains(&row.batch_id)"
-  killers: [values::recording::equal_files::a_value_that_has_not_landed_proves_no_move]
+  killers: [values::recording::costly::equal_files::a_value_that_has_not_landed_proves_no_move]
 
 - id: R-equal-own-value
   what: "a new file with its own values gets nothing of an equal one"
   file: crates/pipeline/src/branch/moves/equal.rs
   text: "!had_value || has_own_value"
   replacement: "!had_value || has_own_value && false"
-  killers: [values::recording::equal_files::a_copy_with_its_own_build_number_gets_nothing_of_a_deleted_file]
+  killers: [values::recording::costly::equal_files::a_copy_with_its_own_build_number_gets_nothing_of_a_deleted_file]
 
 - id: R-absent-limit
   what: "adopt ends no more accesses than the order allows"
   file: functions/ops/src/access/absent.rs
   text: "accesses.len().min(self.allowed)"
   replacement: "accesses.len()"
-  killers: [access::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
+  killers: [access::costly::absent::adopt_ends_what_the_branch_lacks_and_nothing_that_it_may_still_have]
 
 - id: S-adopt-ended
   what: "the access has ended"
@@ -809,91 +809,91 @@
   statement: by_hand.pin_compared_head
   text: "compared_sha = ?"
   replacement: "? IS NOT NULL"
-  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
+  killers: [places::costly::by_hand::a_slow_reader_does_not_record_an_older_head]
 
 - id: S-hand-pending-head
   what: "an edit beside a request is noted only for the newest head"
   statement: note_comparison.pin_same_head
   text: "compared_sha = ?"
   replacement: "? IS NOT NULL"
-  killers: [places::by_hand::a_slow_reader_does_not_show_an_older_edit_beside_a_request]
+  killers: [places::costly::by_hand::a_slow_reader_does_not_show_an_older_edit_beside_a_request]
 
 - id: S-hand-later-head
   what: "a reader replaces the noted head of an earlier one"
   statement: note_comparison.set_other_head
   text: "NOT compared_sha <=> ?"
   replacement: "compared_sha IS NULL AND ? IS NOT NULL"
-  killers: [places::by_hand::a_slow_reader_does_not_record_an_older_head]
+  killers: [places::costly::by_hand::a_slow_reader_does_not_record_an_older_head]
 
 - id: R-hand-later-entry
   what: "the revoke of an unmerged grant needs its file after an entry by hand"
   file: shared/src/read/claim/changes.rs
   text: "!undoing.needs_file"
   replacement: "false"
-  killers: [places::by_hand::a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away]
+  killers: [places::costly::by_hand::a_revoke_of_a_waiting_grant_is_not_merged_if_an_entry_by_hand_has_moved_away]
 
 - id: S-hand-later-expiry
   what: "an expiry needs no file after an entry by hand"
   statement: changes.find_later_entry
   text: " AND request.requested_by <> 'muster:expiry'"
   replacement: ""
-  killers: [places::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
+  killers: [places::costly::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
 
 - id: S-hand-later-closed
   what: "a revoke of a closed target needs no file after an entry by hand"
   statement: changes.find_later_entry
   text: " AND target.closed_at IS NULL"
   replacement: ""
-  killers: [places::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
+  killers: [places::costly::by_hand::an_expiry_or_a_closed_target_needs_no_file_of_a_later_entry]
 
 - id: R-hand-renamed-person
   what: "the end of a renamed entry is named"
   file: shared/src/read/access/recorded.rs
   text: "new.has_replaced(self)"
   replacement: "false"
-  killers: [places::by_hand::doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name]
+  killers: [places::costly::by_hand::doctor_and_adopt_name_the_end_of_an_entry_that_may_have_a_new_name]
 
 - id: R-hand-replaced-file
   what: "the end of an entry with a new target is named"
   file: shared/src/read/access/recorded.rs
   text: "new.may_continue(self)"
   replacement: "false"
-  killers: [places::by_hand::doctor_and_adopt_name_the_end_in_a_moved_file_whose_path_has_another_file]
+  killers: [places::costly::by_hand::doctor_and_adopt_name_the_end_in_a_moved_file_whose_path_has_another_file]
 
 - id: R-hand-kept-mark
   what: "a temporary grant does not approve the role that returns"
   file: shared/src/read/access/access_list/kept_edits.rs
   text: "!one.is_temporary"
   replacement: "true"
-  killers: [places::by_hand::the_mark_stays_until_a_grant_replaces_what_a_person_wrote]
+  killers: [places::costly::by_hand::the_mark_stays_until_a_grant_replaces_what_a_person_wrote]
 
 - id: S-rename-access-version
   what: "a renamed access has no newer request"
   statement: rename_target.move_read_accesses
   text: " WHERE binding.version = listed.version"
   replacement: ""
-  killers: [places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
+  killers: [places::costly::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
 
 - id: S-rename-no-new-access
   what: "no access has begun during the rename"
   statement: rename_target.expect_read_accesses
   text: "COUNT(*) = ?"
   replacement: "COUNT(*) >= ?"
-  killers: [places::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
+  killers: [places::costly::renamed_files::a_request_that_is_admitted_during_the_rename_goes_along]
 
 - id: S-rename-read-capacity
   what: "the target has the capacity that was read"
   statement: rename_target.update_read_target
   text: "capacity <=> ?"
   replacement: "(capacity <=> ? OR TRUE)"
-  killers: [places::renamed_files::a_capacity_and_a_withdrawal_during_the_rename_count]
+  killers: [places::costly::renamed_files::a_capacity_and_a_withdrawal_during_the_rename_count]
 
 - id: R-rename-taken
   what: "a target with accesses of its own keeps its name"
   file: shared/src/transactions/access/rename_target/plan.rs
   text: "access.status != AccessStatus::Applying"
   replacement: "false"
-  killers: [places::renamed_files::a_name_with_accesses_of_its_own_is_taken]
+  killers: [places::costly::renamed_files::a_name_with_accesses_of_its_own_is_taken]
 
 - id: R-return-closed-target
   what: "a closed target does not turn a return into a revoke"
@@ -929,21 +929,21 @@
   statement: purge.find_ended_contents
   text: "removed.operation_id IS NULL AND "
   replacement: ""
-  killers: [places::by_hand::a_file_that_is_broken_or_deleted_loses_no_end]
+  killers: [places::costly::by_hand::a_file_that_is_broken_or_deleted_loses_no_end]
 
 - id: S-purge-unmerged-grant
   what: "a later grant without a merge does not let the purge take the content of a grant with an end"
   statement: purge.find_ended_contents
   text: "b.granted_by_operation_id IS NULL"
   replacement: "FALSE"
-  killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
+  killers: [places::costly::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
 
 - id: S-purge-unmerged-grant-past-end
   what: "it also keeps that content after the end, until the removal is confirmed"
   statement: purge.find_ended_contents
   text: "edit.is_confirmed = 0"
   replacement: "FALSE"
-  killers: [places::unmerged_grants::a_past_expiry_leaves_another_role_in_a_file_that_comes_back]
+  killers: [places::costly::unmerged_grants::a_past_expiry_leaves_another_role_in_a_file_that_comes_back]
 
 - id: S-adopt-counted-partition
   what: "the counted target belongs to the partition"
@@ -1125,77 +1125,77 @@
   file: shared/src/transactions/operate/set_partition.rs
   text: "!one.settings.closed && !settings.closed"
   replacement: "one.settings.closed && settings.closed"
-  killers: [operate::ops::folders::folders_of_one_branch_cannot_overlap]
+  killers: [operate::ops::costly::folders::folders_of_one_branch_cannot_overlap]
 
 - id: S-folder-gates
   what: "the gates of a branch are locked before its folders are compared"
   statement: set_partition.lock_gate
   text: " FOR UPDATE"
   replacement: ""
-  killers: [operate::ops::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
+  killers: [operate::ops::costly::folders::races::of_two_operators_who_take_one_folder_the_second_is_refused]
 
 - id: R-repository-target-moved
   what: "the target of a branch leads to no other partition"
   file: shared/src/transactions/admit/checks.rs
   text: "named != target.partition"
   replacement: "false"
-  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::costly::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-target-access
   what: "the target of a branch has no accesses"
   file: shared/src/transactions/admit/checks.rs
   text: "request.action != Action::Change"
   replacement: "false"
-  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::costly::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-beside-default
   what: "the branch of the target default gets no second one"
   file: shared/src/transactions/admit/checks.rs
   text: "Some(&one.key) == default"
   replacement: "false"
-  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::costly::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: R-repository-first-partition
   what: "only the first partition names the target of a branch"
   file: shared/src/transactions/admit/checks.rs
   text: "first.key != named"
   replacement: "false"
-  killers: [operate::ops::folders::a_change_that_names_a_partition_stays_on_its_branch]
+  killers: [operate::ops::costly::folders::a_change_that_names_a_partition_stays_on_its_branch]
 
 - id: S-folder-backlog
   what: "the limit of waiting requests is that of the found partition"
   statement: admit.read_backlogs
   text: "asked.sibling, "
   replacement: ""
-  killers: [operate::ops::folders::the_limits_of_the_found_partition_apply_also_without_a_partition_called_default]
+  killers: [operate::ops::costly::folders::the_limits_of_the_found_partition_apply_also_without_a_partition_called_default]
 
 - id: S-folder-access
   what: "a folder with an access does not move"
   statement: folders.read_paths
   text: "binding.operation_id IS NOT NULL"
   replacement: "FALSE"
-  killers: [operate::ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+  killers: [operate::ops::costly::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
 
 - id: R-folder-batch
   what: "a folder does not move during a batch for it"
   file: shared/src/transactions/operate/set_partition/folders.rs
   text: "status == OperationStatus::InBatch"
   replacement: "status == OperationStatus::Closed"
-  killers: [operate::ops::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
+  killers: [operate::ops::costly::folders::a_folder_with_an_access_a_batch_or_half_a_change_does_not_move]
 
 - id: S-folder-history
   what: "the paths of merged requests move with their folder"
   statement: folders.read_paths
   text: "WHERE p.partition_key = ?"
   replacement: "WHERE request.status <> 3 AND p.partition_key = ?"
-  killers: [operate::ops::folders::recovering::a_change_is_not_recovered_if_a_newer_grant_set_its_key_before_the_split]
+  killers: [operate::ops::costly::folders::recovering::a_change_is_not_recovered_if_a_newer_grant_set_its_key_before_the_split]
 
 - id: S-folder-admissions
   what: "a split waits for running admissions"
   statement: set_partition.read_targets
   text: "WHERE partition_key = ?"
   replacement: "WHERE FALSE AND partition_key = ?"
-  killers: [operate::ops::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
+  killers: [operate::ops::costly::folders::races::a_change_that_is_admitted_during_the_split_waits_in_the_new_partition]
 
 - id: S-remove-waits
   what: "a removal waits for running admissions"
@@ -1230,21 +1230,21 @@
   statement: split_partition.copy_pause
   text: "= parent.pause_until"
   replacement: "= IF(parent.pause_by IS NULL, NULL, '2001-01-01')"
-  killers: [operate::ops::folders::a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers]
+  killers: [operate::ops::costly::folders::a_folder_moves_with_its_waiting_changes_and_their_sequence_numbers]
 
 - id: S-folder-rules
   what: "a partition that joins a branch gets its rules"
   statement: set_partition.copy_rules
   text: "WHERE partition_key = ?"
   replacement: "WHERE FALSE AND partition_key = ?"
-  killers: [operate::ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+  killers: [operate::ops::costly::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
 - id: R-folder-rules-stay
   what: "a partition with rules joins no branch without them"
   file: shared/src/transactions/operate/set_partition.rs
   text: "own_rules && !branch_rules && moves(now, settings)"
   replacement: "false"
-  killers: [operate::ops::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
+  killers: [operate::ops::costly::folders::rules::rules_are_on_for_all_partitions_of_a_branch_or_for_none]
 
 - id: R-join-awaits-rules
   what: "a partition that requires rules is never without them"
@@ -1265,7 +1265,7 @@
   file: shared/src/transactions/operate/set_partition.rs
   text: "self.wish.read_location.is_some()"
   replacement: "false"
-  killers: [scenarios::stale_reads::actions::a_partition_that_has_moved_meanwhile_keeps_its_new_project]
+  killers: [scenarios::stale_reads::costly::actions::a_partition_that_has_moved_meanwhile_keeps_its_new_project]
 
 - id: R-move-waits-for-batch
   what: "only a renamed branch can be left during a batch"
@@ -1279,35 +1279,35 @@
   statement: batch.find_merge_of_sibling
   text: "other.updated_at >= ("
   replacement: "other.updated_at <> ("
-  killers: [operate::ops::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
+  killers: [operate::ops::costly::folders::turns::only_the_merge_of_a_sibling_uses_up_no_attempt]
 
 - id: S-folder-suspects
   what: "suspects keep their turn after the merge of a sibling"
   statement: claim.read_last_was_suspects
   text: " AND NOT code <=> 'sibling_merged'"
   replacement: ""
-  killers: [operate::ops::folders::turns::suspects_keep_their_turn_after_the_merge_of_a_sibling]
+  killers: [operate::ops::costly::folders::turns::suspects_keep_their_turn_after_the_merge_of_a_sibling]
 
 - id: S-folder-markers
   what: "the marker of an access lies in no folder"
   statement: folders.read_paths
   text: " AND p.path NOT LIKE '.git/%'"
   replacement: ""
-  killers: [operate::ops::folders::a_partition_can_have_all_that_its_siblings_leave]
+  killers: [operate::ops::costly::folders::a_partition_can_have_all_that_its_siblings_leave]
 
 - id: R-folder-undone
   what: "a split that was undone is not reported as done"
   file: shared/src/transactions/operate/set_partition/split.rs
   text: "!known.settings.closed"
   replacement: "true"
-  killers: [operate::ops::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
+  killers: [operate::ops::costly::folders::a_hold_follows_its_folder_into_a_new_partition_and_back]
 
 - id: S-folder-turn-ends
   what: "a batch without progress loses the turn"
   statement: turns.read_newest_batches
   text: " AND b.progress_at > CURRENT_TIMESTAMP(6) - INTERVAL p.no_progress_s SECOND"
   replacement: ""
-  killers: [operate::ops::folders::turns::partitions_that_have_lost_take_their_turns_in_order]
+  killers: [operate::ops::costly::folders::turns::partitions_that_have_lost_take_their_turns_in_order]
 
 - id: S-set-partition-unconfirms-rules
   what: "a partition that moves has no confirmed rules"
@@ -1328,7 +1328,7 @@
   statement: access_list.read_grants
   text: "MAX(began.operation_id)"
   replacement: "MIN(began.operation_id)"
-  killers: [access::who::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
+  killers: [access::who::costly::grants::the_mark_of_break_glass_survives_an_extension_and_a_new_access_begins_anew]
 
 - id: S-who-reader-partitions
   what: "a reader gets only the records of their partitions"
@@ -1461,21 +1461,21 @@
   statement: members.move_applied_bindings
   text: "asked.changes = 0 AND asked.is_granted = 1"
   replacement: "FALSE"
-  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+  killers: [places::costly::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
 
 - id: S-review-time-unmerged
   what: "a grant without a merge does not delay a review"
   statement: members.move_applied_bindings
   text: "asked.changes = 0 AND asked.is_granted = 1"
   replacement: "asked.changes = 0"
-  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+  killers: [places::costly::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
 
 - id: S-review-time-role
   what: "a new role does not delay a review"
   statement: members.move_applied_bindings
   text: "asked.changes = 0 AND asked.is_granted = 1"
   replacement: "asked.is_granted = 1"
-  killers: [places::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
+  killers: [places::costly::unmerged_grants::only_the_merge_of_a_new_access_delays_its_review]
 
 - id: S-review-time-late
   what: "a late merge starts the time until a review"
@@ -1538,49 +1538,49 @@
   statement: announce_ends.find_unannounced
   text: "INTERVAL 3 DAY"
   replacement: "INTERVAL 300 DAY"
-  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::costly::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-end-of-short
   what: "a short access is not announced"
   statement: announce_ends.find_unannounced
   text: "INTERVAL 1 DAY"
   replacement: "INTERVAL 0 DAY"
-  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::costly::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-end-once
   what: "the key of the event does not change with the grant"
   statement: announce_ends.find_unannounced
   text: "created_at, expires_at), 256"
   replacement: "granted_by_operation_id), 256"
-  killers: [access::who::ends::each_end_is_announced_once_three_days_ahead]
+  killers: [access::who::costly::ends::each_end_is_announced_once_three_days_ahead]
 
 - id: S-who-targets-version
   what: "an old read does not replace the targets"
   statement: note_targets.note_targets_of_read_rules
   text: "AND version = ?"
   replacement: "AND ? IS NOT NULL"
-  killers: [access::who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+  killers: [access::who::costly::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
 
 - id: S-who-unused-target
   what: "a target of a rejected request is not offered"
   statement: offers.scan_open_targets
   text: "oldest.created_at <= target.created_at"
   replacement: "FALSE"
-  killers: [access::who::targets::a_target_that_only_a_rejected_request_or_a_change_has_made_is_not_offered]
+  killers: [access::who::costly::targets::a_target_that_only_a_rejected_request_or_a_change_has_made_is_not_offered]
 
 - id: R-who-returned-grant
   what: "a return skips the grants that have ended"
   file: shared/src/read/access/access_list/grants.rs
   text: "earlier.expires_at != grant.expires_at"
   replacement: "false"
-  killers: [access::who::grants::an_access_keeps_its_start_and_approvers_through_changes_and_purge]
+  killers: [access::who::costly::grants::an_access_keeps_its_start_and_approvers_through_changes_and_purge]
 
 - id: R-who-no-file
   what: "a target that no file has reaches no owner"
   file: shared/src/transactions/admit/decide.rs
   text: "is_in_no_file(&admitted, state)"
   replacement: "false"
-  killers: [access::who::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
+  killers: [access::who::costly::targets::a_target_that_no_file_has_is_refused_until_a_file_has_it]
 
 - id: S-log-cursor
   what: "a page continues within the records of one moment"
@@ -1924,182 +1924,182 @@
   statement: record_commits.lock_read_position
   text: "head_sha <=> ?"
   replacement: "(head_sha <=> ? OR TRUE)"
-  killers: [values::recording::commits::a_slower_reader_records_nothing]
+  killers: [values::recording::costly::commits::a_slower_reader_records_nothing]
 
 - id: R-commits-meanwhile
   what: "two readers record a commit once"
   file: shared/src/transactions/values/record_commits.rs
   text: "new.is_empty()"
   replacement: "true"
-  killers: [values::recording::commits::a_slower_reader_records_nothing]
+  killers: [values::recording::costly::commits::a_slower_reader_records_nothing]
 
 - id: S-unread-take
   what: "one process takes a row of unread work"
   statement: note_work.take_read_rows
   text: "WHERE unread.version = listed.version"
   replacement: ""
-  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
+  killers: [values::recording::costly::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
 - id: S-unread-fail
   what: "only its last taker releases a row"
   statement: note_work.release_taken_rows
   text: "WHERE unread.version = listed.version"
   replacement: ""
-  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
+  killers: [values::recording::costly::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
 - id: R-unread-done
   what: "the work of a row ends once"
   file: shared/src/transactions/sweep/note_work.rs
   text: "written != self.rows.len() as u64"
   replacement: "false"
-  killers: [values::recording::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
+  killers: [values::recording::costly::unread::one_process_takes_a_row_and_a_dead_one_loses_it]
 
 - id: S-move-sure
   what: "a move is carried once"
   statement: move_files.update_sure_moves
   text: "moved.state = 3"
   replacement: "TRUE"
-  killers: [values::recording::moved_files::a_slow_read_does_not_repeat_a_move_that_was_taken_back]
+  killers: [values::recording::costly::moved_files::a_slow_read_does_not_repeat_a_move_that_was_taken_back]
 
 - id: R-move-once
   what: "a comparison is stored once"
   file: shared/src/transactions/values/record_moves.rs
   text: "tx.exists(FIND_COMPARISON, (&self.comparison,)).await?"
   replacement: "tx.exists(FIND_COMPARISON, (&self.comparison,)).await.is_err()"
-  killers: [values::recording::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
+  killers: [values::recording::costly::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
 
 - id: R-move-half
   what: "a half completes one move"
   file: shared/src/transactions/values/record_moves.rs
   text: "tx.write_list(DELETE_HALVES, ids).await? != ids.len() as u64"
   replacement: "tx.write_list(DELETE_HALVES, ids).await.is_err()"
-  killers: [values::recording::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
+  killers: [values::recording::costly::moved_files::a_comparison_is_stored_once_and_a_half_completes_one_move]
 
 - id: S-redirect-unrendered
   what: "a rendered change keeps its paths"
   statement: redirect_change.lock_unrendered_batch
   text: " AND start_sha IS NULL"
   replacement: ""
-  killers: [values::recording::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
+  killers: [values::recording::costly::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
 
 - id: S-redirect-old-path
   what: "a change gets new paths once"
   statement: redirect_change.find_mark_of_member
   text: "mark.path = ?"
   replacement: "? IS NOT NULL"
-  killers: [values::recording::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
+  killers: [values::recording::costly::old_paths::a_change_gets_new_paths_only_once_and_only_before_it_is_rendered]
 
 - id: S-moved-partition-waits
   what: "no request waits for a row of the branch that its partition has left"
   statement: set_partition.list_postponed_requests
   text: "unread_work_id IS NOT NULL"
   replacement: "FALSE"
-  killers: [values::recording::unread::a_request_waits_for_a_failing_file_until_its_partition_moves]
+  killers: [values::recording::costly::unread::a_request_waits_for_a_failing_file_until_its_partition_moves]
 
 - id: R-move-owner
   what: "a moved hold gets the present owner of its new path"
   file: shared/src/transactions/values/move_files.rs
   text: "new_owner(branch, &mark.path, new)"
   replacement: "new_owner(&branch[..1], &mark.path, new)"
-  killers: [values::recording::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
+  killers: [values::recording::costly::moved_files::a_hold_goes_to_a_partition_that_was_split_off_during_the_read]
 
 - id: R-unmerged-grant
   what: "a grant that ends without a merge does not hide how the access had ended"
   file: shared/src/read/access/recorded.rs
   text: "row.last_action == Action::Grant"
   replacement: "false"
-  killers: [places::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
+  killers: [places::costly::unmerged_grants::a_file_that_comes_back_has_its_expiry_again]
 
 - id: S-move-subject-number
   what: "the next file at a path does not get the number of the former one by their common subject"
   statement: admit.read_last_numbers
   text: "moved.first_path <> moved.path"
   replacement: "FALSE"
-  killers: [values::recording::replaced_files::a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history]
+  killers: [values::recording::costly::replaced_files::a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history]
 
 - id: R-move-unsettled
   what: "a hold moves although its merge is not settled"
   file: shared/src/transactions/values/move_files.rs
   text: "merged.contains(&batch)"
   replacement: "false"
-  killers: [values::recording::moved_files::a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_follows]
+  killers: [values::recording::costly::moved_files::a_hold_moves_before_its_merge_is_settled_and_a_waiting_change_follows]
 
 - id: R-found-once
   what: "two readers record earlier values once"
   file: shared/src/transactions/values/record_found.rs
   text: "!new.is_empty()"
   replacement: "false"
-  killers: [values::recording::first::earlier_values_come_from_the_branch_itself_and_are_recorded_once]
+  killers: [values::recording::costly::first::earlier_values_come_from_the_branch_itself_and_are_recorded_once]
 
 - id: S-left-history
   what: "a history stays on its branch"
   statement: values.read_history
   text: " AND changed.left_on IS NULL"
   replacement: ""
-  killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
+  killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
 - id: S-left-number
   what: "a subject's number stays on its branch"
   statement: admit.read_last_numbers
   text: "settings.partition_key IS NULL"
   replacement: "FALSE"
-  killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
+  killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
 - id: S-left-hold
   what: "a hold stays on its branch"
   statement: marks.read_holds
   text: "STRAIGHT_JOIN merge_partition"
   replacement: "LEFT JOIN merge_partition"
-  killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
+  killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
 - id: R-waits-held-key
   what: "a change of a held key has a warning"
   file: shared/src/read/operate/waits.rs
   text: "held_by(&own, &others).is_some()"
   replacement: "false"
-  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+  killers: [values::costly::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-held-in-batch
   what: "only a waiting change reads that Muster will reject it"
   file: shared/src/read/operate/waits.rs
   text: "matches!(request.status, OperationStatus::Waiting)"
   replacement: "true"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-waits-held-member
   what: "a change in a batch has no estimate if its key is held"
   file: shared/src/read/operate/waits.rs
   text: "has_held_key(store, request).await?"
   replacement: "false"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-waits-no-estimate
   what: "a request with a warning has no estimate"
   file: shared/src/read/operate/waits.rs
   text: "waits.warning.is_some()"
   replacement: "false"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-waits-late
   what: "a change behind a later value reads that Muster will reject it"
   file: shared/src/read/operate/waits.rs
   text: "now.verdict()"
   replacement: "Verdict::Lands"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-waits-behind
   what: "a later change that goes first gives a warning"
   file: shared/src/read/operate/waits.rs
   text: "ahead.contains(&met.other.operation_id)"
   replacement: "false"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-waits-hold-passes
   what: "a hold that passes a freeze goes before a newer one that does not"
   file: shared/src/read/operate/waits.rs
   text: "situation.is_in_freeze && hold.passes_freeze"
   replacement: "false"
-  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+  killers: [values::costly::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-waits-expired
   what: "an expired request reads that Muster will reject it"
@@ -2113,42 +2113,42 @@
   file: shared/src/read/operate/waits.rs
   text: "revokes_pass && request.revokes()"
   replacement: "false"
-  killers: [values::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
+  killers: [values::costly::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
 
 - id: R-position-revoke-paused
   what: "no hold counts before a revoke in a pause"
   file: shared/src/read/operate/waits.rs
   text: "situation.pause().is_none()"
   replacement: "true"
-  killers: [values::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
+  killers: [values::costly::urgent::the_position_of_a_passing_revoke_counts_only_requests_that_pass]
 
 - id: R-position-holds
   what: "newer holds count in the position"
   file: shared/src/read/operate/waits.rs
   text: "!is_counted"
   replacement: "false"
-  killers: [values::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
+  killers: [values::costly::urgent::a_change_that_the_round_will_reject_is_promised_no_merge]
 
 - id: R-position-holds-once
   what: "an older hold counts once in the position"
   file: shared/src/read/operate/waits.rs
   text: "!is_counted"
   replacement: "true"
-  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+  killers: [values::costly::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-position-freeze
   what: "in a freeze, the holds that pass have the first positions"
   file: shared/src/read/operate/waits.rs
   text: "situation.is_in_freeze && !passes_freeze"
   replacement: "false"
-  killers: [values::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
+  killers: [values::costly::urgent::the_queue_in_a_freeze_begins_with_the_hold_that_passes]
 
 - id: R-left-rename
   what: "a renamed branch keeps its history"
   file: shared/src/transactions/operate/set_partition/branch.rs
   text: "renamed_from == Some(&now.target_branch)"
   replacement: "false"
-  killers: [values::recording::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
+  killers: [values::recording::costly::moving::a_partition_leaves_them_on_its_branch_and_a_rename_keeps_them]
 
 - id: S-reset-subject
   what: "a reset also ends the number of the subject"
@@ -2183,14 +2183,14 @@
   file: shared/src/transactions/operate/set_partition.rs
   text: "one.settings.secrets != *patterns"
   replacement: "one.settings.closed"
-  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
+  killers: [values::recording::costly::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
 - id: S-secret-later
   what: "a pattern also hides what was stored before it"
   statement: secrets.read_patterns
   text: "IS NOT NULL"
   replacement: "IS NOT NULL AND 0"
-  killers: [values::recording::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
+  killers: [values::recording::costly::secrets::the_patterns_of_a_branch_decide_what_is_shown_and_stored]
 
 - id: R-values-secret
   what: "the data of a Secret is not kept"
@@ -2218,28 +2218,28 @@
   statement: marks.read_of_batch
   text: "batch.head_sha, "
   replacement: ""
-  killers: [values::incidents::a_job_that_was_recovered_as_merged_does_not_land_over_a_rollback]
+  killers: [values::costly::incidents::a_job_that_was_recovered_as_merged_does_not_land_over_a_rollback]
 
 - id: R-order-rollback-stays
   what: "a repeated job replaces no waiting rollback"
   file: crates/model/src/decide/values/order/mark.rs
   text: "runs.iter().map(|run| run.asked_at).fold(self.asked_at, Moment::min)"
   replacement: "self.asked_at"
-  killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback, values::incidents::a_job_that_runs_again_does_not_replace_a_fix_by_a_person]
+  killers: [values::holding::a_file_keeps_few_marks_and_a_job_that_runs_again_replaces_no_rollback, values::costly::incidents::quick::a_job_that_runs_again_does_not_replace_a_fix_by_a_person]
 
 - id: R-order-hotfix
   what: "a commit of somebody else rejects a change"
   file: crates/pipeline/src/history.rs
   text: "!is_all_ours"
   replacement: "false"
-  killers: [values::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
+  killers: [values::costly::incidents::only_a_commit_after_the_admission_and_in_the_same_place_rejects_a_change]
 
 - id: R-order-late-in-round
   what: "a round rejects a change after a later one has landed"
   file: crates/pipeline/src/relay/order.rs
   text: "met.ruling == Ruling::Late"
   replacement: "false"
-  killers: [values::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
+  killers: [values::costly::returning::a_late_job_that_waits_in_turn_lands_only_if_the_later_one_does_not]
 
 - id: R-values-newer-change
   what: "a later change stops the recovery of a change"
@@ -2274,35 +2274,35 @@
   file: crates/model/src/decide/values/order/replacing.rs
   text: "older[0].terms.digest != new[0].terms.digest"
   replacement: "false"
-  killers: [values::returning::a_replaced_value_lands_if_its_replacement_does_not]
+  killers: [values::costly::returning::quick::a_replaced_value_lands_if_its_replacement_does_not]
 
 - id: S-order-return-version
   what: "the replaced request is in the version read"
   statement: send_again.link_read_requests
   text: " WHERE request.version = asked.version"
   replacement: ""
-  killers: [values::returning::a_value_that_is_withdrawn_after_the_read_does_not_return]
+  killers: [values::costly::returning::a_value_that_is_withdrawn_after_the_read_does_not_return]
 
 - id: R-order-free-places
   what: "a late job lands on its other places"
   file: crates/model/src/decide/values/order/verdict.rs
   text: "self.free.is_empty()"
   replacement: "true"
-  killers: [values::parts::a_late_job_lands_on_the_places_that_have_no_later_value]
+  killers: [values::costly::parts::a_late_job_lands_on_the_places_that_have_no_later_value]
 
 - id: S-order-no-retry
   what: "the sweep does not try a failed change again"
   statement: convictions.list_doubtful_grants
   text: "request.action = 1"
   replacement: "request.action <> 2"
-  killers: [values::returning::no_sweep_tries_a_failed_change_or_hold_again]
+  killers: [values::costly::returning::no_sweep_tries_a_failed_change_or_hold_again]
 
 - id: R-order-no-retry-after-pause
   what: "a pause for a broken pipeline lets no failed change wait again"
   file: crates/pipeline/src/settlement/convictions.rs
   text: "action == Action::Change"
   replacement: "false"
-  killers: [values::returning::a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed]
+  killers: [values::costly::returning::a_broken_pipeline_pauses_once_and_leaves_the_failed_changes_failed]
 
 - id: R-hold-failed-stays
   what: "a FAILED hold stays in force"
@@ -2330,28 +2330,28 @@
   file: shared/src/transactions/values/move_files.rs
   text: "mark.is_failed_hold()"
   replacement: "false"
-  killers: [values::recording::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
+  killers: [values::recording::costly::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
 
 - id: R-hold-failed-late-own
   what: "a late carry takes no other FAILED hold along"
   file: shared/src/transactions/values/move_files.rs
   text: "mark.operation_id == *operation"
   replacement: "true"
-  killers: [values::recording::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
+  killers: [values::recording::costly::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
 
 - id: R-hold-failed-late-recovered
   what: "a late carry leaves a hold that waits again"
   file: shared/src/transactions/values/move_files.rs
   text: "stage == Stage::Failed"
   replacement: "true"
-  killers: [values::recording::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
+  killers: [values::recording::costly::left_holds::a_late_carry_moves_only_its_own_hold_and_only_if_that_is_failed]
 
 - id: R-hold-failed-old-path
   what: "a FAILED hold that has moved does not wait again"
   file: shared/src/transactions/settle/recover/order.rs
   text: "marks.iter().any(has_moved)"
   replacement: "false"
-  killers: [values::recording::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
+  killers: [values::recording::costly::moved_files::a_failed_hold_follows_its_file_and_is_not_tried_at_the_old_path]
 
 - id: R-hold-failed-left
   what: "a FAILED hold that has ended stays on its branch"
@@ -2365,28 +2365,28 @@
   file: shared/src/read/claim/waiting.rs
   text: "!holds.is_empty()"
   replacement: "false"
-  killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
+  killers: [values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
 - id: R-order-hold-slot
   what: "a running batch gives way to a hold"
   file: crates/pipeline/src/relay/before_round.rs
   text: "self.is_awaited_by_hold(partition, &members).await?"
   replacement: "false"
-  killers: [values::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
+  killers: [values::costly::urgent::a_hold_does_not_wait_for_a_running_batch_whose_members_wait_again_without_blame]
 
 - id: R-order-freeze-reason
   what: "a hold needs a reason to pass a freeze"
   file: shared/src/transactions/admit/marks.rs
   text: "request.reason.is_some()"
   replacement: "true"
-  killers: [values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
+  killers: [values::costly::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
 
 - id: R-order-freeze-right
   what: "a hold needs an operator or a rule to pass a freeze"
   file: shared/src/transactions/admit/marks.rs
   text: "member.is_operator || has_rules"
   replacement: "true"
-  killers: [values::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
+  killers: [values::costly::urgent::a_hold_passes_a_freeze_only_with_a_reason_and_from_an_operator_or_by_a_rule]
 
 - id: R-values-too-old
   what: "a change does not wait again when newer changes may be purged"
@@ -2414,28 +2414,28 @@
   file: shared/src/transactions/admit/decide.rs
   text: "state.has_changed_for(member)"
   replacement: "false"
-  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
+  killers: [scenarios::stale_reads::costly::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::costly::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
 
 - id: R-stale-expiry
   what: "an expiry carries the version that has expired"
   file: functions/sweep/src/expiry.rs
   text: "Some(access.version)"
   replacement: "None"
-  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
+  killers: [scenarios::stale_reads::costly::expiry::a_role_that_returns_during_a_sweep_is_not_revoked, scenarios::stale_reads::costly::expiry::an_access_that_is_extended_during_a_sweep_is_not_revoked]
 
 - id: S-stale-expired-grant
   what: "the grant that is read is the one that has expired"
   statement: expiry.read_expired_grant
   text: "binding.version = ?"
   replacement: "? IS NOT NULL"
-  killers: [scenarios::stale_reads::expiry::a_role_that_returns_during_a_sweep_is_not_revoked]
+  killers: [scenarios::stale_reads::costly::expiry::a_role_that_returns_during_a_sweep_is_not_revoked]
 
 - id: R-kept-return
   what: "a new role keeps the return of the earlier one"
   file: shared/src/transactions/admit/kept.rs
   text: "keeps_return(request, access)"
   replacement: "false"
-  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
+  killers: [scenarios::stale_reads::costly::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end, admit::approvals::asking::an_earlier_role_returns_after_a_new_one_only_if_the_approver_has_seen_that]
 
 - id: R-kept-return-unnamed-end
   what: "a grant that names its end keeps no return"
@@ -2458,21 +2458,21 @@
   within: "delays_return = granted.is_temporary"
   text: "granted.is_temporary"
   replacement: "false"
-  killers: [scenarios::stale_reads::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
+  killers: [scenarios::stale_reads::costly::expiry::the_permanent_role_returns_although_a_new_role_is_in_a_batch_at_the_end]
 
 - id: R-stale-new-target
   what: "adopt moves no target"
   file: shared/src/transactions/operate/set_target.rs
   text: "self.only_if_absent"
   replacement: "false"
-  killers: [scenarios::stale_reads::actions::adopt_does_not_take_a_target_that_another_partition_got_meanwhile]
+  killers: [scenarios::stale_reads::costly::actions::adopt_does_not_take_a_target_that_another_partition_got_meanwhile]
 
 - id: R-stale-pause-all
   what: "pause --all leaves a longer pause"
   file: shared/src/transactions/operate/pause.rs
   text: "is_covered(now, until, spares_revokes)"
   replacement: "false"
-  killers: [scenarios::stale_reads::actions::a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile]
+  killers: [scenarios::stale_reads::costly::actions::a_pause_of_all_partitions_does_not_shorten_one_that_began_meanwhile]
 
 - id: S-outage-claim
   what: "no scheduled round repeats a request before the pause ends"
@@ -2724,70 +2724,70 @@
   statement: names.take_gate
   text: "UPDATE lockout_gate SET version = version + 1 WHERE id = 1"
   replacement: "UPDATE target SET version = version + 1 WHERE target_key = 'wiki'"
-  killers: [access::lockouts::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
+  killers: [access::lockouts::costly::links::races::a_link_waits_for_a_decision_that_has_passed_its_guard]
 
 - id: S-names-as-read
   what: "a write fails if a link has changed since its read"
   statement: persons.expect_read_links
   text: "COUNT(*) = 0"
   replacement: "COUNT(*) >= 0"
-  killers: [access::lockouts::links::races::a_decision_sees_a_link_that_changes_after_its_read]
+  killers: [access::lockouts::costly::links::races::a_decision_sees_a_link_that_changes_after_its_read]
 
 - id: S-names-count-once
   what: "the database counts a person with two names once"
   statement: decide.count_owners_approvals
   text: "COUNT(DISTINCT "
   replacement: "COUNT("
-  killers: [access::lockouts::links::two_earlier_approvals_of_one_person_count_once]
+  killers: [access::lockouts::costly::links::two_earlier_approvals_of_one_person_count_once]
 
 - id: S-names-forgetting
   what: "the links of a person do not change during forget"
   statement: names.find_mark
   text: "forgotten_as IS NOT NULL"
   replacement: "FALSE"
-  killers: [access::lockouts::links::forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls]
+  killers: [access::lockouts::costly::links::forget_waits_for_all_names_and_leaves_none_also_in_many_short_calls]
 
 - id: S-names-unlink-approvals
   what: "unlink deletes the approvals that needed the link"
   statement: unlink.find_approvals_through_link
   text: "proposal.status = 1"
   replacement: "FALSE"
-  killers: [access::lockouts::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
+  killers: [access::lockouts::costly::links::an_owner_decides_under_a_linked_name_and_unlink_deletes_only_that_approval]
 
 - id: R-names-main
   what: "the main name of a person has a row, so no other person gets it"
   file: shared/src/transactions/access/names/link.rs
   text: "!persons.is_linked(self.person.as_str())"
   replacement: "false"
-  killers: [access::lockouts::links::a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first]
+  killers: [access::lockouts::costly::links::a_name_belongs_to_one_person_and_the_others_stay_linked_without_the_first]
 
 - id: R-names-own
   what: "operators cannot change their own names"
   file: shared/src/transactions/access/names.rs
   text: "own.contains(&Party::named(name.as_str()))"
   replacement: "own.contains(&Party::named(name.as_str())) && false"
-  killers: [access::lockouts::links::an_operator_cannot_change_their_own_names]
+  killers: [access::lockouts::costly::links::an_operator_cannot_change_their_own_names]
 
 - id: R-names-locked
   what: "the links of a person do not change during a lock-out"
   file: shared/src/transactions/access/names.rs
   text: "is_any_locked(tx, &[Party::named(name.as_str())]).await?"
   replacement: "false"
-  killers: [access::lockouts::links::offboard_locks_all_names_out_and_ends_their_proposals_and_approvals]
+  killers: [access::lockouts::costly::links::offboard_locks_all_names_out_and_ends_their_proposals_and_approvals]
 
 - id: R-names-lockout-extends
   what: "a new name of an offboarded person is locked out"
   file: shared/src/transactions/access/names/link.rs
   text: "tx.insert_new(INSERT_NEW_LOCKOUT, (name.folded(),)).await?"
   replacement: "crate::tx::Inserted::New(0)"
-  killers: [access::lockouts::links::races::a_lockout_covers_a_new_name]
+  killers: [access::lockouts::costly::links::races::a_lockout_covers_a_new_name]
 
 - id: R-typed-grant
   what: "no grant goes to a login that is not linked to its person"
   file: shared/src/transactions/admit/linked.rs
   text: "!state.persons.are_one(subject, name.as_str())"
   replacement: "false"
-  killers: [access::lockouts::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
+  killers: [access::lockouts::costly::links::typed::a_link_and_a_request_get_the_form_that_the_list_has]
 
 - id: R-rehearsal
   what: "a dry run is rolled back"
@@ -2801,14 +2801,14 @@
   file: shared/src/transactions/access/names/link.rs
   text: "tx.first::<(String,)>(READ_PRINCIPAL, (name.folded(),)).await?.is_some()"
   replacement: "false"
-  killers: [access::lockouts::links::a_claim_links_only_a_free_name_and_no_second_account_gets_the_person]
+  killers: [access::lockouts::costly::links::a_claim_links_only_a_free_name_and_no_second_account_gets_the_person]
 
 - id: R-names-admission
   what: "an admission fails if it has used a link that has ended"
   file: shared/src/transactions/admit/linked.rs
   text: "!state.persons.is_empty()"
   replacement: "false"
-  killers: [access::lockouts::links::races::a_request_for_an_own_name_is_refused_if_the_link_ends_after_its_read]
+  killers: [access::lockouts::costly::links::races::a_request_for_an_own_name_is_refused_if_the_link_ends_after_its_read]
 
 - id: R-lock-own
   what: "an operator cannot lock themselves out"
@@ -4300,42 +4300,42 @@
   file: crates/pipeline/src/history/line.rs
   text: "number < SINGLE_COMMITS_MAX"
   replacement: "false"
-  killers: [values::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
+  killers: [values::costly::reverts::two_commits_that_cancel_each_other_reject_only_a_change_of_their_key]
 
 - id: R-since-recorded
   what: "an older commit is compared if the history of values has it"
   file: crates/pipeline/src/history/line.rs
   text: "known.contains(&line[position])"
   replacement: "false"
-  killers: [values::reverts::a_waiting_build_does_not_replace_a_revert]
+  killers: [values::costly::reverts::a_waiting_build_does_not_replace_a_revert]
 
 - id: R-since-outdated
   what: "a batch that no longer fits the branch is made again"
   file: crates/model/src/decide/settle/settlement.rs
   text: "asked.start != Some(Start::Fits)"
   replacement: "false"
-  killers: [scenarios::open_batches::a_person_who_is_added_by_hand_too_gets_one_entry]
+  killers: [scenarios::costly::open_batches::a_person_who_is_added_by_hand_too_gets_one_entry]
 
 - id: R-since-shared-files
   what: "the shared comparison passes only a batch whose files are the same"
   file: crates/pipeline/src/settlement/start/paths.rs
   text: "self.entry(one, path) == self.entry(other, path)"
   replacement: "self.entry(one, path) == self.entry(other, path) || true"
-  killers: [operate::ops::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
+  killers: [operate::ops::costly::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
 
 - id: R-since-shared-came-back
   what: "the shared comparison reads each new commit for a batch with values"
   file: crates/pipeline/src/settlement/start/untouched.rs
   text: "change.sets_values()"
   replacement: "change.sets_values() && false"
-  killers: [operate::ops::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
+  killers: [operate::ops::costly::folders::comparisons::only_the_batches_whose_value_came_back_or_whose_file_has_moved_are_made_again]
 
 - id: R-since-shared-head
   what: "the shared comparison uses the stored commits only if they end at the head"
   file: crates/pipeline/src/settlement/start/untouched.rs
   text: "stored.first()?.0 != head"
   replacement: "head.is_empty()"
-  killers: [operate::ops::folders::comparisons::a_commit_that_the_reader_has_not_stored_counts]
+  killers: [operate::ops::costly::folders::comparisons::a_commit_that_the_reader_has_not_stored_counts]
 
 - id: R-since-values
   what: "the keys of an open batch are untouched"
@@ -4349,14 +4349,14 @@
   file: crates/model/src/decide/settle/fit.rs
   text: "has_same_entries(places, members, start, head)"
   replacement: "true"
-  killers: [scenarios::open_batches::another_entry_of_the_person_also_stops_a_grant_with_its_own_change]
+  killers: [scenarios::costly::open_batches::another_entry_of_the_person_also_stops_a_grant_with_its_own_change]
 
 - id: R-since-merged-text
   what: "the merged text is valid"
   file: crates/model/src/decide/settle/fit.rs
   text: "survives_merge(file, &again, start, head)"
   replacement: "true"
-  killers: [scenarios::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice]
+  killers: [scenarios::costly::open_batches::a_list_that_a_person_has_created_too_is_not_created_twice]
 
 - id: R-since-own-merge
   what: "Muster compares the batch directly before its own merge"
@@ -4370,28 +4370,28 @@
   file: shared/src/transactions/admit/decide.rs
   text: "grant.is_in_batch()"
   replacement: "false"
-  killers: [scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
+  killers: [scenarios::costly::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
 
 - id: S-since-revoke
   what: "a grant that a revoke has overtaken stops its batch"
   statement: corrections.read_active_batch
   text: "request.withdraw_requested_at IS NOT NULL"
   replacement: "FALSE"
-  killers: [scenarios::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
+  killers: [scenarios::costly::open_batches::a_revoke_takes_its_grant_out_of_the_open_batch]
 
 - id: S-since-start
   what: "the batch still has the start commit that was compared"
   statement: note_look.set_fit_of_compared_batch
   text: " AND start_sha = ?"
   replacement: " AND ? IS NOT NULL"
-  killers: [scenarios::open_batches::the_entry_of_another_person_keeps_the_merge_request_and_is_compared_once]
+  killers: [scenarios::costly::open_batches::the_entry_of_another_person_keeps_the_merge_request_and_is_compared_once]
 
 - id: R-convictions-window
   what: "a larger setting of convictions reads more batches"
   file: shared/src/read/claim/failures.rs
   text: "(convictions * BATCHES_FOR_CONVICTION).max(BATCHES_MIN)"
   replacement: "(convictions * BATCHES_FOR_CONVICTION).min(BATCHES_MIN)"
-  killers: [values::returning::a_large_setting_of_convictions_counts_a_failure_before_200_other_batches]
+  killers: [values::costly::returning::a_large_setting_of_convictions_counts_a_failure_before_200_other_batches]
 
 - id: S-waits-without-limit
   what: "no limit runs while people or the target branch are waited for"
@@ -4681,63 +4681,63 @@
   statement: forget.find_live_accesses
   text: "b.status NOT IN (4, 6)"
   replacement: "b.status = 0"
-  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::costly::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-open
   what: "no request of the person is under way"
   statement: forget.find_open_requests
   text: "status IN (1, 2)"
   replacement: "status = 0"
-  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::costly::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-undelivered
   what: "nothing about the person is still to be delivered"
   statement: forget.find_undelivered
   text: "outbox.delivered_at IS NULL AND outbox.given_up_at IS NULL"
   replacement: "FALSE"
-  killers: [operate::ops::forgetting::forget_is_refused_while_the_name_is_in_use]
+  killers: [operate::ops::costly::forgetting::forget_is_refused_while_the_name_is_in_use]
 
 - id: S-forget-lock
   what: "an admission that holds the name is waited for"
   statement: forget.lock_name
   text: " FOR UPDATE"
   replacement: ""
-  killers: [operate::ops::forgetting::a_running_admission_stops_a_forget_action]
+  killers: [operate::ops::costly::forgetting::a_running_admission_stops_a_forget_action]
 
 - id: S-admit-remembered-lock
   what: "an admission holds the names of its persons"
   statement: admit.hold_spellings
   text: "VALUES (1,"
   replacement: "VALUES (2,"
-  killers: [operate::ops::forgetting::a_running_admission_stops_a_forget_action]
+  killers: [operate::ops::costly::forgetting::a_running_admission_stops_a_forget_action]
 
 - id: S-admit-remembered
   what: "no access begins of a person who is being forgotten"
   statement: admit.expect_remembered_subjects
   text: "COUNT(*) = 0"
   replacement: "COUNT(*) >= 0"
-  killers: [operate::ops::forgetting::a_grant_during_forget_is_admitted_only_afterwards]
+  killers: [operate::ops::costly::forgetting::a_grant_during_forget_is_admitted_only_afterwards]
 
 - id: S-recover-remembered
   what: "no rejected request of a person who is being forgotten waits again"
   statement: recover.hold_remembered_subject
   text: " AND forgotten_as IS NULL"
   replacement: ""
-  killers: [operate::ops::forgetting::a_rejected_request_is_not_reopened_during_forget]
+  killers: [operate::ops::costly::forgetting::a_rejected_request_is_not_reopened_during_forget]
 
 - id: S-forget-marked
   what: "rows are changed only while the name is marked"
   statement: forget.expect_mark
   text: "COUNT(*) = 1"
   replacement: "COUNT(*) >= 0"
-  killers: [operate::ops::forgetting::a_delayed_part_of_forget_does_not_change_new_rows]
+  killers: [operate::ops::costly::forgetting::a_delayed_part_of_forget_does_not_change_new_rows]
 
 - id: S-forget-requester
   what: "a requester who calls meanwhile keeps the requests of that time"
   statement: forget.rewrite_operation
   text: "IF(EXISTS"
   replacement: "IF(NOT EXISTS"
-  killers: [operate::ops::forgetting::a_request_sent_during_forget_keeps_its_requester]
+  killers: [operate::ops::costly::forgetting::a_request_sent_during_forget_keeps_its_requester]
 
 - id: S-admit-count-limited
   what: "the waiting requests of a caller with a limit are counted"
@@ -4751,7 +4751,7 @@
   statement: admit.read_backlogs
   text: "turns.is_limited = 0 OR "
   replacement: ""
-  killers: [database::growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
+  killers: [database::costly::growth::waiting_requests_are_counted_only_for_a_caller_with_a_limit]
 
 - id: S-pause-past
   what: "the end of a pause is in the future"
@@ -4809,14 +4809,14 @@
   file: shared/src/transactions/access/forget/tables.rs
   text: 'found.tally.remember(table.name, key(table, &names, &values))'
   replacement: 'false'
-  killers: [operate::ops::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
+  killers: [operate::ops::costly::forgetting::forget_and_its_dry_run_count_each_changed_row_once]
 
 - id: R-end-forgetting-own
   what: "a call ends only its own forgetting"
   file: shared/src/transactions/access/forget.rs
   text: "pseudonym == self.pseudonym"
   replacement: "!pseudonym.is_empty()"
-  killers: [operate::ops::forgetting::only_its_own_pseudonym_ends_a_forgetting]
+  killers: [operate::ops::costly::forgetting::only_its_own_pseudonym_ends_a_forgetting]
 
 - id: R-end-proposal-late
   what: "a proposal expires only after its deadline"
@@ -4936,7 +4936,7 @@
   statement: replace_waiting.inherit_numbers
   text: "mark.sequence = asked.sequence, mark.is_inherited = 1, "
   replacement: ""
-  killers: [values::returning::a_member_that_waits_again_is_replaced_and_leaves_its_number]
+  killers: [values::costly::returning::a_member_that_waits_again_is_replaced_and_leaves_its_number]
 
 - id: R-resume-all-fault
   what: "resume --all leaves a pause that reports a fault"
@@ -4944,28 +4944,28 @@
   within: "Some(pause)) => pause.cause.is_fault(),"
   text: "pause.cause.is_fault()"
   replacement: "pause.cause.is_fault() && false"
-  killers: [operate::ops::scenarios::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
+  killers: [operate::ops::costly::auditing::an_audit_takes_over_the_pause_of_an_operator_and_keeps_its_reason]
 
 - id: S-pause-cause-outdated
   what: "a pause of an older release does not get the cause of the pause before it"
   statement: pause.lock_gate
   text: "IF(pause_checksum = "
   replacement: "IF(TRUE OR pause_checksum = "
-  killers: [operate::ops::scenarios::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
+  killers: [operate::ops::costly::auditing::the_words_of_a_reason_count_only_in_a_pause_of_an_older_release]
 
 - id: R-pause-keeps-fault
   what: "an operator's pause does not replace one that reports a fault"
   file: shared/src/transactions/operate/pause.rs
   text: "self.yields_to(pause)"
   replacement: "self.yields_to(pause) && false"
-  killers: [operate::ops::scenarios::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
+  killers: [operate::ops::costly::auditing::the_pause_of_an_audit_survives_the_pause_of_an_operator]
 
 - id: R-pause-later-fault
   what: "a later fault gets its own pause"
   file: shared/src/transactions/operate/pause.rs
   text: "!self.cause().is_some_and(PauseCause::is_fault)"
   replacement: "true"
-  killers: [operate::ops::scenarios::auditing::each_fault_replaces_the_pause_before_it]
+  killers: [operate::ops::costly::auditing::each_fault_replaces_the_pause_before_it]
 
 - id: S-apply-in-batch
   what: "only a member of an active batch gets its files"
@@ -5007,28 +5007,28 @@
   statement: apply.count_open
   text: "INTERVAL settings.apply_limit_s SECOND"
   replacement: "INTERVAL 0 SECOND"
-  killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+  killers: [values::apply::costly::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
 
 - id: R-apply-skipped
   what: "only a success applies a request"
   file: crates/model/src/decide/values/apply.rs
   text: "check.result == CheckResult::Passed"
   replacement: "check.result <= CheckResult::NotRun"
-  killers: [values::apply::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
+  killers: [values::apply::costly::values::a_later_success_mends_a_failure_and_a_silence_of_its_own_application]
 
 - id: R-apply-replaced
   what: "a later success applies only what its commit still has"
   file: crates/model/src/decide/values/apply.rs
   text: "file.is_in(there)"
   replacement: "file.is_in(there) || true"
-  killers: [values::apply::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]
+  killers: [values::apply::costly::values::a_value_that_a_request_or_a_person_replaced_before_the_success_is_not_applied]
 
 - id: R-apply-pause
   what: "the calls of a look cause a pause"
   file: crates/pipeline/src/apply/schedule.rs
   text: "last.pause_s.max(least)"
   replacement: "least"
-  killers: [values::apply::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
+  killers: [values::apply::costly::values::a_broken_job_costs_few_calls_however_often_muster_sweeps]
 
 - id: S-branch-read-position
   what: "a slow reader does not replace a later position"
@@ -5056,35 +5056,35 @@
   file: shared/src/read/claim/waiting.rs
   text: "row.waits_for_reader"
   replacement: "false"
-  killers: [values::recording::unread::an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file]
+  killers: [values::recording::costly::unread::an_outage_during_a_move_loses_no_hold_and_stops_only_the_moved_file]
 
 - id: R-branch-rewritten
   what: "a head without the old position starts the search for lost merges"
   file: crates/pipeline/src/branch/rewrites.rs
   text: "moved.contains(from)"
   replacement: "true"
-  killers: [sweep::branches::rewrites::a_lost_revoke_raises_its_alarm_until_an_operator_resumes]
+  killers: [sweep::branches::costly::rewrites::quick::a_lost_revoke_raises_its_alarm_until_an_operator_resumes]
 
 - id: R-branch-unseen-merge
   what: "a merge that no read has seen is missed too"
   file: crates/pipeline/src/branch/rewrites.rs
   text: "!batch.is_followed"
   replacement: "false"
-  killers: [sweep::branches::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
+  killers: [sweep::branches::costly::rewrites::a_merge_is_missed_also_if_no_read_has_seen_it]
 
 - id: R-restore-round
   what: "a round makes no commit after lost batches"
   file: crates/pipeline/src/branch.rs
   text: "lost_batches::has_paused(&found)"
   replacement: "false"
-  killers: [operate::restores::no_older_build_lands_after_a_restore_until_an_operator_resumes]
+  killers: [operate::costly::restores::quick::no_older_build_lands_after_a_restore_until_an_operator_resumes]
 
 - id: R-restore-own-tokens
   what: "the batches of another installation are not lost"
   file: crates/pipeline/src/branch/lost_batches.rs
   text: "suffix.ends(*token)"
   replacement: "suffix.ends(*token) || true"
-  killers: [operate::restores::two_installations_share_a_branch_without_an_alarm]
+  killers: [operate::costly::restores::two_installations_share_a_branch_without_an_alarm]
 
 - id: R-review-links
   what: "a decision is refused if the reviewer's name is linked to the subject after the read"
@@ -5098,18 +5098,18 @@
   statement: forget.find_unapplied_revokes
   text: "request.action = 2"
   replacement: "FALSE"
-  killers: [values::apply::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
+  killers: [values::apply::costly::accesses::a_revoke_that_is_not_applied_in_time_raises_an_alarm_and_offboard_lists_it]
 
 - id: S-layout-position
   what: "a slow reader stores no layout of an older head"
   statement: record_layout.lock_read_layout
   text: "AND head_sha <=> ?"
   replacement: "AND (head_sha <=> ? OR TRUE)"
-  killers: [values::recording::layouts::a_slow_reader_does_not_replace_a_later_layout]
+  killers: [values::recording::costly::layouts::a_slow_reader_does_not_replace_a_later_layout]
 
 - id: S-layout-file
   what: "a slow reader stores nothing that it has read with an older layout"
   statement: record_layout.lock_read_layout
   text: "AND layout_blob_id <=> ?"
   replacement: "AND (layout_blob_id <=> ? OR TRUE)"
-  killers: [values::recording::layouts::a_slow_reader_does_not_replace_a_later_layout]
+  killers: [values::recording::costly::layouts::a_slow_reader_does_not_replace_a_later_layout]

@@ -53,7 +53,7 @@ bench-edits: ## Time 1,000 edits of a 2 MB file, by format
 	@cargo test --quiet --profile dist --package edits --test editor -- --ignored --nocapture
 
 # ARGS=--quick is a short trial. ARGS=--counts omits the times, and ARGS='--ended 100000 --waiting 10000' takes them with fewer requests.
-GROWTH_TIMES = + test(=database::growth::table::ratios) + test(/^values::recording::slow::/)
+GROWTH_TIMES = + test(=database::costly::growth::table::ratios) + test(/^values::recording::slow::/)
 bench-growth: ## Count calls, rows and statements against their goals, and time rounds and audits behind a million requests; an hour
 	@$(MUSTER) tools nextest
 	@: > .muster/growth.txt

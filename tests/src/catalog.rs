@@ -218,18 +218,42 @@ pub async fn on_each(commands: &[Command], run: impl AsyncFn(Command) -> u32) ->
     a + b + c + d
 }
 
-/// `commands!(test_each, sweep);` creates a test for each command, such as `of::Claim`, which calls `sweep` with the command.
+/// `commands!(test_each, sweep);` creates a test for each command, which calls `sweep` with the command.
+///
+/// The central commands get names such as `of::Claim`, so `make test` runs them. The others get names such as `of::costly::Purge`.
 #[macro_export]
 macro_rules! test_each {
     ($run:ident; $($(#[$about:meta])* $command:ident: $transaction:literal),+ $(,)?) => {
         #[allow(non_snake_case, reason = "each test has the name of its command")]
         mod of {
-            $(
-                #[tokio::test]
-                async fn $command() {
-                    super::$run($crate::catalog::Command::$command).await;
-                }
-            )+
+            use super::$run;
+            $($crate::test_each! {
+                @if_central $command {
+                    #[tokio::test]
+                    async fn $command() {
+                        $run($crate::catalog::Command::$command).await;
+                    }
+                } else {}
+            })+
+
+            mod costly {
+                use super::$run;
+                $($crate::test_each! {
+                    @if_central $command {} else {
+                        #[tokio::test]
+                        async fn $command() {
+                            $run($crate::catalog::Command::$command).await;
+                        }
+                    }
+                })+
+            }
         }
     };
+    (@if_central Admit { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central AdmitChange { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central Approve { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central Claim { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central FailHalving { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central Succeed { $($then:tt)* } else $other:tt) => { $($then)* };
+    (@if_central $command:ident $then:tt else { $($other:tt)* }) => { $($other)* };
 }

@@ -1,6 +1,5 @@
 //! Accesses and the persons who hold them: adoption, reviews, revokes and lockouts.
 
-mod absent;
 mod accesses;
 mod adoption;
 mod lockouts;
@@ -8,3 +7,7 @@ mod names;
 mod reviews;
 mod revokes;
 mod who;
+
+mod costly {
+    mod absent;
+}

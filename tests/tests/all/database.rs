@@ -4,7 +4,6 @@ mod backslashes;
 mod clock_and_input;
 mod fence;
 mod grants;
-mod growth;
 mod hot_row;
 mod hot_row_library;
 mod json_nulls;
@@ -16,3 +15,7 @@ mod runner;
 mod schema;
 mod schema_keys;
 mod trips;
+
+mod costly {
+    mod growth;
+}

@@ -2,4 +2,7 @@
 
 mod audit_sql;
 pub mod ops;
-mod restores;
+
+mod costly {
+    mod restores;
+}

@@ -1,17 +1,20 @@
 //! Accesses in the files of a team's own repository, through the real handlers.
 
 mod behind;
-mod by_hand;
 mod expiring;
 mod leavers;
 mod offboarding;
 mod reading;
-mod renamed_files;
 mod renaming;
 mod repeated_calls;
 mod searching;
-mod swapped_files;
-mod unmerged_grants;
+
+pub mod costly {
+    pub mod by_hand;
+    mod renamed_files;
+    mod swapped_files;
+    mod unmerged_grants;
+}
 
 mod e2e {
     mod chains;

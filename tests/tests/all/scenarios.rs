@@ -1,8 +1,6 @@
 //! Tests of files, faults and whole rounds. `make test-mariadb-short` leaves them out, because other tests run their SQL.
 
-mod bisect_properties;
 mod every_outage;
-mod explanations;
 mod fault_sweep;
 mod guards_one_by_one;
 mod interleavings;
@@ -10,13 +8,18 @@ mod journeys;
 mod killed;
 mod neighbours;
 mod never_blocked;
-pub mod obstructions;
-mod open_batches;
-mod rewrites;
 mod rights;
 mod rounds;
 mod side_by_side;
 mod sight;
 mod stale_reads;
 mod stale_writes;
-mod stalls;
+
+pub mod costly {
+    mod bisect_properties;
+    mod explanations;
+    pub mod obstructions;
+    mod open_batches;
+    mod rewrites;
+    mod stalls;
+}

@@ -4,19 +4,22 @@ mod admitting;
 mod apply;
 mod failed_holds;
 mod holding;
-pub mod incidents;
 mod landing;
 mod order;
 mod order_table;
-mod parts;
 pub mod planning;
 mod proposing;
 mod recording;
 mod releasing;
-mod returning;
-mod reverts;
 mod texts;
-mod urgent;
+
+pub mod costly {
+    pub mod incidents;
+    mod parts;
+    mod returning;
+    mod reverts;
+    mod urgent;
+}
 
 mod slow {
     mod histories;

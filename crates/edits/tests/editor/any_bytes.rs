@@ -1,5 +1,7 @@
 //! Muster has its own readers for `.env` and Dockerfile. They read or refuse any text.
 
+mod costly;
+
 use edits::{Edit, MAX_FILE_BYTES, apply, holds};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -57,12 +59,4 @@ proptest! {
             prop_assert_eq!(after, before);
         }
     }
-}
-
-#[test]
-fn an_instruction_of_megabytes_is_refused() {
-    let text = format!("ARG TAG=v1{}\n", " a".repeat(MAX_FILE_BYTES / 4));
-    let applied = apply("Dockerfile", Some(&text), &[vec![set_tag("dockerfile", "v2")]]);
-    let refusal = applied.outcomes[0].as_ref().expect_err("a refusal").to_string();
-    assert!(refusal.contains("an instruction has more than 200 parts"), "{refusal}");
 }

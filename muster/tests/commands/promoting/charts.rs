@@ -160,7 +160,7 @@ async fn locks_that_differ_behind_equal_ranges_are_named() {
 }
 
 #[tokio::test]
-async fn a_rollback_does_not_return_to_an_outdated_lock_unless_the_lock_is_outdated_already() {
+async fn a_rollback_does_not_break_a_lock_that_fits() {
     let shop = Shop::with_charts(&[chart("prod", "1.0.0")]).await;
     for version in ["2.0.0", "3.0.0"] {
         shop.expect("olga", &format!("set {CHART} dependencies[name=lib].version={version} --wait"), 0, "").await;

@@ -153,7 +153,7 @@ async fn a_declared_key_in_an_undeclared_file_is_named() {
 }
 
 #[tokio::test]
-async fn a_service_with_another_name_than_its_folder_names_the_files_there_and_leaves_them() {
+async fn a_folder_with_another_name_only_gives_a_warning() {
     let files = [("apps/cart/ENV/site.yaml", TAG), ("apps/cart/ENV/us/values.yaml", TAG), ("apps/mail/ENV/values.yaml", TAG)];
     let shop = Shop::with_entries("- {name: checkout, files: 'apps/cart/{environment}/site.yaml'}", &files).await;
     let done = shop.promote("olga", "checkout --dry-run", 0, "Stays behind: apps/cart/prod/us/values.yaml has a version").await;

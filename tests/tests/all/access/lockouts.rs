@@ -2,8 +2,11 @@
 
 mod accounts;
 mod groups;
-mod links;
 mod races;
+
+pub mod costly {
+    pub mod links;
+}
 
 use model::ids::ProposalId;
 use model::rules::{Identity, Kind};

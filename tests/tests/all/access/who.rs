@@ -1,9 +1,12 @@
 //! What an auditor and an owner read: who has an access, who allowed it, who did what, and what ends soon.
 
-mod ends;
-mod grants;
 mod log;
-mod targets;
+
+mod costly {
+    mod ends;
+    mod grants;
+    mod targets;
+}
 
 use model::rules::{FILE, Identity};
 use muster_tests::journey::Journey;

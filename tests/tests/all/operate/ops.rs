@@ -1,12 +1,9 @@
 //! The actions of operators, through the real handler.
 
-mod adopting;
 mod closing;
 mod described;
 mod doctoring;
 mod explaining;
-mod folders;
-mod forgetting;
 mod log;
 mod looks;
 mod partitions;
@@ -18,10 +15,13 @@ pub(crate) mod rules;
 mod said;
 mod targets;
 
-mod scenarios {
+mod costly {
+    mod adopting;
     mod auditing;
     pub mod batches;
     mod contradicted;
+    mod folders;
+    pub mod forgetting;
     mod rewritten;
 }
 

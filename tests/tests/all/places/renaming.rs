@@ -2,6 +2,7 @@
 
 use muster_tests::{grant, revoke};
 
+use super::costly::by_hand;
 use super::*;
 
 const END: &str = "2097-01-01T00:00:00Z";

@@ -9,7 +9,7 @@ use muster_tests::{begin_fail, fail, revoke, with_role, withdraw};
 use pipeline::branch::follow_all;
 use shared::transactions::admit::{Admissions, Terms};
 
-use super::by_hand::{adopted, edit};
+use super::costly::by_hand::{adopted, edit};
 use super::*;
 use crate::http::{ALICE, Api, event};
 

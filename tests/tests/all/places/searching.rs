@@ -84,7 +84,7 @@ async fn links_and_files_without_their_plain_content_are_listed_as_not_searched(
         ("sops.yaml", "admin: ENC[AES256_GCM,data:AAAA,type:str]\n"),
     ];
     let journey = with_places(places(), &files).await;
-    crate::scenarios::obstructions::put(&journey, &[("120000", "linked.yaml")]);
+    crate::scenarios::costly::obstructions::put(&journey, &[("120000", "linked.yaml")]);
     let found = order(&journey, "offboard", json!({ "subject_id": "ann", "dry_run": true })).await;
     let mut listed = texts(&found["not_searched"]);
     listed.sort_unstable();

@@ -132,9 +132,10 @@ fn each_promise_of_the_page_names_the_test_of_a_guarantee() {
     let wrong: Vec<&&str> = rows.iter().filter(|row| !is_shown(row)).collect();
     assert!(rows.len() > 15 && wrong.is_empty(), "{wrong:#?}");
 
-    let filters = reviewed(".config/nextest.toml");
-    for name in rows.iter().filter_map(|row| row.rsplit('`').nth(1)) {
-        assert!(filters.contains(&format!("+ test({name})")), "`make test` must run {name}: add it to .config/nextest.toml");
+    for test in tests.iter().filter(|test| rows.iter().any(|row| test.rsplit("::").next() == row.rsplit('`').nth(1))) {
+        let is_in = |module: &str| test.split("::").any(|name| name == module);
+        let is_run = !is_in("slow") && (is_in("quick") || !is_in("e2e") && !is_in("costly"));
+        assert!(is_run, "`make test` must run {test}: move it into a module named quick");
     }
 }
 

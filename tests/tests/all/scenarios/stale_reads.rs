@@ -1,8 +1,10 @@
 //! I6 between transactions: others change the state after a sweep, a settlement or an action has read it, and before its command runs.
 
-mod actions;
-mod expiry;
-mod unversioned;
+mod costly {
+    mod actions;
+    mod expiry;
+    mod unversioned;
+}
 
 mod slow {
     mod pairs;

@@ -1,8 +1,10 @@
 //! One reader follows each target branch.
 
-mod calls;
-mod notes;
-mod rewrites;
+mod costly {
+    mod calls;
+    mod notes;
+    mod rewrites;
+}
 
 use local::gitlab::Fault;
 use muster_tests::journey::Journey;
@@ -13,7 +15,7 @@ use shared::transactions::sweep::advance_branch::AdvanceBranch;
 use shared::transactions::sweep::note_branch::{BranchNote, NoteBranch};
 
 use crate::places::push;
-use crate::values::incidents::{assert_ends, by_hand, sent, shop, text};
+use crate::values::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use crate::values::job;
 
 fn main_branch() -> ProjectRef {

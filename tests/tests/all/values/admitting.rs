@@ -204,7 +204,7 @@ async fn the_subject_of_a_change_is_forgotten_only_after_the_change_has_ended() 
     assert!(matches!(&outcome, CommandOutcome::Refused(held) if held.to_string().contains(waiting.as_str())), "it may return: {outcome:?}");
     let _ = world.run(&withdraw(&waiting)).await;
     let journey = muster_tests::journey::Journey::with_world(world).await;
-    super::incidents::prepare(&journey).await;
+    super::costly::incidents::prepare(&journey).await;
     let done = crate::places::order(&journey, "forget", json!({ "subject_id": "shop" })).await;
     let left = (journey.world.count("operation WHERE subject_id = 'shop'").await, journey.world.count("change_pair").await);
     assert_eq!(left, (0, 0), "{done}");

@@ -1,10 +1,13 @@
 //! Checks on the target branch say whether a merged request has taken effect.
 
-mod accesses;
 mod guards;
-mod rollbacks;
 mod schedules;
-mod values;
+
+mod costly {
+    mod accesses;
+    mod rollbacks;
+    mod values;
+}
 
 use local::gitlab::PipelineStatus;
 use model::ids::OperationId;

@@ -11,7 +11,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::settle::recover::{RecoverOutcome, RecoverTo};
 use shared::transactions::values::release_hold::ReleaseHold;
 
-use super::incidents::{assert_ends, prepare, sent, shop, text};
+use super::costly::incidents::{assert_ends, prepare, sent, shop, text};
 use super::{SHOP, by_person, end_by, failed, hold, job, merged, recovery, round, state, superseded_by};
 use crate::places::{file, order};
 

@@ -4,7 +4,7 @@ use muster_tests::journey::{Journey, stop_at};
 use pipeline::settlement::Progress;
 use serde_json::{Value, json};
 
-use super::incidents::{assert_ends, by_hand, sent, shop, text};
+use super::costly::incidents::{assert_ends, by_hand, sent, shop, text};
 use super::{SHOP, hold, job};
 
 /// Also checks that the plan writes nothing.

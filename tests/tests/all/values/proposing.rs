@@ -10,7 +10,7 @@ use shared::transactions::admit::AdmitOutcome;
 use shared::transactions::admit::proposals::DecideOutcome;
 use shared::transactions::sweep::purge::PurgeDated;
 
-use super::incidents::{assert_ends, by_hand, prepare, shop, text};
+use super::costly::incidents::{assert_ends, by_hand, prepare, shop, text};
 use super::{SHOP, by_person, hold, job};
 use crate::places::file;
 

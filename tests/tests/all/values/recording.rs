@@ -1,18 +1,21 @@
 //! The history of values: what it keeps, what it must not keep, and for how long.
 
-mod commits;
-mod doubtful_moves;
-mod equal_files;
-mod first;
-mod layouts;
-mod left_holds;
-mod moved_files;
-mod moving;
-mod old_paths;
-mod replaced_files;
-mod secrets;
 mod slow;
-mod unread;
+
+mod costly {
+    mod commits;
+    mod doubtful_moves;
+    mod equal_files;
+    mod first;
+    mod layouts;
+    mod left_holds;
+    mod moved_files;
+    mod moving;
+    mod old_paths;
+    mod replaced_files;
+    mod secrets;
+    mod unread;
+}
 
 use std::time::{Duration, Instant};
 
@@ -25,7 +28,7 @@ use serde_json::{Value, json};
 use shared::transactions::settle::recover::{RecoverOutcome, RecoverTo};
 use shared::transactions::sweep::purge::PurgeDated;
 
-use super::incidents::{assert_ends, by_hand, prepare, sent, shop, text};
+use super::costly::incidents::{assert_ends, by_hand, prepare, sent, shop, text};
 use super::{SHOP, by_person, end_by, hold, job};
 use crate::places::{end_of, push};
 

@@ -8,7 +8,7 @@ use muster_tests::*;
 use serde_json::{Value, json};
 use shared::transactions::admit::proposals::{Decide, DecideOutcome};
 
-use super::links::link;
+use super::costly::links::link;
 use super::{ANN, BOB, CY, DANA, approve, ask, assert_refused, locking, me, renamed, with_rules};
 use crate::http::Api;
 

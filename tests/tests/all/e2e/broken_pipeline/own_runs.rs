@@ -4,7 +4,7 @@ use muster_tests::set;
 
 use super::*;
 use crate::places::{file, push};
-use crate::values::incidents::{prepare, sent};
+use crate::values::costly::incidents::{prepare, sent};
 
 const SHOP: &str = "access/apps/shop.yaml";
 

@@ -1,5 +1,7 @@
 //! A revoke without its own change, or an expiry, undoes exactly what the grant did.
 
+mod quick;
+
 use muster_tests::deadline::until;
 use muster_tests::journey::stop_at;
 
@@ -37,16 +39,6 @@ async fn left_after_revoke(journey: &Journey, subject: &str) -> String {
     assert_eq!((journey.status_of(&revoke).await.as_str(), journey.binding_of(subject, "core").await.as_str()), ("MERGED", "CLOSED"));
     journey.world.assert_invariants().await;
     team(journey)
-}
-
-#[tokio::test]
-async fn a_revoke_removes_only_its_own_entry() {
-    let journey = with_team().await;
-    for subject in ["ann", "cat"] {
-        journey.world.admitted(joins(subject)).await;
-    }
-    landed(&journey).await;
-    assert_eq!(left_after_revoke(&journey, "ann").await, format!("{WRITTEN}cat\n"));
 }
 
 #[tokio::test]

@@ -148,7 +148,7 @@ async fn no_request_is_recovered_while_the_forge_is_unavailable() {
     convicted_yet_merged(&journey).await;
     let before = journey.world.snapshot().await;
     for wish in ["closed", "merged"] {
-        let answer = order_by(&super::scenarios::batches::silent(&journey), "recover", to(&operation, wish)).await;
+        let answer = order_by(&super::costly::batches::silent(&journey), "recover", to(&operation, wish)).await;
         assert_eq!(answer["outcome"], "refused", "{answer}");
         assert!(answer["reason"].as_str().expect("a reason").contains("it is unknown whether"), "{answer}");
     }

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::http::Api;
 use crate::places::finish;
 use crate::values::SHOP;
-use crate::values::incidents::{prepare, shop};
+use crate::values::costly::incidents::{prepare, shop};
 
 pub const RULES: &str = "readers: ['person:reader']
 rules:

@@ -11,9 +11,9 @@ use shared::Store;
 use shared::transactions::admit::proposals::{Decide, DecideOutcome};
 use shared::transactions::admit::{AdmitOutcome, Terms, admit_one};
 
-use super::super::forgetting::columns_with;
 use super::super::{order, rehearsed_then_done};
 use super::{switch, with_rules};
+use crate::operate::ops::costly::forgetting::columns_with;
 
 pub(crate) async fn proposed(store: &Store, requester: &str, request: Request) -> ProposalId {
     match admit_one(store, asking(&person(requester), request), Terms::default()).await.expect("the database answers") {

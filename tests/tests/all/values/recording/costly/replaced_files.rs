@@ -1,0 +1,165 @@
+//! One commit gives a path another file. No service gets the numbers or the history of another.
+
+use model::request::Request;
+use pipeline::branch::follow_all;
+use shared::transactions::admit::AdmitOutcome;
+
+use super::moved_files::{STORE, commit, held, hold_in};
+use crate::places::{file, order};
+use crate::values::recording::*;
+
+const THIRD: &str = "access/third.yaml";
+
+/// It has the subject that `muster set` gives.
+fn build(number: u64, path: &str) -> Request {
+    Request { subject: muster_tests::subject(&format!("{path}:tag")), ..super::moved_files::build(number, path) }
+}
+
+fn service(image: &str, tag: &str) -> String {
+    format!("tag: {tag}\nimage: {image}\nreplicas: 2\nport: 80\n")
+}
+
+/// The image `fax` has the build 100 in `SHOP`, and `chat` has the build 200 in `STORE`.
+async fn two_services() -> (Journey, String, String) {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, &service("fax", "v40")), (STORE, &service("chat", "v50"))]).await;
+    landed(&journey, build(100, SHOP)).await;
+    landed(&journey, build(200, STORE)).await;
+    follow_all(&journey.relay).await;
+    (journey, service("fax", "v100"), service("chat", "v200"))
+}
+
+/// The newest change comes first.
+async fn tags(journey: &Journey, path: &str) -> Vec<String> {
+    follow_all(&journey.relay).await;
+    let page = get(&journey.world, "/values/history", &format!("path={path}&key=tag")).await;
+    let changes = page["changes"].as_array().into_iter().flatten().filter(|one| one["old"] != one["new"]);
+    changes.map(|one| format!("{} {}", one["old"], one["new"]).replace('"', "")).collect()
+}
+
+async fn is_late(journey: &Journey, number: u64, path: &str) -> bool {
+    matches!(journey.world.run(&admit(build(number, path))).await, AdmitOutcome::StaleSequence { .. })
+}
+
+#[tokio::test]
+async fn each_file_of_a_chain_of_renames_keeps_its_numbers_and_its_history() {
+    for edit in ["", "zone: eu\n"] {
+        let (journey, fax, chat) = two_services().await;
+        commit(&journey, &[(SHOP, None), (STORE, Some(&fax)), (THIRD, Some(&format!("{chat}{edit}")))]).await;
+
+        assert_eq!([tags(&journey, STORE).await, tags(&journey, THIRD).await], [["v40 v100"], ["v50 v200"]]);
+        assert!(is_late(&journey, 99, STORE).await && is_late(&journey, 199, THIRD).await);
+        landed(&journey, build(101, STORE)).await;
+        journey.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
+async fn swapped_files_keep_their_holds_and_their_history() {
+    let (journey, fax, _) = two_services().await;
+    landed(&journey, hold_in(STORE, 50)).await;
+    let waiting = sent(&journey, build(101, SHOP)).await;
+    push(&journey, &[(SHOP, &service("chat", "v50")), (STORE, &fax)]).await;
+
+    assert_eq!(held(&journey).await, format!("default {SHOP}"));
+    assert_eq!(tags(&journey, SHOP).await, ["v200 v50", "v50 v200"]);
+    assert_eq!(tags(&journey, STORE).await, ["v40 v100"]);
+    assert_ends(&journey, &waiting, &format!("REJECTED changed_by_others: {SHOP} has moved to {STORE}")).await;
+    landed(&journey, build(102, STORE)).await;
+    assert_eq!([file(&journey, SHOP), file(&journey, STORE)], [service("chat", "v50"), service("fax", "v102")]);
+
+    let doctor = order(&journey, "doctor", json!({})).await.to_string();
+    assert!(!doctor.contains(" moved"), "{doctor}");
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history() {
+    let (journey, fax, _) = two_services().await;
+    push(&journey, &[(THIRD, &fax), (SHOP, &service("till", "v1"))]).await;
+
+    assert_eq!(tags(&journey, THIRD).await, ["v40 v100"]);
+    landed(&journey, build(2, SHOP)).await;
+    assert_eq!(tags(&journey, SHOP).await, ["v1 v2"]);
+}
+
+#[tokio::test]
+async fn a_file_that_a_rename_overwrites_leaves_nothing_at_its_path() {
+    let (journey, fax, _) = two_services().await;
+    commit(&journey, &[(SHOP, None), (STORE, Some(&fax))]).await;
+
+    assert_eq!(tags(&journey, STORE).await, ["v40 v100"]);
+    landed(&journey, build(101, STORE)).await;
+    journey.world.assert_invariants().await;
+}
+
+#[tokio::test]
+async fn a_promotion_by_copying_moves_no_file() {
+    let journey = shop().await;
+    push(&journey, &[(SHOP, &service("fax", "v40")), (STORE, &service("fax", "v30"))]).await;
+    landed(&journey, build(100, SHOP)).await;
+    push(&journey, &[(SHOP, &service("fax", "v101")), (STORE, &service("fax", "v100"))]).await;
+
+    assert_eq!(tags(&journey, SHOP).await, ["v100 v101", "v40 v100"]);
+    assert_eq!(journey.world.count("audit_record WHERE action = 'file_moved'").await, 0);
+}
+
+/// The tags of a file, after a rollback has read its earlier values from Git.
+async fn tags_in_git(journey: &Journey, path: &str) -> Vec<String> {
+    let answer = order(journey, "try_rollback", json!({ "target_key": "default", "path": path })).await;
+    assert_eq!(answer["outcome"], "done", "{answer}");
+
+    let page = get(&journey.world, "/values/history", &format!("path={path}")).await;
+    let changes = page["changes"].as_array().into_iter().flatten().filter(|one| one["old"] != one["new"]);
+    changes.map(|one| format!("{} {}", one["old"], one["new"]).replace('"', "")).collect()
+}
+
+fn chart_values(image: &str, tag: &str) -> String {
+    format!("image:\n  repository: registry/{image}\n  tag: {tag}\n")
+}
+
+async fn adopt_values(journey: &Journey) {
+    order(journey, "adopt", json!({ "partition": "default", "only_values": true })).await;
+}
+
+#[tokio::test]
+async fn git_gives_each_swapped_file_its_own_earlier_values() {
+    let [fax, chat] = [chart_values("fax", "v2"), chart_values("chat", "v8")];
+    for is_swapped_back in [false, true] {
+        let journey = Journey::new().await;
+        push(&journey, &[(SHOP, &chart_values("fax", "v1")), (STORE, &chart_values("chat", "v7"))]).await;
+        push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+        adopt_values(&journey).await;
+
+        push(&journey, &[(SHOP, &chat), (STORE, &fax)]).await;
+        follow_all(&journey.relay).await;
+        if is_swapped_back {
+            push(&journey, &[(SHOP, &fax), (STORE, &chat)]).await;
+        }
+
+        let [of_fax, of_chat] = if is_swapped_back { [SHOP, STORE] } else { [STORE, SHOP] };
+        assert_eq!([tags_in_git(&journey, of_fax).await, tags_in_git(&journey, of_chat).await], [["v1 v2"], ["v7 v8"]]);
+    }
+}
+
+#[tokio::test]
+async fn git_gives_a_new_file_no_values_of_the_former_one() {
+    let journey = Journey::new().await;
+    let fax = chart_values("fax", "v1");
+    push(&journey, &[(SHOP, &fax), (STORE, &chart_values("chat", "v7"))]).await;
+    commit(&journey, &[(STORE, None)]).await;
+    push(&journey, &[(STORE, &chart_values("till", "v3"))]).await;
+    adopt_values(&journey).await;
+
+    commit(&journey, &[(SHOP, None), (THIRD, Some(&fax))]).await;
+    follow_all(&journey.relay).await;
+    push(&journey, &[(SHOP, &chart_values("fax", "v5"))]).await;
+
+    for path in [STORE, SHOP] {
+        assert_eq!(tags_in_git(&journey, path).await, Vec::<String>::new(), "{path}");
+    }
+
+    let moved = "access/fourth.yaml";
+    commit(&journey, &[(SHOP, None), (moved, Some(&chart_values("fax", "v5")))]).await;
+    assert_eq!(tags_in_git(&journey, moved).await, Vec::<String>::new());
+}
