@@ -165,17 +165,22 @@ async fn a_rollback_returns_to_a_shared_value_that_muster_has_recorded_late() {
 }
 
 #[tokio::test]
-async fn a_waiting_override_follows_the_moved_files_of_its_service() {
-    let shop = Shop::with_rules(ON_CALL).await;
-    let request = shop.promote_in_pause().await;
+async fn a_waiting_override_follows_the_files_of_its_service_only_after_a_sure_move() {
+    // The move of a file without a recorded value is doubtful.
+    for (own, code) in [("cron: {imageTag: c1}\n", 0), ("replicas: 5\n", 1)] {
+        let shop = Shop::with_rules(ON_CALL).await;
+        shop.push("prod/cart", own).await;
+        let request = shop.promote_in_pause().await;
 
-    let moves = INHERITING.map(|(service, text)| (path(service), path(&service.replace("cart", "basket")), text));
-    let files: Vec<_> = moves.iter().flat_map(|(old, new, text)| [(old.as_str(), None), (new.as_str(), Some(*text))]).collect();
-    shop.journey.forge.push_as("dora", "main", &files, "Rename the service").await.expect("a push");
-    shop.expect("olga", "deploys basket", 0, "basket").await;
+        let files = [INHERITING[0], INHERITING[1], ("prod/cart", own)];
+        let moves = files.map(|(service, text)| (path(service), path(&service.replace("cart", "basket")), text));
+        let files: Vec<_> = moves.iter().flat_map(|(old, new, text)| [(old.as_str(), None), (new.as_str(), Some(*text))]).collect();
+        shop.journey.forge.push_as("dora", "main", &files, "Rename the service").await.expect("a push");
+        shop.expect("olga", "deploys basket", 0, "").await;
 
-    shop.resume_and_watch(&request, 0, "").await;
-    assert_eq!(shop.text("prod/basket"), "replicas: 5\nimage:\n  tag: v2");
+        shop.resume_and_watch(&request, code, "").await;
+        assert_eq!((shop.text("prod/basket").contains("tag: v2"), shop.text("prod/cart")), (code == 0, String::new()));
+    }
 }
 
 #[tokio::test]
