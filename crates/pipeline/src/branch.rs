@@ -92,7 +92,7 @@ pub fn follow<'a>(relay: &'a Relay, project: &'a ProjectRef) -> BoxFuture<'a, Re
 /// # Errors
 /// As [`head`], or if a commit that is still unread may have moved one of them.
 pub async fn follow_files(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<String>) -> Result<String, EffectError> {
-    reach(relay, project, Goal::Files(OwnFiles { paths, matches: &no_other_file })).await
+    reach(relay, project, Goal::Files(OwnFiles { paths, matches: None })).await
 }
 
 /// As [`follow_files`], and the history of the files is then up to date.
@@ -100,7 +100,7 @@ pub async fn follow_files(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<
 /// # Errors
 /// As [`head`], or if one of them is still unread.
 pub async fn follow_history(relay: &Relay, project: &ProjectRef, paths: &BTreeSet<String>) -> Result<String, EffectError> {
-    follow_history_with(relay, project, paths, &no_other_file).await
+    reach(relay, project, Goal::History(OwnFiles { paths, matches: None })).await
 }
 
 /// As [`follow_history`], also for each unread file that `matches` accepts.
@@ -113,7 +113,7 @@ pub async fn follow_history_with(
     paths: &BTreeSet<String>,
     matches: &(dyn Fn(&str) -> bool + Sync),
 ) -> Result<String, EffectError> {
-    reach(relay, project, Goal::History(OwnFiles { paths, matches })).await
+    reach(relay, project, Goal::History(OwnFiles { paths, matches: Some(matches) })).await
 }
 
 /// Reads the commits that concern these files, also at each later path. Returns the moves of each file that has left its path.
@@ -147,10 +147,6 @@ pub async fn take_inventory(relay: &Relay, partition: &Partition, inventory: &mu
         (position(&relay.store, project).await?.now, follow(relay, project).await?)
     };
     inventory.go_on(relay, partition, head, begun_at, stop_at).await
-}
-
-fn no_other_file(_: &str) -> bool {
-    false
 }
 
 fn reach<'a>(relay: &'a Relay, project: &'a ProjectRef, goal: Goal<'a>) -> BoxFuture<'a, Result<String, EffectError>> {

@@ -61,5 +61,5 @@ async fn read(relay: &Relay, project: &ProjectRef, must_compare: bool) -> Result
 
     let places = places_of(&relay.store, project).await?;
     let matches = |path: &str| places.iter().any(|places| places.is_source(path, None));
-    reader.reach_with_new_paths(Goal::DueTargets(OwnFiles { paths: &BTreeSet::new(), matches: &matches })).await
+    reader.reach_with_new_paths(Goal::DueTargets(OwnFiles { paths: &BTreeSet::new(), matches: Some(&matches) })).await
 }

@@ -78,7 +78,7 @@ pub(crate) fn follow_members<'a>(
 impl Reader<'_> {
     async fn reach_files(&mut self, files: &Files<'_>) -> Result<(), EffectError> {
         let matches = |path: &str| files.matches(path);
-        self.reach_with_new_paths(Goal::Files(OwnFiles { paths: &files.paths, matches: &matches })).await
+        self.reach_with_new_paths(Goal::Files(OwnFiles { paths: &files.paths, matches: Some(&matches) })).await
     }
 
     /// Commits without a list of files can only be asked for whole paths. If there are such commits, this finds the paths of a wildcard.

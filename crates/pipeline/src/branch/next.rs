@@ -22,7 +22,7 @@ const REFUSED_MIN_S: i64 = 300;
 pub(crate) struct OwnFiles<'f> {
     pub paths: &'f BTreeSet<String>,
     /// More files, such as those that a place with a wildcard matches.
-    pub matches: &'f (dyn Fn(&str) -> bool + Sync),
+    pub matches: Option<&'f (dyn Fn(&str) -> bool + Sync)>,
 }
 
 #[derive(Clone, Copy)]
@@ -50,7 +50,8 @@ impl<'g> Goal<'g> {
     /// Whether the row names one of the files. Commits without a list name none.
     pub fn is_named_by(self, row: &Unread) -> bool {
         let Some(own) = self.own_files() else { return true };
-        self.needs_all_files(row) || row.work.paths().any(|path| own.paths.contains(path) || (own.matches)(path))
+        self.needs_all_files(row)
+            || row.work.paths().any(|path| own.paths.contains(path) || own.matches.is_some_and(|matches| matches(path)))
     }
 
     /// While all files must be read again, any history may be out of date.

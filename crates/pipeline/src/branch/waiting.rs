@@ -80,7 +80,7 @@ impl Reader<'_> {
                 if harmless.contains(&row.id) || run.doubtful.contains(&row.id) {
                     continue;
                 }
-                let is_doubtful = match self.is_concerned(run.goal, row, own.paths).await {
+                let is_doubtful = match self.is_concerned(run.goal, row, own).await {
                     Err(EffectError::Forge(ForgeError::Unreachable { .. } | ForgeError::NotFound { .. })) => true,
                     answer => answer?,
                 };
@@ -112,11 +112,12 @@ impl Reader<'_> {
     }
 
     /// Whether the goal needs these commits without a list. A history needs each edit of its files, and a request only their moves.
-    async fn is_concerned(&self, goal: Goal<'_>, row: &Unread, paths: &BTreeSet<String>) -> Result<bool, EffectError> {
+    async fn is_concerned(&self, goal: Goal<'_>, row: &Unread, own: OwnFiles<'_>) -> Result<bool, EffectError> {
         if matches!(goal, Goal::History(_)) {
-            return Ok(!self.differing(row, paths).await?.is_empty());
+            // Only the list tells whether the commits have added a file that matches.
+            return Ok(own.matches.is_some() || !self.differing(row, own.paths).await?.is_empty());
         }
-        Ok(!self.possibly_moved(row, paths).await?.is_empty())
+        Ok(!self.possibly_moved(row, own.paths).await?.is_empty())
     }
 
     fn must_wait(&self, row: &Unread, why: &str) -> ForgeError {

@@ -1,5 +1,6 @@
 //! A declared service is its folder. What a promotion has not compared there, it names.
 
+use local::gitlab::Fault;
 use model::paths::SERVICES_FILE;
 use model::rules::FILE;
 
@@ -56,6 +57,23 @@ async fn a_version_that_only_the_destination_has_beside_its_files_is_named_at_on
     shop.commit(&[("apps/units/shop/prod/us/kustomization.yaml", pin)]).await;
     let done = shop.promote("olga", "shop --yes --wait", 0, "Stays behind: apps/units/shop/prod/us/kustomization.yaml").await;
     assert!(done.out.contains("Promoted 1 service") && done.out.contains("may still differ in: shop"), "{done:?}");
+}
+
+#[tokio::test]
+async fn a_promotion_waits_for_the_list_of_a_commit_that_may_add_a_region() {
+    let shop = Shop::with_entries(REGIONS, &[("apps/cart/ENV/eu/values.yaml", TAG)]).await;
+    shop.promote("olga", "cart --dry-run", 0, "would promote 1 service").await;
+
+    for list in ["/repository/compare", "/repository/tree"] {
+        shop.journey.forge.inject(Fault::bad_gateway("GET", list).times(u32::MAX));
+    }
+    shop.commit(&[("apps/cart/staging/us/values.yaml", "imageTag: 2.0.0\n"), ("apps/cart/prod/us/values.yaml", "imageTag: 1.0.0\n")]).await;
+    let refused = shop.run("olga", "promote cart --from staging --to prod --dry-run").await;
+    assert!(refused.code != Some(0) && refused.err.contains("may have moved a file"), "{refused:?}");
+
+    shop.journey.forge.clear_faults();
+    shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;
+    assert_eq!(shop.journey.file_on_main("apps/cart/prod/us/values.yaml").as_deref(), Some("imageTag: 2.0.0"));
 }
 
 #[tokio::test]
