@@ -182,7 +182,8 @@ function releasing(name, { path, partition }, ids, others) {
         ended.push(...(await answer.json()).holds);
       }
       const kept = ended.flatMap((hold) => (hold.overrides ?? []).map(({ key, shared_path }) =>
-        ` ${hold.path} keeps ${key}, so ${shared_path ?? "the shared file"} no longer reaches ${hold.name}. To inherit it again, remove that key.`));
+        ` ${hold.path} keeps ${key}, so ${shared_path ?? "the shared file"} no longer reaches ${hold.name}.` +
+        " To inherit it again, remove that key."));
       const left = (await read("holds")).holds.filter((one) => one.path === path && one.partition === partition);
       const stay = left.map((one) => ` Another hold stays: ${one.holder} holds ${one.keys.join(", ") || "the file"}.`);
       return `This hold of ${name} has ended.${kept.join("")}${stay.join("")}`;
