@@ -1694,7 +1694,13 @@ Resources:
               - &check-queues
                 Effect: Allow
                 Action: sqs:GetQueueAttributes
-                Resource: [!GetAtt EventsQueue.Arn, !GetAtt EventsDeadLetters.Arn, !GetAtt MrStatusQueue.Arn, !GetAtt MrStatusDeadLetters.Arn]
+                Resource:
+                  - !GetAtt EventsQueue.Arn
+                  - !GetAtt NoticesQueue.Arn
+                  - !GetAtt ProgramQueue.Arn
+                  - !GetAtt EventsDeadLetters.Arn
+                  - !GetAtt MrStatusQueue.Arn
+                  - !GetAtt MrStatusDeadLetters.Arn
               - *start-rounds
               - *read-callers
   OpsRole:

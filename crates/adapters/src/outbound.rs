@@ -12,6 +12,8 @@ pub use crate::rounds::follow_up_event;
 const EVENTS_VISIBILITY_MIN_S: u64 = 30;
 /// Seconds: six times the time-out of `settle`, as AWS recommends for a function that reads a queue.
 const HINTS_VISIBILITY_MIN_S: u64 = 360;
+/// Seconds: six times the time-out of `notify` and `program`.
+const NOTIFY_VISIBILITY_MIN_S: u64 = 270;
 
 /// The queue `events` and the function `claim-round`.
 pub struct Cloud {
@@ -72,14 +74,19 @@ impl Outbound for Cloud {
     }
 
     async fn queues(&self) -> Vec<(&'static str, QueueState)> {
-        let hints = async {
-            match &self.hints {
-                Some(queue) => Some(("mr-status", queue.state(HINTS_VISIBILITY_MIN_S).await)),
-                None => None,
-            }
-        };
-        let (events, hints) = tokio::join!(self.events.state(EVENTS_VISIBILITY_MIN_S), hints);
-        [("events", events)].into_iter().chain(hints).collect()
+        let state = async |name: &'static str, queue: Option<&Queue>, visibility_min_s| Some((name, queue?.state(visibility_min_s).await));
+        let (events, hints, mut notices, mut program) = tokio::join!(
+            state("events", Some(&self.events), EVENTS_VISIBILITY_MIN_S),
+            state("mr-status", self.hints.as_ref(), HINTS_VISIBILITY_MIN_S),
+            state("notices", self.notices.as_ref(), NOTIFY_VISIBILITY_MIN_S),
+            state("program", self.program.as_ref(), NOTIFY_VISIBILITY_MIN_S),
+        );
+
+        // They share the dead-letter queue of `events`, so its messages count only there.
+        for (_, sharing) in notices.iter_mut().chain(&mut program) {
+            sharing.dead_letters = None;
+        }
+        [events, hints, notices, program].into_iter().flatten().collect()
     }
 
     async fn start_round(&self, partition: &PartitionKey) -> Result<(), String> {

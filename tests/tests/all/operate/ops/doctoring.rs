@@ -364,7 +364,7 @@ async fn answer_attributes(State(queues): State<Queues>, body: Bytes) -> impl In
 
 #[tokio::test]
 async fn every_wrong_setting_of_a_queue_is_reported() {
-    let queues = Queues::new(Mutex::new(BTreeMap::from([("events", attributes()), ("mr-status", attributes())])));
+    let queues = Queues::new(Mutex::new(["events", "mr-status", "notices", "program"].map(|name| (name, attributes())).into()));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let endpoint = format!("http://{}", listener.local_addr().expect("an address"));
     let sqs = Router::new().fallback(post(answer_attributes)).with_state(queues.clone());
@@ -378,8 +378,8 @@ async fn every_wrong_setting_of_a_queue_is_reported() {
     let queue = |name: &str| Queue::with_config(format!("{endpoint}/000000000000/{name}"), &config);
     let journey = Journey::new().await;
     let Relay { store, forge, .. } = journey.runner(|_| {});
-    let relay =
-        Relay { store, forge, outbound: std::sync::Arc::new(Cloud::new(queue("events"), "claim-round").examining(queue("mr-status"))) };
+    let cloud = Cloud::new(queue("events"), "claim-round").telling(Some(queue("notices")), Some(queue("program")));
+    let relay = Relay { store, forge, outbound: Arc::new(cloud.examining(queue("mr-status"))) };
     let wrong_queues = async || -> Vec<(String, String)> {
         let answer = ops::handle(&relay, json!({ "action": "doctor" }), stop_at()).await.expect("the database answers");
         let checks = answer["doctor"]["checks"].as_array().expect("checks").clone();
@@ -395,6 +395,8 @@ async fn every_wrong_setting_of_a_queue_is_reported() {
         ("mr-status", "RedrivePolicy", None, "no dead-letter queue"),
         ("mr-status", "VisibilityTimeout", Some("359"), "again after 359 s"),
         ("mr-status", "MessageRetentionPeriod", Some("3600"), "deletes a message after 3600 s"),
+        ("notices", "RedrivePolicy", None, "no dead-letter queue"),
+        ("program", "VisibilityTimeout", Some("269"), "again after 269 s"),
     ] {
         let mut broken = attributes();
         broken.remove(attribute);

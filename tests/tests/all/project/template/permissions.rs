@@ -113,19 +113,13 @@ fn needed_by(template: &Value, binary: &str, function: &Value) -> BTreeSet<Right
     for action in ["logs:CreateLogStream", "logs:PutLogEvents"] {
         needed.insert((action.to_owned(), arn("FunctionLogs")));
     }
-    // Set only if a chat or a program gets events.
-    for variable in ["NOTICES_QUEUE_URL", "PROGRAM_QUEUE_URL"] {
-        if let Some(queue) = variables[variable]["Ref"].as_str() {
-            needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
-        }
-    }
     if let Some(queue) = variables["SOURCE_QUEUE_URL"]["Ref"].as_str() {
         needed.insert(("sqs:ChangeMessageVisibility".to_owned(), arn(queue)));
     }
-    for variable in ["MR_STATUS_QUEUE_URL", "EVENTS_QUEUE_URL"] {
+    for variable in ["MR_STATUS_QUEUE_URL", "EVENTS_QUEUE_URL", "NOTICES_QUEUE_URL", "PROGRAM_QUEUE_URL"] {
         if let Some(queue) = variables[variable]["Ref"].as_str() {
-            // The webhook sends hints, claim-round sends reminders, and the action `doctor` reads the attributes of both queues.
-            if binary != "ops" || variable == "EVENTS_QUEUE_URL" {
+            // The webhook sends hints, claim-round sends reminders, and the action `doctor` reads the attributes of all queues.
+            if binary != "ops" || variable != "MR_STATUS_QUEUE_URL" {
                 needed.insert(("sqs:SendMessage".to_owned(), arn(queue)));
             }
             if matches!(binary, "ops" | "orders") {
