@@ -30,6 +30,8 @@ const ROUND_EVERY_S: &str = "5";
 const SAMPLES_SWEEP_EVERY_S: &str = "2";
 /// A demo takes only these variables. The others may name the database, the forge or the receivers of a real server.
 const FROM_ENVIRONMENT: [&str; 4] = ["ROUND_EVERY_S", "SWEEP_EVERY_S", "NOTIFY_FORM", "NOTIFY_EVENTS"];
+/// A user who sets one of these would wait in vain for events, so the demo names them.
+const IGNORED_RECEIVERS: [&str; 3] = ["NOTIFY_URL", "EVENTS_URL", "EVENTS_QUEUE_URL"];
 /// How the server reads the claims of the sample persons.
 const CLAIMS: [(&str, &str); 3] = [("PERSON_CLAIM", "sub"), ("OPERATOR_CLAIM", "part"), ("OPERATOR_VALUE", "operator")];
 
@@ -119,6 +121,9 @@ impl Demo {
             Self::create_partition(server).await?;
             "muster grant alice@example.com billing-db --role reader --wait\n  muster status".to_owned()
         };
+        for name in IGNORED_RECEIVERS.into_iter().filter(|name| variable(name).is_some()) {
+            tell(&format!("  The demo ignores {name}, because it may name a real receiver. --notify gives the demo a chat."));
+        }
         home::note_demo(&server.url)?;
         let destination = self.destination();
         tell(&format!(

@@ -192,6 +192,17 @@ async fn the_samples_show_teams_rules_a_proposal_a_deploy_a_rollback_and_a_bad_c
 }
 
 #[tokio::test]
+async fn the_demo_names_the_receiver_that_it_ignores() {
+    let world = World::new().await;
+    let receiver = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+    let url = format!("http://{}", receiver.local_addr().expect("an address"));
+
+    let demo = Demo::with_settings(&world, &[("EVENTS_URL", &url), ("SWEEP_EVERY_S", "60")]).await;
+    let ignored: Vec<&String> = demo.printed.iter().filter(|line| line.contains("The demo ignores")).collect();
+    assert!(matches!(ignored[..], [line] if line.contains("EVENTS_URL")), "{:?}", demo.printed);
+}
+
+#[tokio::test]
 async fn the_demo_refuses_a_file_of_settings() {
     let refused = run(muster(&["serve", "--demo", "--config", "muster.toml"])).await;
     assert!(refused.code == Some(2) && refused.err.contains("leave out --config"), "{refused:?}");
