@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use model::paths::{check_prefix, contains, is_ci_file};
+use deploys::layout::ServiceLayout;
+use model::paths::{SERVICES_FILE, check_prefix, contains, is_ci_file};
 use serde_json::Value;
 
 use crate::input;
@@ -66,6 +67,12 @@ impl<'c> Checkout<'c> {
 
     fn files_with_deploy_keys(&self) -> BTreeSet<String> {
         let mut paths = tracked(self.root, &["grep", "-zIliE", DEPLOY_KEYS], DEPLOY_FILES);
+        // The team may have declared other keys, or files without an extension.
+        let layout = input::unicode(&self.root.join(SERVICES_FILE)).ok().and_then(|text| ServiceLayout::parse(&text).ok());
+        if let Some(layout) = layout {
+            paths.extend(tracked(self.root, &["ls-files", "-z"], ".").into_iter().filter(|path| layout.declared(path).is_some()));
+        }
+
         paths.retain(|path| check_prefix(path).is_ok());
         paths
     }

@@ -93,7 +93,29 @@ async fn an_overlay_for_a_renamed_image_gets_its_cause() {
 }
 
 #[tokio::test]
-async fn files_without_an_extension_are_promoted_and_rolled_back_in_their_declared_format() {
+async fn the_first_rules_allow_the_declared_files_that_git_tracks() {
+    let entry = "- files: 'pins/{environment}/{service}.yaml'\n  versions: [plugin.release]";
+    let shop = Shop::with_entries(entry, &[("pins/ENV/cart.yaml", "plugin: {release: VERSION}\n")]).await;
+    let folder = check_out(&shop);
+    std::fs::remove_file(folder.path().join(model::rules::FILE)).expect("the rules");
+    let init = async || {
+        let mut command = muster(&["init"]);
+        command.current_dir(&folder);
+        run(command).await
+    };
+
+    let untracked = init().await;
+    assert!(untracked.err.contains("staging 2.0.0, prod 1.0.0") && untracked.out.contains("Git must track such a file"), "{untracked:?}");
+
+    for words in [["init", "--quiet"], ["add", "pins"]] {
+        assert!(std::process::Command::new("git").args(words).current_dir(&folder).status().expect("Git runs").success());
+    }
+    let tracked = init().await;
+    assert!(tracked.out.contains("deploy jobs and operators may change pins/\n"), "{tracked:?}");
+}
+
+#[tokio::test]
+async fn a_declared_format_lets_a_file_without_an_extension_be_promoted() {
     let entry = "- files: ['apps/pins/all/{service}', 'apps/pins/{environment}/{service}']\n  format: yaml";
     let files = [
         ("apps/pins/ENV/cart", "image_tag: VERSION\n"),

@@ -35,6 +35,10 @@ rules:
 
 "#;
 
+const NO_DEPLOYS: &str = "  # No rule allows `muster set` or `muster rollback`, because no file for deploys qualifies.
+  # Git must track such a file, and it must lie outside the folders of the CI and of the accesses.
+";
+
 /// The API token of deploy jobs, unless the caller names other jobs.
 const JOB_TOKEN: &str = "deploy-jobs";
 
@@ -76,7 +80,7 @@ impl RulesFor<'_> {
 
     fn changes(&self, DeployPaths { paths, except }: &DeployPaths, is_open: bool) -> String {
         if paths.is_empty() {
-            return "  # No files for deploys were found, so no rule allows `muster set` or `muster rollback`.\n".to_owned();
+            return NO_DEPLOYS.to_owned();
         }
         let except = if except.is_empty() { String::new() } else { format!("\nexcept: {}", list(except)) };
         let keys = |callers: &str| format!("callers: {callers}\npaths: {}{except}", list(paths));
