@@ -88,6 +88,17 @@ async fn set_names_a_pause_and_a_wrong_file_or_key(demo: &Demo) {
     );
 }
 
+async fn the_history_promises_only_a_rollback_that_it_knows(demo: &Demo) {
+    for (named, advice) in [
+        ("gateway --env dev", "Muster knows no earlier value"),
+        ("apps/gateway/overlays/dev/kustomization.yaml", "Muster knows no earlier value"),
+        ("apps/production/cart.yaml", "Go back: muster rollback"),
+    ] {
+        let shown = on_terminal(demo, &format!("muster history {named}")).await;
+        assert!(shown.out.contains(advice), "{named}: {shown:?}");
+    }
+}
+
 #[tokio::test]
 async fn the_command_explains_the_usual_mistakes() {
     let world = World::empty().await;
@@ -96,6 +107,7 @@ async fn the_command_explains_the_usual_mistakes() {
     lists_stay_tables_at_80_columns(&demo).await;
     says(&demo, "muster accesses --person hana@example.com", "hana@example.com\tbilling-db").await;
     says(&demo, "muster log --person bob@example.com", "For the records about this person, use --subject").await;
+    the_history_promises_only_a_rollback_that_it_knows(&demo).await;
     a_doubtful_grant_gets_a_warning(&demo).await;
     a_wrong_value_is_shown_with_its_option(&demo).await;
     set_names_a_pause_and_a_wrong_file_or_key(&demo).await;

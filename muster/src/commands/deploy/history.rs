@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use api::deploys::{HistoryEntry, HistoryPage, PresentValue};
+use api::deploys::{HistoryEntry, HistoryPage, PresentValue, Rollback};
 use clap::Args;
 
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
 use super::service::{InEnvironment, instead_of_file};
-use crate::client::failure::Failure;
+use crate::client::failure::{Failure, Kind};
 use crate::client::{Answer, Call, Client};
 use crate::commands::base::apply;
 use crate::commands::base::lists::PAGE;
@@ -62,18 +62,25 @@ async fn read_service(client: &Client, found: &InEnvironment, limit: usize) -> R
 
 pub async fn history(client: &Client, history: History, screen: &Screen) -> Result<(), Failure> {
     let limit = usize::from(history.limit);
-    let (page, to) = if let Some(environment) = &history.env {
+    let (page, named, to) = if let Some(environment) = &history.env {
         let found = InEnvironment::find(client, &history.file, environment, &history.which, screen).await?;
-        (read_service(client, &found, limit).await, found.to)
+        let named = vec![("service", history.file.clone()), ("environment", environment.clone()), ("target", found.to.target.clone())];
+        (read_service(client, &found, limit).await, named, found.to)
     } else {
         let (named, to) = file_and_key(client, &history.file, history.key.as_deref(), &history.which, screen).await?;
-        (read(client, &named, limit).await, to)
+        (read(client, &named, limit).await, named, to)
     };
     to.label.tell(screen);
     tell_if_behind(client, screen).await;
     let Page { present, mut changes, moves, .. } = match page {
         Ok(page) => page,
         Err(failure) => return Err(instead_of_file(client, "history", &history.file, failure).await),
+    };
+    let is_for_person = screen.is_terminal() && !screen.is_json();
+    let advice = if is_for_person && lacks_earlier_value(client, named).await {
+        "Muster knows no earlier value. If an older commit has one, this goes back to it"
+    } else {
+        "Go back"
     };
 
     changes.iter_mut().for_each(|entry| to.label.add_to(&mut entry.json));
@@ -101,9 +108,15 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         screen.say("");
         moves.iter().for_each(|moved| screen.say(&format!("{}.", moved.in_words())));
         present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
-        screen.say(&format!("Go back: {}", rollback_command(&history, &changes, &to)));
+        screen.say(&format!("{advice}: {}", rollback_command(&history, &changes, &to)));
     });
     Ok(())
+}
+
+/// The plan uses only the recorded history. `muster rollback` also searches the last commits of the file.
+async fn lacks_earlier_value(client: &Client, query: Parameters) -> bool {
+    let plan = client.read::<Rollback>(Call { query, ..Call::get("/values/rollback") }).await;
+    plan.is_err_and(|failure| failure.kind() == Kind::NotFound)
 }
 
 fn rollback_command(history: &History, changes: &[Answer<HistoryEntry>], to: &Destination) -> String {
