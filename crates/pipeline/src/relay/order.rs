@@ -247,10 +247,12 @@ async fn refusal_as_late(
     let place = first.place.in_words(&first.own.path);
     let by = first.by;
     let (code, cause) = match (first.ruling, by.own_sequence()) {
-        (Ruling::RunsAgain, _) => (
-            LANDED_BEFORE,
-            format!("{place} has changed since this job landed in {}; {ADVICE}", by.landed_sha.as_deref().unwrap_or_default()),
-        ),
+        // The number alone makes it the same job. Its value may be another one.
+        (Ruling::RunsAgain, _) => {
+            let commit = by.landed_sha.as_deref().unwrap_or_default();
+            let earlier = format!("request {} had the same sequence, and landed in {commit}", by.operation_id);
+            (LANDED_BEFORE, format!("{earlier}; {place} has changed since; {ADVICE}"))
+        }
         (_, Some(sequence)) => (LATE_SEQUENCE, format!("request {} has set {} with the sequence {sequence}", by.operation_id, by.place())),
         (_, None) => (LATE_SEQUENCE, format!("request {} by {} has set {} since", by.operation_id, by.asked_by, by.place())),
     };

@@ -3,6 +3,7 @@
 use api::MergeRequestView;
 use api::lists::Listed;
 use model::columns::{by_code, truth};
+use model::decide::values::order::is_late;
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Value as Sql;
@@ -129,6 +130,9 @@ impl RequestView {
             (OperationStatus::Closed, _) if self.may_return => {
                 "nothing: if the newer request does not land, Muster sends this value again; to prevent that, withdraw this request"
                     .to_owned()
+            }
+            (OperationStatus::Rejected, _) if is_late(self.code.as_deref()) => {
+                "nothing: each of its places has the same value or a later one".to_owned()
             }
             (OperationStatus::Rejected, _) => format!("{first} send the request again with a new Idempotency-Key"),
             _ => return None,

@@ -145,6 +145,17 @@ async fn a_job_that_has_landed_does_not_land_over_a_rollback() {
 }
 
 #[tokio::test]
+async fn another_value_with_a_used_number_learns_which_request_had_that_number() {
+    let journey = shop().await;
+    let first = sent(&journey, job(42, &[("tag", "v42")])).await;
+    assert_ends(&journey, &first, "MERGED").await;
+    by_hand(&journey, "main", &text("v41", "one")).await;
+
+    let other = sent(&journey, job(42, &[("tag", "v42-fix")])).await;
+    assert_ends(&journey, &other, &format!("REJECTED landed_before: request {first} had the same sequence")).await;
+}
+
+#[tokio::test]
 async fn a_job_that_was_recovered_as_merged_does_not_land_over_a_rollback() {
     let journey = shop().await;
     let build = || job(42, &[("tag", "v42")]);
