@@ -136,6 +136,35 @@ async fn a_request_from_before_the_rules_learns_no_name_of_a_file() {
 }
 
 #[tokio::test]
+async fn adopt_also_records_the_versions_of_a_partition_that_was_split_off() {
+    let shop = Shop::new(&[]).await;
+    shop.commit(&[("more/staging/cart.yaml", "imageTag: v2\n"), ("more/prod/cart.yaml", "imageTag: v1\n")]).await;
+    // Muster reads the commit while no partition has its files.
+    shop.expect("olga", "adopt -m read", 0, "").await;
+    shop.expect("olga", "partition set default --allow access/ --allow more/ -m more", 0, "").await;
+    shop.expect("olga", "partition split prod --folder more/prod/ -m review", 0, "").await;
+
+    shop.expect("olga", "adopt --partition default --dry-run -m one", 0, "would record 1 version").await;
+    shop.expect("olga", "adopt -m all", 0, "Recorded 2 versions").await;
+}
+
+#[tokio::test]
+async fn a_rollback_that_is_sent_twice_leaves_nothing_to_correct() {
+    let shop = Shop::new(&[("prod/cart", "imageTag: v1\n")]).await;
+    let file = path("prod/cart");
+    shop.expect("olga", &format!("set {file} imageTag=v2 --wait"), 0, "").await;
+    shop.expect("olga", "pause -m wait", 0, "").await;
+    let first = shop.send("olga", &format!("rollback {file} --yes")).await;
+    shop.send("olga", &format!("rollback {file} --yes")).await;
+    shop.expect("olga", "resume -m go", 0, "").await;
+
+    shop.expect("olga", &format!("watch {first}"), 7, "").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v1");
+    shop.expect("olga", &format!("show {first}"), 0, "You need not do anything").await;
+    shop.expect("olga", &format!("show {first} --json"), 0, "nothing: each of its places has the same value or a later one").await;
+}
+
+#[tokio::test]
 async fn the_services_that_differ_are_promoted_in_one_merge_request() {
     let shop = Shop::new(&[
         ("staging/cart", "image:\n  repository: a/cart\n  tag: 1.10\nreplicas: 1\n"),

@@ -36,14 +36,12 @@ pub struct Adopt {
 }
 
 pub async fn adopt(client: &Client, Adopt { which, signed, yes, take_back }: Adopt, screen: &Screen) -> Result<(), Failure> {
+    let with_versions = which.with_versions(client, screen).await?;
     let (mut order, label) = which.orders(client, Unnamed::OfCheckout, screen).await?.remove(0);
     label.tell(screen);
     order.take_back = take_back;
     let mut answered = adopt_all(client, &order, &signed, screen).await?;
-    let new_values = match &order.partition {
-        Some(partition) => branch_values::adopt_values(client, partition, &signed, screen).await?,
-        None => 0,
-    };
+    let new_values = branch_values::adopt_values(client, &with_versions, &signed, screen).await?;
     let absent = &answered.typed.more.absent;
     // If a place matches nothing, its files may have moved with all their accesses.
     let needs_no_question = absent.count <= FEW && answered.typed.more.unmatched.is_empty() && !loses_end(&answered.typed.more);

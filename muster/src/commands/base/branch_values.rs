@@ -11,9 +11,13 @@ use crate::client::failure::Failure;
 use crate::screen::Screen;
 
 /// Returns the number of new values, and says it unless it is zero.
-pub async fn adopt_values(client: &Client, partition: &str, signed: &Signed, screen: &Screen) -> Result<usize, Failure> {
-    let order = AdoptValues { partition: partition.to_owned(), only_values: true, after: None };
-    let count = all_parts(client, order, Some(signed), screen).await?.typed.new_values;
+pub async fn adopt_values(client: &Client, partitions: &[String], signed: &Signed, screen: &Screen) -> Result<usize, Failure> {
+    let mut count = 0;
+    for partition in partitions {
+        let order = AdoptValues { partition: partition.clone(), only_values: true, after: None };
+        count += all_parts(client, order, Some(signed), screen).await?.typed.new_values;
+    }
+
     if count > 0 && !screen.is_json() {
         let verb = if signed.dry_run { "The command would record" } else { "Recorded" };
         screen.say(&format!("{verb} {} of images and charts.", counted(count, "version")));

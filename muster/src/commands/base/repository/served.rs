@@ -102,6 +102,13 @@ impl Served {
         targets.into_values().collect()
     }
 
+    /// The open partitions on the branch of this one.
+    pub fn on_branch_of(&self, partition: &str) -> Vec<String> {
+        let branch = self.part(partition).map(branch_of);
+        let open = self.0.partitions.iter().filter(|part| is_open(part));
+        open.filter(|part| Some(branch_of(part)) == branch).map(|part| part.partition.clone()).collect()
+    }
+
     pub(super) fn names(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.0.partitions.iter().filter(|part| !part.is_removed).map(|part| part.repository.as_str()).collect();
         names.sort_by_key(|name| name.to_lowercase());

@@ -76,7 +76,7 @@ fn wish(plan: &Plan) -> SetPartition {
 
 pub async fn adopt(client: &Client, plan: &Plan, screen: &Screen) -> Result<(), Failure> {
     if matches!(plan.layout, AccessLayout::None) {
-        return adopt_values(client, &plan.partition, &signed(), screen).await.map(drop);
+        return adopt_values(client, std::slice::from_ref(&plan.partition), &signed(), screen).await.map(drop);
     }
 
     let answer = record(client, &plan.partition, screen).await?;
@@ -99,7 +99,7 @@ async fn record(client: &Client, partition: &str, screen: &Screen) -> Result<Ado
     let answer = adopt_all(client, &order, &signed(), screen).await?.typed;
     screen.say(&format!("Recorded {} of the branch.", counted(answer.adopted() + answer.more.held, "access")));
     show_unadopted(&answer, screen);
-    adopt_values(client, partition, &signed(), screen).await?;
+    adopt_values(client, &[partition.to_owned()], &signed(), screen).await?;
     Ok(answer)
 }
 
