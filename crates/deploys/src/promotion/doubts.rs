@@ -154,8 +154,14 @@ pub fn hotfix(copied: &Copied, source: &[Landed], destination: &[Landed], Direct
     let is_later = !is_step_down(&version, &present)
         && got_present.is_some_and(|hotfix| got_version.is_none_or(|build| build.merged_at < hotfix.merged_at));
 
-    (has_left_it || is_higher || is_later)
-        .then(|| format!("{to} has the hotfix {present}, which {from} never had, and {version} would undo it"))
+    if !(has_left_it || is_higher || is_later) {
+        return None;
+    }
+
+    Some(match copied.underway {
+        Some(_) => format!("a change to {present}, which {from} never had, is underway in {to}, and {version} would undo it"),
+        None => format!("{to} has the hotfix {present}, which {from} never had, and {version} would undo it"),
+    })
 }
 
 /// `by ann on 2026-10-01 12:30 UTC (bad build)`

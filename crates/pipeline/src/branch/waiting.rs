@@ -96,7 +96,11 @@ impl Reader<'_> {
         let own: Vec<&Unread> = rows.iter().filter(is_own).collect();
         let is_taken = |row: &Unread| row.taken_for_s.is_some();
         if let Some(row) = own.iter().find(|row| may_move(row)) {
-            let error = self.must_wait(row, "may have moved a file, with its holds, secrets and accesses");
+            let why = match run.goal {
+                Goal::History(_) => "may have added, changed or moved a file whose history is needed",
+                _ => "may have moved a file, with its holds, secrets and accesses",
+            };
+            let error = self.must_wait(row, why);
             let is_underway = rows.iter().any(|row| may_move(row) && is_taken(row));
             return Ok(if is_underway { Obstacle::Taken(Some(error)) } else { Obstacle::Lasting(error) });
         }

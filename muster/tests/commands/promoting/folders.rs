@@ -69,7 +69,7 @@ async fn a_promotion_waits_for_the_list_of_a_commit_that_may_add_a_region() {
     }
     shop.commit(&[("apps/cart/staging/us/values.yaml", "imageTag: 2.0.0\n"), ("apps/cart/prod/us/values.yaml", "imageTag: 1.0.0\n")]).await;
     let refused = shop.run("olga", "promote cart --from staging --to prod --dry-run").await;
-    assert!(refused.code != Some(0) && refused.err.contains("may have moved a file"), "{refused:?}");
+    assert!(refused.code != Some(0) && refused.err.contains("may have added, changed or moved a file"), "{refused:?}");
 
     shop.journey.forge.clear_faults();
     shop.promote("olga", "cart --yes --wait", 0, "Promoted 1 service").await;

@@ -66,6 +66,19 @@ async fn a_service_with_a_hotfix_is_left_out() {
 }
 
 #[tokio::test]
+async fn a_hotfix_that_still_waits_is_named_as_a_change_until_it_is_withdrawn() {
+    let shop = Shop::new(&STAGED).await;
+    shop.expect("olga", "pause -m freeze", 0, "").await;
+    let waiting = shop.send("olga", &format!("set {} imageTag=v1-fix", path("prod/cart"))).await;
+
+    let refused = shop.promote("olga", "cart --yes", 1, "a change to v1-fix, which staging never had, is underway in prod").await;
+    assert!(!refused.err.contains("has the hotfix"), "{refused:?}");
+
+    shop.expect("olga", &format!("withdraw {waiting}"), 0, "").await;
+    shop.promote("olga", "cart --yes", 0, "").await;
+}
+
+#[tokio::test]
 async fn the_rollback_of_a_file_names_what_stays_of_the_promotion() {
     let shop = Shop::new(&[]).await;
     let images = |tag: &str| format!("images:\n- {{name: cart, newTag: {tag}}}\n- {{name: mail, newTag: {tag}}}\n");
