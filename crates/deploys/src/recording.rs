@@ -92,7 +92,9 @@ pub fn of_batch(places: &Places, members: &Members, base: &BaseFiles, rendered: 
             }
         }
         let before = base.get(path).and_then(|file| file.text.as_ref()?.as_deref().ok());
-        if let Some(before) = before.filter(|_| written.contains_key(path)) {
+        if written.contains_key(path)
+            && let Some(before) = before
+        {
             for own in edits.chunk_by(|a, b| a.0 == b.0) {
                 changes.extend(of_aliases(places, path, before, own, patterns));
             }

@@ -28,7 +28,11 @@ impl Part {
 
     /// For a service whose name is not in its paths: the folder before its environment, if that folder has a telling name.
     pub(crate) fn probable_folder(&self) -> Option<&str> {
-        let (before, _) = self.path.split_once('*').filter(|_| self.service.is_some() && self.folders.is_empty())?;
+        if self.service.is_none() || !self.folders.is_empty() {
+            return None;
+        }
+
+        let (before, _) = self.path.split_once('*')?;
         Some(folder_of(before)).filter(|folder| name_of_file(folder).is_some())
     }
 

@@ -164,7 +164,7 @@ pub(super) fn with_partners(version: &Version, files: &Files<'_>) -> Result<Vec<
         for (number, copied) in copies.iter_mut().enumerate() {
             copied.layers = if number == 0 { layered.value.clone() } else { layered.partner.clone() };
             // If no file has the key, each one can add it.
-            let winner = paths.iter().position(|path| *path == copied.pair.to.path).filter(|_| copied.old != Kept::Missing);
+            let winner = if copied.old == Kept::Missing { None } else { paths.iter().position(|path| *path == copied.pair.to.path) };
             copied.later = layered.places_in(&paths[winner.unwrap_or(0)..], &copied.pair.to);
         }
     }

@@ -41,7 +41,7 @@ pub(super) struct LayeredKey {
 impl LayeredKey {
     pub fn of(table: &Table, sides: [Option<&Layers>; 2], followers: Vec<(String, Vec<String>)>) -> Self {
         let keys = &table.known.keys;
-        let winner = |layers: &Layers| place_of(&keys[layers.winner]).filter(|_| keys[layers.winner].value != Kept::Missing);
+        let winner = |layers: &Layers| if keys[layers.winner].value == Kept::Missing { None } else { place_of(&keys[layers.winner]) };
         let places = |layers: &Layers| layers.keys.iter().filter_map(|key| place_of(&keys[*key])).collect::<Vec<_>>();
         let covers_value = |layers: &Layers| {
             let mut earlier = layers.overridden().iter().map(|key| &keys[*key].value);

@@ -46,7 +46,9 @@ impl Team {
             self.look_at_runs().await?;
             if let Some(Fault { rule, details }) = batches::outdated(&self.seen, &batch).map(|outdated| outdated.fault()) {
                 patience.wait(&self.muster, rule, &details).await?;
-            } else if let Some(hold) = batches::waiting_hold(&self.seen, &batch).filter(|_| !self.is_paused) {
+            } else if !self.is_paused
+                && let Some(hold) = batches::waiting_hold(&self.seen, &batch)
+            {
                 patience.wait(&self.muster, "a hold waits for another batch", &hold.line).await?;
             } else {
                 return Ok(Some(batch));
