@@ -5,6 +5,8 @@ mod forms;
 pub mod limits;
 mod lists;
 
+use places::Places;
+
 use crate::access_layout::{AccessLayout, Form, Listing, NO_ACCESSES};
 use crate::freeze::{Freeze, FreezeWish};
 use crate::input_error::InputError;
@@ -96,6 +98,11 @@ impl Settings {
 
     pub fn access_layout(&self) -> AccessLayout {
         AccessLayout { path_template: self.path_template.clone(), listing: self.listing.clone() }
+    }
+
+    /// The reader and writer of the files with accesses.
+    pub fn places(&self) -> Places {
+        self.access_layout().places().into_owned()
     }
 }
 

@@ -20,7 +20,7 @@ pub struct Reach {
 impl Reach {
     pub fn of(settings: &Settings) -> Self {
         let keeps_accesses = settings.listing.is_some() || settings.path_template != NO_ACCESSES;
-        let places = keeps_accesses.then(|| settings.access_layout().places().into_owned());
+        let places = keeps_accesses.then(|| settings.places());
         Self { places, allowed_prefixes: settings.allowed_prefixes.clone() }
     }
 }

@@ -28,7 +28,7 @@ pub async fn edited_persons(relay: &Relay, target: &TargetKey) -> Result<BTreeSe
     };
     let project = ProjectRef::of(&partition.settings);
     let head = follow(relay, &project).await?;
-    let places = partition.settings.access_layout().places().into_owned();
+    let places = partition.settings.places();
     let selected = BTreeSet::from([(target.clone(), None)]);
     let recorded = recorded::of_targets(store, std::slice::from_ref(target)).await?;
     let selection = Selection { places: &places, prefixes: &partition.settings.allowed_prefixes, selected: &selected, recorded: &recorded };

@@ -36,7 +36,7 @@ pub(super) async fn record_all(relay: &Relay, moved: &Moved<'_>, partitions: &[P
     // The stored targets need no forge, so they become due also if it fails.
     let mut result = Ok(());
     for partition in partitions {
-        let places = partition.settings.access_layout().places().into_owned();
+        let places = partition.settings.places();
         let only = Only { prefixes: &partition.settings.allowed_prefixes, ..Only::default() };
         let mut all = match Survey::begin(moved.project.at(&*relay.forge, moved.head), &places, only).await {
             Ok(survey) => survey.targets(),

@@ -45,7 +45,7 @@ pub async fn partitions_of(store: &Store, project: &ProjectRef) -> Result<Vec<Pa
 /// The database did not answer.
 pub async fn places_of(store: &Store, project: &ProjectRef) -> Result<Vec<Places>, StoreError> {
     let partitions = partitions_of(store, project).await?;
-    Ok(partitions.iter().map(|partition| partition.settings.access_layout().places().into_owned()).collect())
+    Ok(partitions.iter().map(|partition| partition.settings.places()).collect())
 }
 
 /// The target of a change that names none, on the branch of this partition.

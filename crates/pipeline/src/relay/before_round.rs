@@ -43,7 +43,7 @@ impl Relay {
         let Some(found) = partitions::partition(&self.store, partition).await? else { return Ok(()) };
         let Some((path, id, branch)) = batch::project(&self.store, partition).await? else { return Ok(()) };
         let project = ProjectRef::new(path, id, branch);
-        let places = found.settings.access_layout().places().into_owned();
+        let places = found.settings.places();
         let first: Vec<&OperationId> = requests.iter().take(WAITING_FOR_READER_MAX).collect();
         let members = changes(&self.store, &first).await?;
 

@@ -125,7 +125,7 @@ impl Scope {
     }
 
     pub fn of(partition: Partition) -> Self {
-        Self { places: partition.settings.access_layout().places().into_owned(), partition, target: None, person: None }
+        Self { places: partition.settings.places(), partition, target: None, person: None }
     }
 
     /// Whether the stored access belongs to this partition. Another one may have a target of the same name.

@@ -135,5 +135,5 @@ async fn of_branch(
 fn reads(owner: &Partition, other: &Partition, path: &str) -> bool {
     let settings = &owner.settings;
     let is_same_branch = have_one_branch(settings, &other.settings);
-    is_same_branch && !is_excluded(path, &settings.allowed_prefixes) && settings.access_layout().places().is_source(path, None)
+    is_same_branch && !is_excluded(path, &settings.allowed_prefixes) && settings.places().is_source(path, None)
 }

@@ -120,7 +120,7 @@ pub async fn readable_partition(
     let Some(caller) = caller else { return Ok(Ok(found)) };
     let rights = Rights::new(caller, rule_sets(store).await?);
     for &(path, edit) in places {
-        let (act, why) = if edit.is_some() && found.settings.access_layout().places().touches_access(path, edit) {
+        let (act, why) = if edit.is_some() && found.settings.places().touches_access(path, edit) {
             (Act::ReadAccessInFile, "it is part of an access, which only operators read in the file")
         } else {
             (Act::ReadValue, "readers may, and callers whom a rule lets ask for or approve a change of this file")

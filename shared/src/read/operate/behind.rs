@@ -65,7 +65,7 @@ async fn read(store: &Store, counted: Counted) -> Result<Vec<Behind>, StoreError
 /// `rows`: the oldest first.
 fn of_partition(partition: &Partition, rows: &[LateWork], counted: Counted) -> Option<Behind> {
     let settings = &partition.settings;
-    let places = settings.access_layout().places().into_owned();
+    let places = settings.places();
     let counts = |path: &str| match counted {
         Counted::AllFiles => is_allowed(path, &settings.allowed_prefixes),
         Counted::FilesWithAccesses => is_allowed(path, &settings.allowed_prefixes) && places.is_source(path, None),

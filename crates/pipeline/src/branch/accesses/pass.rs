@@ -55,7 +55,7 @@ impl<'p> Pass<'p> {
             if touched.selected.is_empty() {
                 return Ok(());
             }
-            Self { relay, moved, partition, places: partition.settings.access_layout().places().into_owned(), touched }.repeat().await
+            Self { relay, moved, partition, places: partition.settings.places(), touched }.repeat().await
         })
     }
 

@@ -71,7 +71,7 @@ impl Touched {
         all: &[Partition],
         files: &[ChangedFile],
     ) -> Result<Self, EffectError> {
-        let places = partition.settings.access_layout().places().into_owned();
+        let places = partition.settings.places();
         let is_own = |path: &str| places.is_source(path, None) && !is_excluded(path, &partition.settings.allowed_prefixes);
         let mut files: Vec<&ChangedFile> = files.iter().filter(|file| is_own(&file.path)).collect();
         let outside = moved_out(relay, moved, all, &files).await?;
@@ -133,7 +133,7 @@ async fn moved_out(relay: &Relay, moved: &Moved<'_>, all: &[Partition], files: &
     for departure in moves::from_paths(&relay.store, &moved.project.path, &moved.project.target_branch, &paths).await? {
         let is_this_deletion = deleted.get(departure.from.as_str()) == Some(&departure.commit_sha.as_str())
             || moved.commits.iter().any(|commit| commit.id == departure.commit_sha);
-        let is_in_places = all.iter().any(|partition| partition.settings.access_layout().places().is_source(&departure.to, None));
+        let is_in_places = all.iter().any(|partition| partition.settings.places().is_source(&departure.to, None));
         if departure.is_sure() && is_this_deletion && !is_in_places {
             outside.insert(departure.from);
         }

@@ -53,7 +53,7 @@ struct Moved<'m> {
 /// The database or the forge did not answer, or the accesses have changed at each attempt.
 pub async fn rename_targets(relay: &Relay, project: &ProjectRef, moves: &[FileMove]) -> Result<Vec<Renaming>, EffectError> {
     let partitions = partitions_of(&relay.store, project).await?;
-    let home = |partition: Partition| Home { places: partition.settings.access_layout().places().into_owned(), partition };
+    let home = |partition: Partition| Home { places: partition.settings.places(), partition };
     let homes: Vec<Home> = partitions.into_iter().map(home).collect();
 
     let mut targets = Vec::new();

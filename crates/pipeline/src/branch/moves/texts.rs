@@ -28,7 +28,7 @@ pub(super) struct Texts<'t> {
 
 impl<'t> Texts<'t> {
     pub fn new(relay: &'t Relay, project: &'t ProjectRef, partitions: &[Partition]) -> Self {
-        let places = partitions.iter().map(|partition| partition.settings.access_layout().places().into_owned()).collect();
+        let places = partitions.iter().map(|partition| partition.settings.places()).collect();
         Self { relay, project, places, members: BTreeSet::new(), outlines: Outlines::new() }
     }
 

@@ -108,7 +108,7 @@ struct Key {
 }
 
 fn values_in(partition: &Partition, path: &str, text: &str, keys: &[&Edit]) -> Vec<Kept> {
-    found(&partition.settings.access_layout().places(), path, Some(text), keys, &partition.settings.secrets)
+    found(&partition.settings.places(), path, Some(text), keys, &partition.settings.secrets)
 }
 
 /// The lock of a chart can return with its whole list of dependencies, of which the history has only a digest.
@@ -132,7 +132,7 @@ fn with_values(partition: &Partition, path: &str, text: &str, places: Vec<Edit>)
 ///
 /// The list ends where the path had another file. `is_reused`: an earlier file has moved away from the path.
 async fn changes(tip: At<'_>, partition: &Partition, path: &str, is_reused: bool, keys: &mut [Key]) -> ForgeResult<Vec<FoundCommit>> {
-    let places = [partition.settings.access_layout().places().into_owned()];
+    let places = [partition.settings.places()];
     let mut changes = Vec::new();
     let mut newer: Option<(Commit, String)> = None;
     let mut has_gap = false;

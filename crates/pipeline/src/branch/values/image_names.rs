@@ -169,7 +169,7 @@ impl Versions<'_> {
         let Some(text) = self.contents.text(commit, path) else { return Ok(Kept::Unknown) };
 
         let settings = &self.partition.settings;
-        Ok(found(&settings.access_layout().places(), path, Some(text), &[name], &settings.secrets).pop().unwrap_or_default())
+        Ok(found(&settings.places(), path, Some(text), &[name], &settings.secrets).pop().unwrap_or_default())
     }
 }
 

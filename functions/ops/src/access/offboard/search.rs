@@ -77,7 +77,7 @@ pub(super) async fn all_branches(
             continue;
         }
         let layouts = AccessLayouts {
-            places: sharing.iter().map(|one| one.settings.access_layout().places().into_owned()).collect(),
+            places: sharing.iter().map(|one| one.settings.places()).collect(),
             no_access: sharing.iter().flat_map(|one| one.settings.no_access.clone()).collect(),
         };
         let cursor = if key.as_str() == first { resumed.take() } else { None };

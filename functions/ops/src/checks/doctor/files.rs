@@ -19,7 +19,7 @@ struct Search {
 
 /// Reads as many files as the time and the forge's rate limit allow.
 pub async fn examine(forge: &dyn Forge, partition: &Partition, until: Instant) -> Vec<Check> {
-    let places = partition.settings.access_layout().places().into_owned();
+    let places = partition.settings.places();
     if !places.needs_texts() {
         return Vec::new();
     }

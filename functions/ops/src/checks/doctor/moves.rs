@@ -100,7 +100,7 @@ pub(super) async fn of_expiries(store: &Store, expiring: &[Recorded]) -> Result<
         for access in accesses {
             let own_moves: Vec<&FileMove> = access.granted.paths().into_iter().filter_map(|path| arrived.get(path)).flatten().collect();
             for moved in own_moves {
-                let name = all.iter().find_map(|partition| partition.settings.access_layout().places().target_of_path(&moved.from));
+                let name = all.iter().find_map(|partition| partition.settings.places().target_of_path(&moved.from));
                 let Some(old_target) = name.and_then(|name| TargetKey::parse(name).ok()) else { continue };
 
                 let twins = recorded::of_names(store, &[(access.row.subject_id.clone(), old_target.clone())]).await?;
