@@ -15,6 +15,8 @@ use crate::forge::Commit;
 
 /// So many merges that the head has left behind are compared with it.
 const PASSED_MERGES_MAX: usize = 4;
+/// The step of the rows that follow all new commits. Such a row of commits compares a merge that the head has left behind.
+pub(super) const BEHIND_LINE: u32 = u32::MAX;
 
 /// What a read has found. `position` is the one before.
 pub(super) struct Found<'f> {
@@ -47,30 +49,31 @@ impl Found<'_> {
         let mut needs_all_files = position.has_skipped_files;
         let mut work = Vec::new();
         if moved.is_complete {
-            work.extend(series.into_iter().map(|(before, after)| self.row(WorkKind::Commits, after, line.id(before), line.id(after))));
+            work.extend(
+                series.into_iter().map(|(before, after)| self.row(WorkKind::Commits, after as u32, line.id(before), line.id(after))),
+            );
         } else {
-            work.push(self.row(WorkKind::Commits, line.last_number(), from, moved.head));
+            work.push(self.row(WorkKind::Commits, line.last_number() as u32, from, moved.head));
             // A comparison of the two heads would miss a person who undoes a batch.
             let may_hide_a_batch = moved.commits.is_empty() && self.recent.iter().any(|batch| !batch.is_followed);
             needs_all_files |= may_hide_a_batch || !moved.batches.is_empty();
         }
 
-        let behind_line = line.last_number() + 1;
         let passed = self.passed_merges(store, &line).await?;
-        work.extend(passed.iter().take(PASSED_MERGES_MAX).map(|merge| self.row(WorkKind::Commits, behind_line, merge, moved.head)));
+        work.extend(passed.iter().take(PASSED_MERGES_MAX).map(|merge| self.row(WorkKind::Commits, BEHIND_LINE, merge, moved.head)));
         if needs_all_files || passed.len() > PASSED_MERGES_MAX {
-            work.push(self.row(WorkKind::AllFiles, behind_line, moved.head, moved.head));
+            work.push(self.row(WorkKind::AllFiles, BEHIND_LINE, moved.head, moved.head));
         }
 
         work.extend(self.files(self.files_out_of_order(store).await?));
         Ok(work)
     }
 
-    fn row(&self, kind: WorkKind, step: usize, before: &str, after: &str) -> Work {
+    fn row(&self, kind: WorkKind, step: u32, before: &str, after: &str) -> Work {
         Work {
             kind,
             number: self.number,
-            step: step as u32,
+            step,
             since_sha: self.moved.from.unwrap_or(self.moved.head).to_owned(),
             since_at: self.position.read_at,
             before_sha: before.to_owned(),

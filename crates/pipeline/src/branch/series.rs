@@ -8,6 +8,7 @@ use shared::read::moves::to_carry;
 use shared::read::partitions::Partition;
 use shared::read::sweep::unread::{Unread, UnreadFile, Work, WorkKind};
 
+use super::left::BEHIND_LINE;
 use super::line::{Line, parts};
 use super::moves::{self, Comparison, PATH_BYTES_MAX};
 use super::next::{PART_FILES, is_final, is_unlisted};
@@ -51,6 +52,8 @@ impl Reader<'_> {
         let mut next = match classify(&files, &partitions) {
             Change::Elsewhere => Vec::new(),
             Change::Edits => file_rows(work, files.iter().map(with_ids), &partitions),
+            // The rows of the new commits find their moves. A second search would carry a swap twice.
+            Change::Paths if work.step == BEHIND_LINE => file_rows(work, files.iter().map(with_ids), &partitions),
             Change::Paths => {
                 let relevant = files.iter().filter(|file| is_owned(&file.path, &partitions) || may_be_end_of_move(file));
                 let listed = Work { files: Some(relevant.map(with_ids).collect()), ..work.clone() };

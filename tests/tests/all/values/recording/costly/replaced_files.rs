@@ -74,6 +74,29 @@ async fn swapped_files_keep_their_holds_and_their_history() {
 }
 
 #[tokio::test]
+async fn a_swap_counts_once_after_a_force_push_has_removed_an_unread_merge() {
+    for reads_between in [true, false] {
+        let (journey, fax, _) = two_services().await;
+        push(&journey, &[(THIRD, &service("till", "v1"))]).await;
+        landed(&journey, hold_in(STORE, 50)).await;
+        follow_all(&journey.relay).await;
+
+        let before = journey.forge.git(&["rev-parse", "main"]).expect("a head");
+        landed(&journey, build(2, THIRD)).await;
+        journey.forge.git(&["update-ref", "refs/heads/main", &before]).expect("a force-push");
+        if reads_between {
+            follow_all(&journey.relay).await;
+        }
+        push(&journey, &[(SHOP, &service("chat", "v50")), (STORE, &fax)]).await;
+
+        assert_eq!(held(&journey).await, format!("default {SHOP}"), "{reads_between}");
+        assert_eq!(tags(&journey, STORE).await, ["v40 v100"], "{reads_between}");
+        assert_eq!(tags(&journey, THIRD).await, ["v2 v1", "v1 v2"], "{reads_between}");
+        journey.world.assert_invariants().await;
+    }
+}
+
+#[tokio::test]
 async fn a_new_service_at_the_path_of_a_renamed_one_begins_without_a_history() {
     let (journey, fax, _) = two_services().await;
     push(&journey, &[(THIRD, &fax), (SHOP, &service("till", "v1"))]).await;
