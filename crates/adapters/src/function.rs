@@ -176,6 +176,11 @@ pub fn check_stack(event: &mut Value, own_api_id: Option<&str>) -> Result<(), St
     }
 }
 
+/// Whether the member of an event is this field as people type it: `dryRun`, `dry-run` and `dryrun` all mean `dry_run`.
+pub fn is_spelling_of(member: &str, field: &str) -> bool {
+    member.replace(['_', '-'], "").eq_ignore_ascii_case(&field.replace('_', ""))
+}
+
 /// Writes the metrics of an invocation before its answer is sent.
 pub async fn with_metrics<T>(invocation: impl Future<Output = T>) -> T {
     let answer = invocation.await;

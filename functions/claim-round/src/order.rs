@@ -1,10 +1,13 @@
 //! Reads from an event why rounds start, and in which partitions.
 
+use adapters::function::is_spelling_of;
 use api::ops::orders::Round as Manual;
 use model::ids::PartitionKey;
 use model::input_error::InputError;
 use model::state::Trigger;
 use serde_json::Value;
+
+const FIELDS: [&str; 4] = ["partition", "max_requests", "requested_by", "dry_run"];
 
 /// Why rounds start, and in which partitions.
 pub struct Order {
@@ -27,23 +30,35 @@ impl Order {
 /// A schedule sends an event with `detail-type`, and so does our relay for a follow-up round. Everything else is the
 /// payload of a person or a program.
 pub(super) fn read(event: Value) -> Result<Order, InputError> {
-    if event.get("detail-type").is_some() {
-        let detail = match event.get("detail") {
-            Some(detail) if event["source"] == "muster" => detail,
-            _ => return Ok(Order::scheduled()),
-        };
-        let partition = serde_json::from_value(detail["partition"].clone())
-            .map_err(|why| InputError::general(format!("the follow-up names no partition: {why}; no round was run")))?;
-        return Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) });
+    if event.get("detail-type").is_none() {
+        return Ok(Order { trigger: Trigger::Manual, manual: read_fields(&event)?, was_asked: false });
     }
-    let manual = if event.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(event.clone()) };
+
+    // EventBridge has its own members. A person may have added the fields of a round beside them.
+    let mut fields = event.as_object().cloned().unwrap_or_default();
+    fields.retain(|name, _| FIELDS.iter().any(|field| is_spelling_of(name, field)));
+    let detail = match event.get("detail") {
+        Some(detail) if event["source"] == "muster" => detail,
+        _ => return Ok(Order { manual: read_fields(&fields.into())?, ..Order::scheduled() }),
+    };
+
+    if let Some(name) = fields.keys().next() {
+        return Err(InputError::unknown(name, format!("a follow-up takes no {name}; send only the fields of a round; no round was run")));
+    }
+    let partition = serde_json::from_value(detail["partition"].clone())
+        .map_err(|why| InputError::general(format!("the follow-up names no partition: {why}; no round was run")))?;
+    Ok(Order { was_asked: detail["asked"] == true, ..Order::follow_up(partition) })
+}
+
+fn read_fields(fields: &Value) -> Result<Manual, InputError> {
+    let manual = if fields.is_null() { Ok(Manual::default()) } else { serde_json::from_value::<Manual>(fields.clone()) };
     let manual = manual.map_err(|why| {
-        wrong_field(&event).unwrap_or_else(|| InputError::general(format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run")))
+        wrong_field(fields).unwrap_or_else(|| InputError::general(format!("the payload is not one of {{}}, null or {{\"partition\",\"max_requests\",\"requested_by\",\"dry_run\"}}: {why}; no round was run")))
     })?;
     if manual.max_requests == Some(0) {
         return Err(InputError::invalid("max_requests", "max_requests is 0; leave it out, or give at least 1; no round was run"));
     }
-    Ok(Order { trigger: Trigger::Manual, manual, was_asked: false })
+    Ok(manual)
 }
 
 /// The first field that is wrong by itself.
@@ -52,7 +67,7 @@ fn wrong_field(event: &Value) -> Option<InputError> {
         let why = serde_json::from_value::<Manual>(serde_json::json!({ name: value })).err()?;
         let name: String = name.chars().take(80).collect();
         let sentence = format!("{name}: {why}; no round was run");
-        let is_known = ["partition", "max_requests", "requested_by", "dry_run"].contains(&name.as_str());
+        let is_known = FIELDS.contains(&name.as_str());
         Some(if is_known { InputError::invalid(&name, sentence) } else { InputError::unknown(&name, sentence) })
     })
 }
@@ -68,6 +83,15 @@ mod tests {
             let mistake = json!(read(json!({ field: "A B" })).err());
             assert!(mistake["field"] == field && mistake["code"] == code, "{mistake}");
         }
+    }
+
+    #[test]
+    fn a_follow_up_refuses_the_fields_of_a_round() {
+        let mut event = pipeline::rounds::follow_up_event(&PartitionKey::default_partition());
+        assert_eq!(read(event.clone()).map(|order| order.trigger), Ok(Trigger::FollowUp));
+
+        event["dry_run"] = true.into();
+        assert_eq!(json!(read(event).err())["field"], "dry_run");
     }
 
     #[test]

@@ -33,6 +33,24 @@ async fn every_sample_event_of_a_round_starts_a_round() {
 }
 
 #[tokio::test]
+async fn the_event_of_a_schedule_takes_the_fields_of_a_round() {
+    let journey = Journey::new().await;
+    journey.world.admitted(grant("alice", "db")).await;
+    let round = async |field: &str, value: Value| {
+        let mut event = sample("schedule-eventbridge-rule.json");
+        event[field] = value;
+        json!(claim_round::handle(&journey.relay, event, stop_at()).await.expect("a round always answers"))
+    };
+
+    assert_eq!(round("dry_run", json!(true)).await["rounds"][0]["outcome"], "would_claim");
+    assert_eq!(round("dryRun", json!(true)).await["mistakes"][0]["field"], "dryRun");
+    assert_eq!(round("partition", json!("other")).await["rounds"][0]["partition"], "other");
+    assert_eq!(journey.world.count("merge_batch").await, 0);
+
+    assert_eq!(round("note", json!("of a newer EventBridge")).await["rounds"][0]["outcome"], "claimed");
+}
+
+#[tokio::test]
 async fn the_sample_event_of_a_sweep_starts_a_sweep() {
     let journey = Journey::new().await;
     let report = sweep::handle(&journey.relay, sample("schedule.json"), stop_at()).await.expect("a sweep always answers");
@@ -44,9 +62,14 @@ async fn a_sweep_refuses_a_dry_run() {
     let journey = Journey::new().await;
     journey.world.admitted(grant("alice", "db")).await;
     journey.claimed().await;
-    for (dry_run, batches, problems) in [(json!(true), 0, 1), (json!("true"), 0, 1), (json!(false), 1, 0)] {
-        let report = sweep::handle(&journey.relay, json!({ "dry_run": dry_run }), stop_at()).await.expect("a sweep always answers");
-        assert_eq!((report.batches.looked_at, report.problems.len()), (batches, problems), "{dry_run}: {report:?}");
+    for (event, batches, problems) in [
+        (json!({ "dry_run": true }), 0, 1),
+        (json!({ "dry_run": "true" }), 0, 1),
+        (json!({ "dryRun": true }), 0, 1),
+        (json!({ "dry_run": false }), 1, 0),
+    ] {
+        let report = sweep::handle(&journey.relay, event.clone(), stop_at()).await.expect("a sweep always answers");
+        assert_eq!((report.batches.looked_at, report.problems.len()), (batches, problems), "{event}: {report:?}");
     }
 }
 
