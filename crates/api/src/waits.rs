@@ -31,6 +31,9 @@ pub struct Situation {
     /// Fewer rounds start, because little is left of the forge's hourly rate limit.
     #[serde(deserialize_with = "truth")]
     pub is_budget_low: bool,
+    /// A round waits for so many requests, but at most for `max_wait_s`.
+    pub min_requests: u64,
+    pub max_wait_s: u64,
     /// The batch that holds the partition's slot.
     pub batch: Option<(ActiveBatch, BatchDetails)>,
     /// This batch contains the request.
@@ -196,6 +199,15 @@ pub fn budget_reason(situation: &Situation) -> Option<&'static str> {
     None
 }
 
+/// Why the next round may not take a request at once. Its merge then has no estimate. A hold waits for no other requests.
+fn delay_reason(situation: &Situation) -> Option<String> {
+    let Situation { min_requests, max_wait_s, .. } = situation;
+    if *min_requests > 1 && *max_wait_s > 0 && !situation.is_hold {
+        return Some(format!("a round begins when {min_requests} requests wait, or when one has waited for {max_wait_s} s"));
+    }
+    budget_reason(situation).map(str::to_owned)
+}
+
 /// Why a request waits for the reader of the branch.
 pub fn unread_reason(situation: &Situation, commit: &str) -> String {
     if situation.unread_file.is_some() {
@@ -244,8 +256,8 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             Waits::new(FORGE_AWAY, reason, None)
         }
         Wait::Round if situation.is_suspect => divided("the next round follows"),
-        Wait::Round => match budget_reason(situation) {
-            Some(reason) => say(reason.into(), None),
+        Wait::Round => match delay_reason(situation) {
+            Some(reason) => say(reason, None),
             None => say("the next round takes the request".into(), usual_s),
         },
         Wait::Operator { is_failing: false } => {
@@ -284,7 +296,7 @@ pub fn tell_requester(situation: &Situation, revokes: bool, usual_s: Option<u64>
             say(format!("{what} merges when its pipeline passes{note}"), left_s.filter(|left_s| *left_s > 0))
         }
         Wait::Opening { .. } | Wait::Pipeline if situation.is_suspect => divided(&format!("batch {id} must end first")),
-        Wait::Opening { .. } | Wait::Pipeline => match budget_reason(situation) {
+        Wait::Opening { .. } | Wait::Pipeline => match delay_reason(situation) {
             Some(reason) => Waits::new("batch_before", format!("batch {id} must end first; {reason}"), None),
             None => Waits::new("batch_before", format!("batch {id} must end first; then the next batch takes the request"), after(left_s)),
         },

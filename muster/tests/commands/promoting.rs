@@ -165,6 +165,22 @@ async fn a_rollback_that_is_sent_twice_leaves_nothing_to_correct() {
 }
 
 #[tokio::test]
+async fn a_request_that_waits_for_more_requests_gets_no_estimate() {
+    let shop = Shop::new(&[("prod/cart", "imageTag: v1\n")]).await;
+    let file = path("prod/cart");
+    shop.expect("olga", &format!("set {file} imageTag=v2 --wait"), 0, "").await;
+    shop.expect("olga", "partition set default --set min_requests=50 --set max_wait_s=3600 -m gather", 0, "").await;
+
+    let request = shop.send("olga", &format!("set {file} imageTag=v3")).await;
+    let waits = shop.expect("olga", &format!("show {request} --json"), 0, "").await.json()["waits"].clone();
+    assert_eq!(waits["reason"], "a round begins when 50 requests wait, or when one has waited for 3600 s", "{waits}");
+    assert!(waits["about_s"].is_null(), "{waits}");
+
+    // A hold does not wait for them.
+    shop.expect("olga", &format!("rollback {file} --yes --wait"), 0, "").await;
+}
+
+#[tokio::test]
 async fn the_services_that_differ_are_promoted_in_one_merge_request() {
     let shop = Shop::new(&[
         ("staging/cart", "image:\n  repository: a/cart\n  tag: 1.10\nreplicas: 1\n"),

@@ -24,6 +24,7 @@ const READ_SITUATION: &str = sql!(
         'is_forge_away', EXISTS (SELECT 1 FROM forge_circuit WHERE state <> {ForgeState::Closed} AND until_at > CURRENT_TIMESTAMP(6)), \
         'is_budget_low', EXISTS (SELECT 1 FROM forge_circuit \
             WHERE state = {ForgeState::Closed} AND detail IS NOT NULL AND noted_at >= CURRENT_TIMESTAMP(6) - INTERVAL ? SECOND), \
+        'min_requests', settings.min_requests, 'max_wait_s', settings.max_wait_s, \
         'is_member', EXISTS (SELECT 1 FROM merge_batch_member claim \
             WHERE claim.batch_id = batch.id AND claim.operation_id = ? AND claim.outcome IS NULL), \
         'is_hold', EXISTS (SELECT 1 FROM place_mark mark WHERE mark.operation_id = waiting.operation_id AND mark.holds = 1), \
