@@ -24,6 +24,12 @@ pub async fn set(caller: &Caller, no_progress_s: u32) -> Result<()> {
     caller.order(order, &reason).await
 }
 
+/// While fewer requests wait, only a manual round takes them.
+pub async fn set_min_requests(caller: &Caller, count: u32) -> Result<()> {
+    let order = json!({ "action": "set_partition", "partition": "default", "min_requests": count });
+    caller.order(order, &format!("the demo sets min_requests to {count}")).await
+}
+
 /// Pauses the partition during `admit`, so that the next round takes all its requests, however slow the machine is.
 pub async fn gather<T>(caller: &Caller, admit: impl Future<Output = Result<T>>) -> Result<T> {
     caller.order(json!({ "action": "pause", "partition": "default" }), "the demo gathers requests").await?;

@@ -23,6 +23,8 @@ const PIPELINE_TAKES: Duration = Duration::from_millis(800);
 pub const ROUND_LIMIT: Duration = Duration::from_secs(90);
 /// Limit on a batch that shows no progress, in seconds, while the demo waits for it.
 const IMPATIENT_S: u32 = 4;
+/// More requests than a scene sends. With this minimum, they start no round themselves, and the scene can show another trigger.
+const MANY_REQUESTS: u32 = 50;
 
 /// Files that must be on the target branch at the end, and files that must not.
 const LANDED: [&str; 9] = [
@@ -56,6 +58,7 @@ fn ordinary_pipeline() -> PipelinePlan {
 /// Six grants, a duplicate and a refusal; then a round that EventBridge Scheduler starts.
 async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -> Result<()> {
     heading("requests, and a scheduled round");
+    partition::set_min_requests(caller, MANY_REQUESTS).await?;
     let ana = Ask::grant("demo-1", "ana@example.com", "billing-db");
     let mut operations = vec![caller.admit(&ana).await?];
     for ask in [
@@ -84,6 +87,7 @@ async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching
         .with("change", json!({ "files": [{ "path": ".gitlab-ci.yml", "content": "script: [true]\n" }] }))
         .noting("writes CI rules");
     caller.ask(&forbidden, 400).await?;
+    partition::set_min_requests(caller, 1).await?;
 
     let schedule = json!({
         "name": "demo-round",
@@ -100,11 +104,13 @@ async fn scheduled_round(stack: &Stack, caller: &Caller, watching: &mut Watching
 /// A revoke and a grant; then a round that is started by hand.
 async fn manual_round(stack: &Stack, caller: &Caller, watching: &mut Watching<'_>) -> Result<()> {
     heading("a revoke, and a manual round");
+    partition::set_min_requests(caller, MANY_REQUESTS).await?;
     let operations = [
         caller.admit(&Ask::revoke("demo-8", "ana@example.com", "billing-db")).await?,
         caller.admit(&Ask::grant("demo-9", "hana@example.com", "warehouse")).await?,
     ];
     round(stack).await?;
+    partition::set_min_requests(caller, 1).await?;
     watching.until(&operations, "MERGED", ROUND_LIMIT).await
 }
 
