@@ -181,6 +181,12 @@ pub fn is_spelling_of(member: &str, field: &str) -> bool {
     member.replace(['_', '-'], "").eq_ignore_ascii_case(&field.replace('_', ""))
 }
 
+/// Whether these members ask for a dry run, in any spelling.
+pub fn asks_for_dry_run(members: &Value) -> bool {
+    let mut members = members.as_object().into_iter().flatten();
+    members.any(|(name, value)| is_spelling_of(name, "dry_run") && !matches!(value, Value::Null | Value::Bool(false)))
+}
+
 /// Writes the metrics of an invocation before its answer is sent.
 pub async fn with_metrics<T>(invocation: impl Future<Output = T>) -> T {
     let answer = invocation.await;

@@ -1,6 +1,6 @@
 //! Reads from an event why rounds start, and in which partitions.
 
-use adapters::function::is_spelling_of;
+use adapters::function::{asks_for_dry_run, is_spelling_of};
 use api::ops::orders::Round as Manual;
 use model::ids::PartitionKey;
 use model::input_error::InputError;
@@ -32,6 +32,10 @@ impl Order {
 pub(super) fn read(event: Value) -> Result<Order, InputError> {
     if event.get("detail-type").is_none() {
         return Ok(Order { trigger: Trigger::Manual, manual: read_fields(&event)?, was_asked: false });
+    }
+
+    if asks_for_dry_run(&event["detail"]) {
+        return Err(InputError::invalid("detail", "detail takes no dry_run; send {\"dry_run\": true} instead; no round was run"));
     }
 
     // EventBridge has its own members. A person may have added the fields of a round beside them.

@@ -14,7 +14,7 @@ mod seen;
 
 use std::time::{Duration, Instant};
 
-use adapters::function::is_spelling_of;
+use adapters::function::asks_for_dry_run;
 use model::ids::BatchId;
 use model::state::Trigger;
 use pipeline::relay::{Relay, RelayReport};
@@ -110,8 +110,7 @@ fn branch_pause(period: Duration) -> Duration {
 /// Runs a full sweep, unless the event asks for a dry run.
 pub fn handle(relay: &Relay, event: Value, stop_at: Instant) -> BoxFuture<'_, Result<SweepReport, lambda_runtime::Error>> {
     Box::pin(async move {
-        let mut members = event.as_object().into_iter().flatten();
-        if members.any(|(name, value)| is_spelling_of(name, "dry_run") && !matches!(value, Value::Null | Value::Bool(false))) {
+        if asks_for_dry_run(&event) || asks_for_dry_run(&event["detail"]) {
             let refusal = "nothing was done, because a sweep has no dry run; send {} for a real sweep".to_owned();
             return Ok(SweepReport { problems: vec![refusal], ..SweepReport::default() });
         }

@@ -44,6 +44,7 @@ async fn the_event_of_a_schedule_takes_the_fields_of_a_round() {
 
     assert_eq!(round("dry_run", json!(true)).await["rounds"][0]["outcome"], "would_claim");
     assert_eq!(round("dryRun", json!(true)).await["mistakes"][0]["field"], "dryRun");
+    assert_eq!(round("detail", json!({ "dry_run": true })).await["mistakes"][0]["field"], "detail");
     assert_eq!(round("partition", json!("other")).await["rounds"][0]["partition"], "other");
     assert_eq!(journey.world.count("merge_batch").await, 0);
 
@@ -66,6 +67,7 @@ async fn a_sweep_refuses_a_dry_run() {
         (json!({ "dry_run": true }), 0, 1),
         (json!({ "dry_run": "true" }), 0, 1),
         (json!({ "dryRun": true }), 0, 1),
+        (json!({ "detail-type": "Scheduled Event", "detail": { "dry_run": true } }), 0, 1),
         (json!({ "dry_run": false }), 1, 0),
     ] {
         let report = sweep::handle(&journey.relay, event.clone(), stop_at()).await.expect("a sweep always answers");
