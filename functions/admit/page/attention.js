@@ -2,7 +2,7 @@
 
 import { read } from "muster/api.js";
 import { ago, element, link, linked, time } from "muster/elements.js";
-import { reasonOf } from "muster/reasons.js";
+import { HARMLESS, reasonOf } from "muster/reasons.js";
 import { requestLink } from "muster/titles.js";
 import { capitalized, label, REQUEST_STATES } from "muster/words.js";
 
@@ -12,8 +12,6 @@ import { capitalized, label, REQUEST_STATES } from "muster/words.js";
 export const ATTENTION_MAX = 5;
 /** Nobody can close a rejected change, so it is shown for this time. */
 const REJECTED_FOR_MS = 86_400_000;
-/** The normal end of a late or repeated job. The newer value is there, so nobody must act. */
-const HARMLESS = ["late_sequence", "landed_before"];
 
 /** One failure is usual, and its request shows it. The command has the same limit. */
 const SERIES_MIN = 2;

@@ -40,11 +40,15 @@ export function reasonOf(one) {
   return element("span", {}, linked(told.join(" ")), isKnown && pipeline ? [" ", outside(pipeline, "Show the pipeline")] : null);
 }
 
+/** The normal end of a late or repeated job. The newer value is there, so nobody must act. */
+export const HARMLESS = ["late_sequence", "landed_before"];
+
 /** @param {Request} request @returns {string | null} */
-export function nextStep({ status, action, withdraw_requested, may_return, may_withdraw, keeps_hold, failed_in_a_row }) {
+export function nextStep({ status, code, action, withdraw_requested, may_return, may_withdraw, keeps_hold, failed_in_a_row }) {
   const withdrawal = (/** @type {string} */ purpose) => (may_withdraw ? ` To ${purpose}, press Withdraw.` : "");
   const series = failed_in_a_row
     && `${failed_in_a_row} pipelines have failed in a row, some without this request, so the CI itself may be the cause. When it works,`;
+  if (status === "REJECTED" && HARMLESS.includes(code ?? "")) return null;
   if (status === "REJECTED" && series) return `${series} send the request again.`;
   if (status === "REJECTED") return "Correct this, and send the request again.";
   if (status === "CLOSED" && may_return) {

@@ -165,6 +165,22 @@ async fn a_rollback_that_is_sent_twice_leaves_nothing_to_correct() {
 }
 
 #[tokio::test]
+async fn the_advice_for_a_used_number_lands_the_new_value() {
+    let shop = Shop::new(&[("prod/cart", "imageTag: v1\n")]).await;
+    let set = |words: &str| format!("set {} {words}", path("prod/cart"));
+    shop.expect("olga", &set("imageTag=v2 --sequence 2 --wait"), 0, "").await;
+    shop.expect("olga", &set("imageTag=v1 --wait"), 0, "").await;
+
+    let request = shop.send("olga", &set("imageTag=v2-fix --sequence 2")).await;
+    shop.expect("olga", &format!("watch {request}"), 7, "").await;
+    shop.expect("olga", &format!("show {request}"), 0, "send the change again with --overwrite.").await;
+    shop.expect("olga", &format!("show {request} --json"), 0, "with overwrite and a new Idempotency-Key").await;
+
+    shop.expect("olga", &set("imageTag=v2-fix --sequence 2 --overwrite --wait"), 0, "").await;
+    assert_eq!(shop.text("prod/cart"), "imageTag: v2-fix");
+}
+
+#[tokio::test]
 async fn a_request_that_waits_for_more_requests_gets_no_estimate() {
     let shop = Shop::new(&[("prod/cart", "imageTag: v1\n")]).await;
     let file = path("prod/cart");

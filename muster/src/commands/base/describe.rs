@@ -8,7 +8,7 @@ use api::requests::RequestAnswer;
 use model::batch_step::BatchStep;
 use model::codes;
 use model::decide::settle::settlement::{TARGET_RED, VALUE_REPLACED};
-use model::decide::values::order::is_late;
+use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::forge_words::ForgeWords;
 use model::no_target::is_no_target;
 use model::state::{Action, OperationStatus};
@@ -122,8 +122,11 @@ pub fn next_step(request: &RequestAnswer, screen: &Screen) -> Option<String> {
         (OperationStatus::Closed, _) if request.may_return => {
             format!("If the newer request does not land, Muster sends this value again.{}", withdraw("prevent that"))
         }
-        (OperationStatus::Rejected, _) if is_late(request.code.as_deref()) => {
+        (OperationStatus::Rejected, _) if request.code.as_deref() == Some(LATE_SEQUENCE) => {
             "You need not do anything: each of its keys has the same value or a later one.".to_owned()
+        }
+        (OperationStatus::Rejected, _) if request.code.as_deref() == Some(LANDED_BEFORE) => {
+            "If its value must replace the later one, send the change again with --overwrite.".to_owned()
         }
         (OperationStatus::Rejected, _) if series.is_some() => format!("{first} ask again."),
         (OperationStatus::Rejected, _) => "If you still need it, correct the problem and ask again.".to_owned(),

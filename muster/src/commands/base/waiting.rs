@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use api::pace::Awaited;
 use api::requests::RequestAnswer;
-use model::decide::values::order::{HELD, is_late};
+use model::decide::values::order::{HELD, LANDED_BEFORE, LATE_SEQUENCE};
 use model::state::{Action, OperationStatus};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -233,7 +233,7 @@ fn not_merged(request: &RequestAnswer, screen: &Screen) -> Failure {
     }
     let kind = match (request.status.known(), request.code.as_deref()) {
         (Some(OperationStatus::Rejected), Some(HELD)) => Kind::Held,
-        (Some(OperationStatus::Rejected), code) if is_late(code) => Kind::Late,
+        (Some(OperationStatus::Rejected), Some(LANDED_BEFORE | LATE_SEQUENCE)) => Kind::Late,
         _ => Kind::No,
     };
     Failure::new(kind, lines.join("\n"))

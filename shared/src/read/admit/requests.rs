@@ -3,7 +3,7 @@
 use api::MergeRequestView;
 use api::lists::Listed;
 use model::columns::{by_code, truth};
-use model::decide::values::order::is_late;
+use model::decide::values::order::{LANDED_BEFORE, LATE_SEQUENCE};
 use model::ids::{BatchId, OperationId, Principal, SubjectId, TargetKey};
 use model::state::{AccessStatus, Action, OperationStatus};
 use mysql_async::Value as Sql;
@@ -131,8 +131,11 @@ impl RequestView {
                 "nothing: if the newer request does not land, Muster sends this value again; to prevent that, withdraw this request"
                     .to_owned()
             }
-            (OperationStatus::Rejected, _) if is_late(self.code.as_deref()) => {
+            (OperationStatus::Rejected, _) if self.code.as_deref() == Some(LATE_SEQUENCE) => {
                 "nothing: each of its places has the same value or a later one".to_owned()
+            }
+            (OperationStatus::Rejected, _) if self.code.as_deref() == Some(LANDED_BEFORE) => {
+                "if its value must replace the later one, send the change again with overwrite and a new Idempotency-Key".to_owned()
             }
             (OperationStatus::Rejected, _) => format!("{first} send the request again with a new Idempotency-Key"),
             _ => return None,

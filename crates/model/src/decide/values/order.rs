@@ -36,11 +36,6 @@ pub const CHANGED_BY_OTHERS: &str = "changed_by_others";
 /// Code of a request or a proposal that a newer change has replaced.
 pub const SUPERSEDED: &str = "superseded";
 
-/// Whether this code rejects a change only because each of its places has the same value or a later one. Its sender has nothing to correct.
-pub fn is_late(code: Option<&str>) -> bool {
-    matches!(code, Some(LATE_SEQUENCE | LANDED_BEFORE))
-}
-
 /// The change that is judged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
