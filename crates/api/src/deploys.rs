@@ -7,6 +7,9 @@ use serde_json::Value;
 use super::apply::Apply;
 pub use model::decide::values::changed::ChangedValue;
 
+/// The beginning of this refusal of a rollback. It has no code of its own.
+pub const NO_EARLIER_VALUE: &str = "Muster knows no earlier value";
+
 /// The value that Muster has seen last in one key.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]

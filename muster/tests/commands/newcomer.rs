@@ -89,9 +89,11 @@ async fn set_names_a_pause_and_a_wrong_file_or_key(demo: &Demo) {
 }
 
 async fn the_history_promises_only_a_rollback_that_it_knows(demo: &Demo) {
+    says(demo, "echo first > apps/notes.txt && muster submit apps/notes.txt --wait", "MERGED").await;
     for (named, advice) in [
         ("gateway --env dev", "Muster knows no earlier value"),
         ("apps/gateway/overlays/dev/kustomization.yaml", "Muster knows no earlier value"),
+        ("apps/notes.txt", "There is no rollback: Muster has not kept the values"),
         ("apps/production/cart.yaml", "Go back: muster rollback"),
     ] {
         let shown = on_terminal(demo, &format!("muster history {named}")).await;

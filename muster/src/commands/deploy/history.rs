@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::deploys::{HistoryEntry, HistoryPage, PresentValue, Rollback};
+use api::deploys::{HistoryEntry, HistoryPage, NO_EARLIER_VALUE, PresentValue, Rollback};
 use clap::Args;
 
 use super::past::{Parameters, file_and_key, file_and_key_for_shell, for_shell, state_in_words, tell_if_behind};
@@ -76,12 +76,8 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         Ok(page) => page,
         Err(failure) => return Err(instead_of_file(client, "history", &history.file, failure).await),
     };
-    let is_for_person = screen.is_terminal() && !screen.is_json();
-    let advice = if is_for_person && lacks_earlier_value(client, named).await {
-        "Muster knows no earlier value. If an older commit has one, this goes back to it"
-    } else {
-        "Go back"
-    };
+    let command = rollback_command(&history, &changes, &to);
+    let way_back = if screen.is_terminal() && !screen.is_json() { way_back(client, named, &command).await } else { String::new() };
 
     changes.iter_mut().for_each(|entry| to.label.add_to(&mut entry.json));
     screen.answer(&Answer::array(&changes), |screen| {
@@ -108,15 +104,20 @@ pub async fn history(client: &Client, history: History, screen: &Screen) -> Resu
         screen.say("");
         moves.iter().for_each(|moved| screen.say(&format!("{}.", moved.in_words())));
         present.iter().flat_map(|value| notes(value, screen)).for_each(|note| screen.say(&note));
-        screen.say(&format!("{advice}: {}", rollback_command(&history, &changes, &to)));
+        screen.say(&way_back);
     });
     Ok(())
 }
 
-/// The plan uses only the recorded history. `muster rollback` also searches the last commits of the file.
-async fn lacks_earlier_value(client: &Client, query: Parameters) -> bool {
-    let plan = client.read::<Rollback>(Call { query, ..Call::get("/values/rollback") }).await;
-    plan.is_err_and(|failure| failure.kind() == Kind::NotFound)
+/// Advises this command only if it can work. The plan uses the recorded history, and the command also searches the last commits.
+async fn way_back(client: &Client, query: Parameters, command: &str) -> String {
+    match client.read::<Rollback>(Call { query, ..Call::get("/values/rollback") }).await {
+        Err(failure) if failure.message().starts_with(NO_EARLIER_VALUE) => {
+            format!("{NO_EARLIER_VALUE}. If an older commit has one, this goes back to it: {command}")
+        }
+        Err(failure) if failure.kind() == Kind::NotFound => format!("There is no rollback: {}.", failure.message()),
+        Ok(_) | Err(_) => format!("Go back: {command}"),
+    }
 }
 
 fn rollback_command(history: &History, changes: &[Answer<HistoryEntry>], to: &Destination) -> String {

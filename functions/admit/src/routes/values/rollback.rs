@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use adapters::Request;
 use adapters::problem::Problem;
-use api::deploys::{ChangedValue, NeededApproval, Reading, Rollback};
+use api::deploys::{ChangedValue, NO_EARLIER_VALUE, NeededApproval, Reading, Rollback};
 use deploys::rollback::{self, Inheritance, Obstacle, Returned, ServiceHistory, Step};
 use model::decide::values::Kept;
 use model::decide::values::changed::Landed;
@@ -268,7 +268,7 @@ fn refusal(obstacle: &Obstacle<'_>, named: &str) -> Problem {
     let place = |change: &Landed| format!("{} {}", change.path, change.key).trim_end().to_owned();
     problems::NOT_FOUND.because(match obstacle {
         Obstacle::TwoReadings(readings) => return two_readings(readings, named),
-        Obstacle::NoEarlierValue => format!("Muster knows no earlier value for {named}"),
+        Obstacle::NoEarlierValue => format!("{NO_EARLIER_VALUE} for {named}"),
         Obstacle::NeverHad => format!("the history of {named} does not have this value"),
         Obstacle::SeveralKeys(keys) => format!("several keys of {named} have had this value; name one: {}", keys.join(", ")),
         Obstacle::NotKept(change) => {
