@@ -2374,7 +2374,8 @@ components:
               properties:
                 for:
                   description: >-
-                    `next_round`: the next round takes the request. `batch_before`: another batch is in progress, and the request goes
+                    `next_round`: the next round takes the request. That round may wait for `min_requests`, and `reason` then says so.
+                    `batch_before`: another batch is in progress, and the request goes
                     into the next one. `pipeline`: the request's own batch is in progress. `paused`: an operator paused the partition.
                     `people`: the merge request lacks an approval, or has an open thread. `target_red`: the pipeline of the target
                     branch itself fails. `division`: a batch failed, and smaller batches find the request at fault. `failing_batch`:

@@ -201,11 +201,15 @@ pub fn budget_reason(situation: &Situation) -> Option<&'static str> {
 
 /// Why the next round may not take a request at once. Its merge then has no estimate. A hold waits for no other requests.
 fn delay_reason(situation: &Situation) -> Option<String> {
+    if let Some(reason) = budget_reason(situation) {
+        return Some(reason.to_owned());
+    }
+
     let Situation { min_requests, max_wait_s, .. } = situation;
     if *min_requests > 1 && *max_wait_s > 0 && !situation.is_hold {
         return Some(format!("a round begins when {min_requests} requests wait, or when one has waited for {max_wait_s} s"));
     }
-    budget_reason(situation).map(str::to_owned)
+    None
 }
 
 /// Why a request waits for the reader of the branch.

@@ -100,6 +100,7 @@ fn a_requester_sees_why_and_how_long_a_request_waits() {
         (on_gitea("waits_for_approval"), true, "people", "its pull request lacks", None),
         (Situation { min_requests: 5, max_wait_s: 60, ..batch("armed") }, false, "batch_before", "when 5 requests wait", None),
         (Situation { min_requests: 5, max_wait_s: 60, is_hold: true, ..Situation::default() }, false, "next_round", "takes", Some(300)),
+        (Situation { min_requests: 5, max_wait_s: 60, is_budget_low: true, ..Situation::default() }, false, "next_round", "limit", None),
         (Situation { is_suspect: true, ..batch("armed") }, false, "division", "batch 7 must end first", None),
         (Situation { is_suspect: true, ..Situation::default() }, false, "division", "the cause may be another request", None),
     ] {
