@@ -14,6 +14,8 @@ use crate::remote::git;
 const DEPLOY_KEYS: &str = r#"(image|images|tag|version|revision|replicas|digest)"? *[:=]"#;
 pub const DEPLOY_FILES: &str =
     "*.yaml *.yml *.json *.toml *.tf *.tfvars *.env :!.* :!muster-* :!*package*.json :!*Cargo.toml :!*pyproject.toml";
+/// A pattern of the layout, such as `{service}.yaml`, can also fit the files of Muster and of other tools.
+const WITHOUT_TOOLS: &str = ". :!.* :!muster-*";
 const YAML_FILES: &str = "*.yaml *.yml";
 /// Keys of a job, and of a file that includes others.
 const JOB_KEYS: &str = r"^[ -]*(script|before_script|steps):|^(include|stages):";
@@ -70,7 +72,7 @@ impl<'c> Checkout<'c> {
         // The team may have declared other keys, or files without an extension.
         let layout = input::unicode(&self.root.join(SERVICES_FILE)).ok().and_then(|text| ServiceLayout::parse(&text).ok());
         if let Some(layout) = layout {
-            paths.extend(tracked(self.root, &["ls-files", "-z"], ".").into_iter().filter(|path| layout.declared(path).is_some()));
+            paths.extend(tracked(self.root, &["ls-files", "-z"], WITHOUT_TOOLS).into_iter().filter(|path| layout.declared(path).is_some()));
         }
 
         paths.retain(|path| check_prefix(path).is_ok());

@@ -94,8 +94,8 @@ async fn an_overlay_for_a_renamed_image_gets_its_cause() {
 
 #[tokio::test]
 async fn the_first_rules_allow_the_declared_files_that_git_tracks() {
-    let entry = "- files: 'pins/{environment}/{service}.yaml'\n  versions: [plugin.release]";
-    let shop = Shop::with_entries(entry, &[("pins/ENV/cart.yaml", "plugin: {release: VERSION}\n")]).await;
+    let entry = "- files: 'pins/{environment}/{service}.yaml'\n  versions: [plugin.release]\n- files: ['{service}.yaml', 'more/{environment}/{service}.yaml']";
+    let shop = Shop::with_entries(entry, &[("pins/ENV/cart.yaml", "plugin: {release: VERSION}\n"), (".sops.yaml", "rules: []\n")]).await;
     let folder = check_out(&shop);
     std::fs::remove_file(folder.path().join(model::rules::FILE)).expect("the rules");
     let init = async || {
@@ -107,11 +107,11 @@ async fn the_first_rules_allow_the_declared_files_that_git_tracks() {
     let untracked = init().await;
     assert!(untracked.err.contains("staging 2.0.0, prod 1.0.0") && untracked.out.contains("Git must track such a file"), "{untracked:?}");
 
-    for words in [["init", "--quiet"], ["add", "pins"]] {
+    for words in [["init", "--quiet"], ["add", "."]] {
         assert!(std::process::Command::new("git").args(words).current_dir(&folder).status().expect("Git runs").success());
     }
     let tracked = init().await;
-    assert!(tracked.out.contains("deploy jobs and operators may change pins/\n"), "{tracked:?}");
+    assert!(tracked.out.contains("deploy jobs and operators may change chart/, pins/\n"), "{tracked:?}");
 }
 
 #[tokio::test]
