@@ -273,7 +273,7 @@ async fn a_promotion_comes_after_a_waiting_change_of_the_shared_file() {
     shop.expect("olga", "pause -m freeze", 0, "").await;
     shop.send("olga", &format!("set {SHARED} image.tag=v9-dev")).await;
 
-    shop.promote("olga", "cart --yes", 1, "prod has the hotfix v9-dev").await;
+    shop.promote("olga", "cart --yes", 1, "a change to v9-dev, which staging never had, is underway in prod").await;
     let sent = shop.promote("olga", "cart --yes --rolled-back --json", 0, "a change to v9-dev is underway").await.json();
     shop.resume_and_watch(sent["services"][0]["admitted"]["operation_id"].as_str().expect("a request"), 0, "").await;
     assert_eq!(shop.text("prod/cart"), "replicas: 5\nimage:\n  tag: v1");
